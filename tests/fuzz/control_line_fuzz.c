@@ -31,6 +31,16 @@ static void judge(const struct command_call *call, int result)
         assert((unsigned char)call->text[at] >= 0x20 || call->text[at] == '\n');
 }
 
+/* cluster/requests ends each question with one answer: in time, or after the client has left. */
+static void answer_errand(struct command_call *call, bool is_in_time)
+{
+    if (!is_in_time)
+        command_drop(call);
+    core_fixture_reply(WORLD_DONE, "done there");
+    if (is_in_time)
+        judge(call, command_poll(call, core_fixture.world.now));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct command_desk desk = {.core = &core_fixture.core};
@@ -52,10 +62,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             judge(&call, command_run(&call, &command, core_fixture.world.now));
         if (call.wait.is_done)
             judge(&call, command_poll(&call, core_fixture.world.now));
+        if (call.errand)
+            answer_errand(&call, at % 2 == 0);
     } while (at < size);
-    if (call.errand) /* the other node answers, too late or in time */
-        core_fixture_reply(WORLD_DONE, "done there");
     command_drop(&call);
+    assert(desk.errand_count == 0);
     fields_errors_free(desk.baseline);
     return 0;
 }
