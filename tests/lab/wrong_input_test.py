@@ -268,7 +268,8 @@ def huge_request(cluster, _):
             plain.close()
         wait_for("/metrics to answer again", lambda: node.metrics(), 15, every=0.2)
         grown = resident_kb(node) - before
-        require(grown < 4096, f"reghad grew by {grown} KB")
+        # ASan keeps up to 256 MB of freed memory from being used again: the size is judged as released.
+        require(grown < 4096 or cluster.is_sanitized, f"reghad grew by {grown} KB")
     return (f"long URL, long header, body of 1 MB, 64 clients that never finish: /metrics goes on, reghad grew by "
             f"{max(grown, 0)} KB")
 
