@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 MARK = f"REGHA_CHECK={os.getpid()}"
 LONGEST = 16  # steps and scenarios that the summary names
+LAST_WORDS_S = 30  # from the end of a step to the end of its output
 
 
 def say_now(line: str) -> None:
@@ -96,30 +97,33 @@ def run(argv: Sequence[object], seconds: float, on_line: Callable[[str], None] |
                                start_new_session=True, env={**environment(), **options})
     RUNNING.add(process)
     give_way(process)
-    late = threading.Event()
-
-    def end_late() -> None:
-        late.set()
-        end(process)
-    alarm = threading.Timer(seconds, end_late)
-    alarm.start()
     output: list[str] = []
-    assert process.stdout is not None
-    try:
-        for line in process.stdout:
+
+    def read() -> None:
+        for line in process.stdout or ():
             output.append(line)
             if on_line:
                 on_line(line.rstrip("\n"))
-        process.wait()
-    except BaseException:
-        end(process)
-        raise
+    reader = threading.Thread(target=read, daemon=True)
+    reader.start()
+    try:
+        trouble = wait_for_end(process, reader, seconds)
     finally:
-        alarm.cancel()
+        if process.poll() is None or reader.is_alive():
+            end(process)
+            reader.join(LAST_WORDS_S)
         RUNNING.discard(process)
-    if late.is_set():
-        output.append(f"no end within {seconds} s\n")
-    return 124 if late.is_set() else process.returncode, "".join(output)
+    return 124 if trouble else process.returncode, "".join(output) + trouble
+
+
+def wait_for_end(process: subprocess.Popen[str], reader: threading.Thread, seconds: float) -> str:
+    """The reason why it has to be ended, if there is one."""
+    try:
+        process.wait(seconds)
+    except subprocess.TimeoutExpired:
+        return f"no end within {seconds} s\n"
+    reader.join(LAST_WORDS_S)
+    return "it has ended, and left a process that holds its output open\n" if reader.is_alive() else ""
 
 
 def give_way(process: subprocess.Popen[str]) -> None:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """An upgrade is tried with these: a client that asks all the time, and the package with a later version."""
+import contextlib
 import pathlib
 import signal
 import subprocess
@@ -32,18 +33,20 @@ while True:
 
 
 class Asker:
-    """Asks the registry at this address, from a network namespace."""
+    """Asks the registry at this address, from a network namespace; until `undo` is closed at the latest."""
 
-    def __init__(self, namespace: str, address: str) -> None:
+    def __init__(self, undo: contextlib.ExitStack, namespace: str, address: str) -> None:
         self._process = subprocess.Popen(["ip", "netns", "exec", namespace, sys.executable, "-c", ASK, address],
                                          stdout=subprocess.PIPE, text=True)
+        undo.enter_context(self._process)
+        undo.callback(self._process.kill)
 
     def lost_nothing(self) -> str:
         """In words; raises if a request failed."""
         time.sleep(1.5)  # what breaks may take a moment to show
         self._process.send_signal(signal.SIGTERM)
         asked, longest, *failed = self._process.communicate(timeout=30)[0].split()
-        expect(not failed, f"{len(failed)} of {asked} requests failed: {failed[:5]}")
+        expect(not failed, f"{len(failed)} of {asked} requests failed: {failed[:5]}; the longest took {longest} s")
         return f"{asked} requests, none failed, the longest took {longest} s"
 
 

@@ -24,7 +24,7 @@ import time
 
 sys.dont_write_bytecode = True
 from asker import Asker, newer
-from machine import CACHE, Lan, Machine, MachineError, cached, codename, fresh_root, in_root, run, wait_for, without_services
+from machine import Lan, Machine, MachineError, cached, codename, fresh_root, in_root, run, wait_for, without_services
 from run import ROOT, expect, interrupt, say
 
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"
@@ -275,7 +275,7 @@ def the_registry_logs_no_errors(cluster):
 def an_upgrade_loses_no_request(cluster):
     """Of each node, the holder last, with a client that asks all the time."""
     package, last = newer(cluster.package, cluster.folder), holder(cluster)
-    asker = Asker(cluster.client.namespace, VIP)
+    asker = Asker(cluster.undo, cluster.client.namespace, VIP)
     for node in sorted(cluster.nodes, key=lambda node: node is last):
         shutil.copy(package, node.root / "root/newer.deb")
         node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get install -q -y /root/newer.deb 2>&1", seconds=300)

@@ -62,7 +62,7 @@ class Client:
     def __init__(self, machine):
         self.machine, self.watch = machine, AddressWatch(machine)
         self.registry, self.before = registry_pid(machine), pids(machine)
-        self.asker = Asker(machine.client, VIP)
+        self.asker = Asker(machine.undo, machine.client, VIP)
 
     def saw_nothing(self):
         told = self.asker.lost_nothing()

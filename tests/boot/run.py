@@ -90,6 +90,7 @@ class AddressWatch:
         self.out = open(self.file, "wb")
         self.process = subprocess.Popen(["ip", "-n", machine.name, "monitor", "address"],
                                         stdin=subprocess.DEVNULL, stdout=self.out)
+        machine.undo.callback(self.removals)  # a case that fails may not come to it
         wait_for("the kernel's events to be heard", self.hears, 20, 0.05)
 
     def hears(self):
