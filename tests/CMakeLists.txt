@@ -2,7 +2,7 @@
 # Each folder's tests are listed in its mirror. In a whole check each runs as released and under
 # sanitizers, but for two labels: "plain" judges time, or is of no program of ours; "sanitized" takes
 # long, and a sanitizer sees more there and misses nothing that it would see without. With "computes",
-# too, a plain one judges no time and takes both processors: it gives way to the lab.
+# too, a test has no deadline and no timer, and only computes: it gives way to the lab.
 foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrrp vrrp/kernel probes registry-launcher)
   add_subdirectory(${folder})
 endforeach()

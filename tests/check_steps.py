@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The steps of tests/check, in order; every test of every step is counted in one summary."""
 import argparse
+import concurrent.futures
 import contextlib
 import glob
 import os
@@ -10,13 +11,14 @@ import re
 import shutil
 import signal
 import sys
-import threading
 import time
 
 from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, run, side_by_side
 
 PYTHON = "/usr/bin/python3"
 JOBS = str(os.cpu_count() or 2)
+WAITING_JOBS = str(2 * int(JOBS))  # for tests that mostly wait
+GIVES_WAY_S = 2400  # the limit of a step that may get a processor only when the lab has ended
 C_FOLDERS = ("supervisord", "vrrp", "probes", "registry-launcher", "tests")
 
 
@@ -25,7 +27,8 @@ def last(output, lines=15):
 
 
 def command(summary, name, argv, seconds=300, **options):
-    status, output = run(argv, seconds, **options)
+    with summary.timed(name):
+        status, output = run(argv, seconds, **options)
     if status == 0:
         summary.ok(name)
     else:
@@ -57,20 +60,18 @@ def build(summary, folder, compiler, *options):
 
 def compile_tree(folder, compiler, options):
     configured = run(["cmake", "-G", "Ninja", "-B", folder, "-S", ".", f"-DCMAKE_C_COMPILER={compiler}",
-                      f"-DPython3_EXECUTABLE={PYTHON}", "-DBUILD_TESTING=ON", "-DREGHA_WERROR=ON", *options], 120)
-    return configured if configured[0] else run(["cmake", "--build", folder, "-j", JOBS], 900)
+                      f"-DPython3_EXECUTABLE={PYTHON}", "-DBUILD_TESTING=ON", "-DREGHA_WERROR=ON", *options],
+                     GIVES_WAY_S)
+    return configured if configured[0] else run(["cmake", "--build", folder, "-j", JOBS], GIVES_WAY_S)
 
 
 CTEST_LINE = re.compile(r"Test +#\d+: (\S+) \.+\s*(\S.*?)\s+([\d.]+) sec")
 
 
-def ctest(folder, *selection):
-    return ["ctest", "--test-dir", folder, "-j", JOBS, "--output-on-failure", *selection]
-
-
-def unit_tests(summary, folder, label, *selection):
+def unit_tests(summary, folder, label, *selection, jobs=JOBS):
     with summary.timed(f"ctest {label}"):
-        status, output = run(ctest(folder, *selection), 1800, UBSAN_OPTIONS="print_stacktrace=1")
+        status, output = run(["ctest", "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
+                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1")
     found = CTEST_LINE.findall(output)
     failed_before = len(summary.failures)
     summary.spans += [(float(seconds), f"{label} {name}") for name, _, seconds in found]
@@ -122,7 +123,7 @@ def deep_lint(summary):
     command(summary, "lint cppcheck", ["cppcheck", "--enable=warning,performance,portability", "--inline-suppr",
                                        "--std=c11", "--error-exitcode=1", "--quiet", "-j", JOBS, "-I.", "-Isupervisord",
                                        "-D_GNU_SOURCE", '-DREGHA_VERSION="x"', "--suppress=missingIncludeSystem",
-                                       *C_FOLDERS[:-1]], 600)
+                                       *C_FOLDERS[:-1]], GIVES_WAY_S)
 
 
 RESULT_LINE = re.compile(r"^(ok|FAILED|SKIPPED) (.+?)(?:: (.*))?$")
@@ -171,7 +172,7 @@ def boot():
 
 def debian_kernel():
     """All that touches the kernel, on Debian 12's own one, emulated with a clock that counts instructions."""
-    return scenario(ROOT / "tests/boot/kernel_test.py", 900)[1]
+    return scenario(ROOT / "tests/boot/kernel_test.py", GIVES_WAY_S)[1]
 
 
 def lab():
@@ -237,15 +238,16 @@ def nothing_left(summary, before):
         summary.ok("nothing is left over")
 
 
-def judged_by_no_clock(summary, is_built):
-    """tests/CMakeLists.txt says which label means what, and why. is_built: the event that build-asan is."""
-    unit_tests(summary, "build", "unit", "-L", "^computes$")
-    if os.geteuid() == 0:
-        debian_kernel()(summary)
-    with_sanitizers = build(summary, "build-asan", "gcc", "-DREGHA_SANITIZE=ON")
-    is_built.set()
-    if with_sanitizers:
-        unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^plain$")
+def judged_by_no_clock(summary, with_sanitizers):
+    """tests/CMakeLists.txt says which label means what, and why. with_sanitizers: is told whether build-asan is built."""
+    is_built = False
+    try:
+        is_built = build(summary, "build-asan", "gcc", "-DREGHA_SANITIZE=ON")
+    finally:
+        with_sanitizers.set_result(is_built)
+    unit_tests(summary, "build", "computing", "-L", "^computes$", "-LE", "^sanitized$")
+    if is_built:
+        unit_tests(summary, "build-asan", "sanitized computing", "-L", "^computes$", "-LE", "^plain$")
     if build(summary, "build-clang", "clang", "-DREGHA_FUZZ=ON"):
         unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/")
     deep_lint(summary)
@@ -253,24 +255,28 @@ def judged_by_no_clock(summary, is_built):
 
 def whole(summary):
     """Nothing is beside the unit tests, some of which judge milliseconds. The lab mostly waits, for packets, timers
-    and MinIO: two of its scenarios run at a time, and what only computes takes what they leave of the processors."""
+    and MinIO: two of its scenarios run at a time, and what only computes takes what they leave of the processors.
+    That may be nothing for seconds, so no test with a deadline or a timer is among it."""
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
-    if os.geteuid() != 0:
-        summary.skip("lab and boot", "needs root")
-        judged_by_no_clock(summary, threading.Event())
-        return
-    is_built = threading.Event()
-    beside = Aside("sanitizers, fuzzing, mutants, cppcheck", lambda aside: judged_by_no_clock(aside, is_built), niceness=19)
+    with_sanitizers = concurrent.futures.Future()
+    beside = [Aside("builds, mutants, fuzzing", lambda aside: judged_by_no_clock(aside, with_sanitizers), niceness=19)]
     print("== lab", flush=True)
-    unit_tests(summary, "build", "unit", "-R", "^boot/")
-    side_by_side(summary, [*boot(), *lab(), *distribution_lab()])
+    if os.geteuid() == 0:
+        beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
+        unit_tests(summary, "build", "unit", "-R", "^boot/")
+        side_by_side(summary, [*boot(), *lab(), *distribution_lab()])
+    else:
+        summary.skip("lab and boot", "needs root")
     with summary.timed("wait for build-asan"):
-        while not is_built.wait(1) and not beside.has_ended():
-            pass
-    side_by_side(summary, sanitized_lab())
+        is_built = with_sanitizers.result()
+    if is_built:
+        print("== under sanitizers", flush=True)
+        side_by_side(summary, sanitized_lab() if os.geteuid() == 0 else [])
+        unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
     with summary.timed("wait for what runs beside the lab"):
-        beside.join(summary)
+        for steps_aside in beside:
+            steps_aside.join(summary)
 
 
 def some(summary, word):

@@ -55,7 +55,7 @@ foreach(path policy/bundle policy/policy)
   target_link_libraries(${name} PRIVATE supervisord_pure base strict)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   add_test(NAME supervisord/${path}_property COMMAND ${name})
-  set_tests_properties(supervisord/${path}_property PROPERTIES TIMEOUT 900 LABELS sanitized)
+  set_tests_properties(supervisord/${path}_property PROPERTIES TIMEOUT 900 LABELS "sanitized;computes")
 endforeach()
 add_test(NAME supervisord/policy/policy_mutants COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/policy/policy_mutants.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER}
