@@ -110,8 +110,7 @@ def lint(summary):
     scripts = [path for path in files(".ci/*", "tests/*", "tests/**/*", "etc/**/*", "supervisord/**/*")
                if os.path.isfile(path) and is_shell(path)]
     command(summary, "lint shell scripts", ["shellcheck", *scripts])
-    compile_all = "import sys, ast; [ast.parse(open(p).read(), p) for p in sys.argv[1:]]"
-    command(summary, "lint python syntax", [PYTHON, "-c", compile_all, *files("tests/**/*.py")])
+    command(summary, "lint python", [PYTHON, "-m", "pyflakes", *files("tests/**/*.py")])
     pages = files("man/*.[1-8]")
     if pages:
         command(summary, "lint manual pages", ["mandoc", "-T", "lint", "-W", "warning", *pages])

@@ -10,7 +10,8 @@ Prints figures; judges nothing.
 """
 import argparse, os, subprocess, sys, time
 import duel
-from duel import Ear, Keepalived, Lan, Regha, Routers, percentile
+from duel import Ear, Keepalived, Regha, Routers, percentile
+from lan import Lan  # duel has put its folder on the path
 
 KEEPALIVED_REAL_TIME = "vrrp_rt_priority 50"
 

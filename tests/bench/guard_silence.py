@@ -19,7 +19,7 @@ drops are counted. One line for each kind; the exit status is 1 if one is above 
 """
 import argparse, concurrent.futures, json, os, pathlib, re, signal, socket, statistics, subprocess, sys, time
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp"))
-from lan import MS, Lan, die_with_parent, run
+from lan import MS, Lan, die_with_parent
 
 ASKER = pathlib.Path(__file__).parent / "guard_asker.py"
 VIP6 = "fe80::5:100"

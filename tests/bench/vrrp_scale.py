@@ -9,7 +9,8 @@ other nodes on this machine have in common with it count in part: with more of t
 """
 import argparse
 import duel
-from duel import Keepalived, Lan, Regha, Routers, median
+from duel import Keepalived, Regha, Routers, median
+from lan import Lan  # duel has put its folder on the path
 
 FIGURES = (("active_cpu", "CPU of the Active, % of a core"), ("backup_cpu", "CPU of the Backup, % of a core"),
            ("active_calls", "system calls/s of the Active"), ("backup_calls", "system calls/s of the Backup"),

@@ -8,7 +8,8 @@ skew. regha and Debian's keepalived take turns. Prints figures; judges nothing.
 """
 import argparse
 import duel
-from duel import Keepalived, Lan, Regha, Routers, median
+from duel import Keepalived, Regha, Routers, median
+from lan import Lan  # duel has put its folder on the path
 
 
 def main():

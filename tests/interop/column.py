@@ -3,7 +3,7 @@
 import ipaddress, signal, socket
 
 from lan import MS, Lan, now_ns
-from peers import PEERS, VIPS, VRID
+from peers import PEERS, VIPS
 from wire import Wire
 
 CELLS = ("we win", "0 from us", "we die", "they win", "0 from them", "they die", "equal")

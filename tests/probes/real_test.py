@@ -6,7 +6,7 @@ another, behind TLS and passwords; and against a resolver that never answers.
 real_test.py PRINT runs in network and mount namespaces of its own (root), and prints a line per claim. Exit status
 1: a claim failed; 77: skipped, with the reason.
 """
-import collections, os, pathlib, shutil, signal, socket, ssl, struct, subprocess, sys, tempfile, threading, time
+import collections, os, pathlib, shutil, signal, socket, struct, subprocess, sys, tempfile, threading, time
 import urllib.error, urllib.request
 
 sys.dont_write_bytecode = True

@@ -6,11 +6,11 @@ by tokens of a server that signs them, a TLS server by a client certificate; and
 web_test.py PRINT [--only WORD] runs in network and mount namespaces of its own (root), and prints a line per claim.
 Exit status 1: a claim failed; 77: skipped, with the reason.
 """
-import base64, hashlib, hmac, http.server, json, os, pathlib, re, signal, socket, ssl, subprocess, sys, threading, time
+import base64, hashlib, hmac, http.server, json, os, re, signal, socket, ssl, subprocess, sys, threading, time
 import urllib.parse, warnings
 
 import real_test
-from real_test import ACCOUNT, SKIPPED, Failed, Printer, Stage
+from real_test import ACCOUNT, SKIPPED, Failed, Printer
 
 warnings.filterwarnings("ignore", category=DeprecationWarning)
 import crypt

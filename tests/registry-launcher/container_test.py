@@ -8,7 +8,7 @@ made here, from files of this host, without any network. Exit status 77 where po
 import base64, crypt, http.client, os, pathlib, re, shutil, signal, subprocess, sys, time
 
 import real_test as real
-from real_test import check, is_alive, wait_for
+from real_test import check, wait_for
 
 PODMAN = "/usr/bin/podman"
 USER = 990  # docker-registry on this stage

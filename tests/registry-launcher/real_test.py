@@ -5,7 +5,7 @@
 real_test.py LAUNCHER WANT runs in network, mount and process namespaces of its own (root), and prints a line per
 claim. Exit status 1: a claim failed; 77: skipped, with the reason.
 """
-import hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, tempfile, threading, time
+import hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, threading, time
 
 SKIPPED = 77
 REGISTRY, PYTHON = "/usr/bin/docker-registry", "/usr/bin/python3"

@@ -125,7 +125,6 @@ def test_killed(machine, want):
     spans = []
     for turn in range(8):
         pid = int(want.status["pid"])
-        begun = time.monotonic()
         machine.run("kill", "-9", pid)
         killed = time.monotonic()
         wait_for("another process", lambda: int(want.status["pid"]) not in (0, pid), 5, 0.001)

@@ -9,7 +9,7 @@ could be tried here.
 import signal, sys
 
 import cases
-from cases import Prober, has_vip_only, start_pair
+from cases import Prober, start_pair
 from lan import MS, now_ns
 
 GUARD_NS, INTERVAL_NS = 300 * MS, 100 * MS

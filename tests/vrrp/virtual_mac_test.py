@@ -8,7 +8,7 @@ nothing could be tried here.
 import re, signal, socket, subprocess, sys, time
 
 import cases
-from cases import Prober, has_moved, has_vip_only, link_local, mac_of, say, start_keepalived, with_keepalived
+from cases import Prober, has_moved, link_local, mac_of, say, start_keepalived, with_keepalived
 from lan import MS, die_with_parent, now_ns
 
 MAC, MAC_IPV6 = "00:00:5e:00:01:33", "00:00:5e:00:02:33"
@@ -81,7 +81,7 @@ def failover(lan):
     heard = capture.stop()
     adverts = {mac for mac, line in heard if "VRRP" in line}
     assert adverts == {MAC}, adverts
-    said = {mac for mac, line in heard if f"Request who-has" in line and f"tell {lan.vip}" in line or f"Reply {lan.vip} " in line}
+    said = {mac for mac, line in heard if "Request who-has" in line and f"tell {lan.vip}" in line or f"Reply {lan.vip} " in line}
     assert said == {MAC}, said
     for node in (active, backup):
         other = [line for mac, line in heard if f"Reply {node.address} is-at {MAC}" in line]

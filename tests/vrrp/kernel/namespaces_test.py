@@ -178,7 +178,7 @@ def test_latency():
     ear = Ear()
     client.want(goal("registry", [VIP], hold=False))
     client.settled("registry", hold=False)
-    took, present = [], []
+    took = []
     for _ in range(20):
         ear.frames(0.03)
         sent = time.time()
