@@ -6,14 +6,19 @@
 
 #define BEGIN "-----BEGIN CERTIFICATE-----"
 
-#define DER_BYTES 4096 /* the validity is near the beginning */
+#define DER_BYTES 16384 /* some hundred names */
 
 enum tag {
     TAG_INTEGER = 0x02,
+    TAG_OCTETS = 0x04,
+    TAG_OBJECT = 0x06,
     TAG_UTC_TIME = 0x17,
     TAG_GENERAL_TIME = 0x18,
     TAG_SEQUENCE = 0x30,
+    TAG_NAME = 0x82,
+    TAG_ADDRESS = 0x87,
     TAG_VERSION = 0xa0,
+    TAG_EXTENSIONS = 0xa3,
 };
 
 /* The rest of a value. */
@@ -137,4 +142,82 @@ int64_t certificate_end(const char *bytes, size_t length_bytes)
     if (take(&validity, TAG_UTC_TIME, &other))
         return read_time(&other, false);
     return take(&validity, TAG_GENERAL_TIME, &other) ? read_time(&other, true) : 0;
+}
+
+/* The next value with this tag, behind any others. */
+static bool seek(struct der *from, uint8_t tag, struct der *ret_value)
+{
+    while (from->at < from->end && *from->at != tag)
+        if (!take(from, *from->at, ret_value))
+            return false;
+    return take(from, tag, ret_value);
+}
+
+static bool is_same(struct der value, const void *bytes, size_t length_bytes)
+{
+    return (size_t)(value.end - value.at) == length_bytes &&
+           memcmp(value.at, bytes, length_bytes) == 0;
+}
+
+static bool find_names(struct der signed_part, struct der *ret_names)
+{
+    static const uint8_t subject_alt_name[] = {0x55, 0x1d, 0x11};
+    struct der wrapped, extensions, extension, id;
+
+    if (!seek(&signed_part, TAG_EXTENSIONS, &wrapped) || !take(&wrapped, TAG_SEQUENCE, &extensions))
+        return false;
+    while (take(&extensions, TAG_SEQUENCE, &extension))
+        if (take(&extension, TAG_OBJECT, &id) &&
+            is_same(id, subject_alt_name, sizeof(subject_alt_name)))
+            return seek(&extension, TAG_OCTETS, &wrapped) &&
+                   take(&wrapped, TAG_SEQUENCE, ret_names);
+    return false;
+}
+
+static int lower(int byte)
+{
+    return byte >= 'A' && byte <= 'Z' ? byte + ('a' - 'A') : byte;
+}
+
+/* RFC 9525 section 6.3: a star stands for the first label, and for no more. */
+static bool is_name(struct der pattern, const char *name)
+{
+    if (pattern.end - pattern.at > 2 && memcmp(pattern.at, "*.", 2) == 0) {
+        pattern.at++;
+        while (*name != '.' && *name != '\0')
+            name++;
+    }
+    for (; pattern.at < pattern.end; pattern.at++, name++)
+        if (*name == '\0' || lower(*pattern.at) != lower(*name))
+            return false;
+    return name[0] == '\0' || (name[0] == '.' && name[1] == '\0');
+}
+
+static bool has_host(struct der names, const struct certificate_host *host)
+{
+    struct der rest = names, value;
+
+    while (seek(&rest, TAG_NAME, &value))
+        if (host->name ? is_name(value, host->name) : !is_name(value, "localhost"))
+            return true;
+    while (host->address_bytes > 0 && seek(&names, TAG_ADDRESS, &value))
+        if (is_same(value, host->address, host->address_bytes))
+            return true;
+    return false;
+}
+
+bool certificate_lacks(const char *bytes, size_t length_bytes, const struct certificate_host *host)
+{
+    const char *text = find(bytes, length_bytes, BEGIN);
+    uint8_t decoded[DER_BYTES];
+    struct der all, certificate, signed_part, names;
+
+    if (!text)
+        return false;
+    all = (struct der){decoded, decoded + decode(text, bytes + length_bytes, decoded)};
+    /* Without the signature behind it the signed part may be cut. */
+    if (!take(&all, TAG_SEQUENCE, &certificate) ||
+        !take(&certificate, TAG_SEQUENCE, &signed_part) || certificate.at == certificate.end)
+        return false;
+    return !find_names(signed_part, &names) || !has_host(names, host);
 }

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * certificate - when a certificate ends.
+ * certificate - when a certificate ends, and which hosts it is for.
  *
  * Pure. Reads the first one of a PEM file, which is the server's own, and nothing of it but its
- * validity. Source: RFC 7468, RFC 5280 section 4.1.2.5.
+ * validity and its names. Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
  */
 #ifndef BASE_CERTIFICATE_H
 #define BASE_CERTIFICATE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,5 +17,17 @@
 
 /* Seconds since 1970; 0: there is no certificate, or it cannot be understood. */
 int64_t certificate_end(const char *bytes, size_t length_bytes);
+
+struct certificate_host {
+    const char *name; /* NULL: any but "localhost" */
+    const uint8_t *address;
+    size_t address_bytes; /* 4 or 16; 0: none */
+};
+
+/*
+ * It is understood, and has neither the name nor the address. The common name does not count, for
+ * container clients do not look at it.
+ */
+bool certificate_lacks(const char *bytes, size_t length_bytes, const struct certificate_host *host);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The end of a certificate in both forms of time, and what is none. */
+/* The end of a certificate in both forms of time, its hosts, and what is none. */
 #include "base/certificate.h"
 
 #include <setjmp.h>
@@ -69,11 +69,65 @@ static void test_cut(void **state)
     }
 }
 
+/* DNS:One.example, DNS:*.many.example, as a critical extension. */
+static const char named[] = "-----BEGIN CERTIFICATE-----\n"
+                            "MIIBWDCCAQqgAwIBAgIUEBv7OvwqwAJCoroQTvmby2tsklEwBQYDK2VwMAwxCjAI\n"
+                            "BgNVBAMMAWEwHhcNMjYxMjI1MDE1OTI4WhcNMjcwMTI0MDE1OTI4WjAMMQowCAYD\n"
+                            "VQQDDAFhMCowBQYDK2VwAyEAcrSPhbOmqti1kHgFti9LaFuLr+NB8amTne1/1C4F\n"
+                            "WqOjfjB8MB0GA1UdDgQWBBQ5Dtz570XYzfB9CAMilOXl4sofojAfBgNVHSMEGDAW\n"
+                            "gBQ5Dtz570XYzfB9CAMilOXl4sofojAPBgNVHRMBAf8EBTADAQH/MCkGA1UdEQEB\n"
+                            "/wQfMB2CC09uZS5leGFtcGxlgg4qLm1hbnkuZXhhbXBsZTAFBgMrZXADQQC9dNUg\n"
+                            "AE8A43b/bF8hBQ27F5hYVuJMamJohG5i8WywfBhZ4tgKKhcmBB8aPsG6WmMWr5DY\n"
+                            "vpqKuIfLz3SgSEIM\n"
+                            "-----END CERTIFICATE-----\n";
+
+/* DNS:localhost, IP:192.0.2.1. */
+static const char numbered[] = "-----BEGIN CERTIFICATE-----\n"
+                               "MIIBSDCB+6ADAgECAhRRTEgzQIhYnQYidaNODjnpdGVK5TAFBgMrZXAwDDEKMAgG\n"
+                               "A1UEAwwBYTAeFw0yNjEyMjUwMTU5MjhaFw0yNzAxMjQwMTU5MjhaMAwxCjAIBgNV\n"
+                               "BAMMAWEwKjAFBgMrZXADIQBRfMEbPS3OoSK83qHqufMDEdZaYcgzMj0CAs0JuFvG\n"
+                               "VKNvMG0wHQYDVR0OBBYEFKmmX8d2o4e5Gl52yIEbck+Ails4MB8GA1UdIwQYMBaA\n"
+                               "FKmmX8d2o4e5Gl52yIEbck+Ails4MA8GA1UdEwEB/wQFMAMBAf8wGgYDVR0RBBMw\n"
+                               "EYIJbG9jYWxob3N0hwTAAAIBMAUGAytlcANBACOcdRp8bd6Jdw0XbzxKzuuLBiHP\n"
+                               "DRzjHkNpBNuvnzJmPnwtmbRS3BbA1y7n96fEKux2VOe0YMMiPV4WQ0D3kgk=\n"
+                               "-----END CERTIFICATE-----\n";
+
+static void test_hosts(void **state)
+{
+    static const uint8_t first[] = {192, 0, 2, 1}, second[] = {192, 0, 2, 2};
+    static const struct {
+        const char *text;
+        struct certificate_host host;
+        bool lacks;
+    } rows[] = {
+        {named, {.name = "one.Example"}, false},
+        {named, {.name = "one.example.org"}, true},
+        {named, {.name = "one"}, true},
+        {named, {.name = "a.many.example"}, false},
+        {named, {.name = "a.b.many.example"}, true},
+        {named, {.name = "many.example"}, true},
+        {named, {NULL, first, 4}, false},
+        {numbered, {NULL, first, 4}, false},
+        {numbered, {NULL, second, 4}, true},
+        {near, {.name = "a"}, true}, /* its common name */
+        {far, {.name = "a"}, false}, /* cut */
+    };
+
+    (void)state;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+        if (certificate_lacks(rows[at].text, strlen(rows[at].text), &rows[at].host) !=
+            rows[at].lacks)
+            fail_msg("row %zu", at);
+    for (size_t length = 0; length < sizeof(named); length++)
+        assert_false(certificate_lacks(named, length, &rows[0].host));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ends),
         cmocka_unit_test(test_cut),
+        cmocka_unit_test(test_hosts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
