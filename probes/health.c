@@ -14,7 +14,8 @@ static void change(struct probe_state *state, enum probe_health health, struct m
 void probe_health_start(struct probe_state *state, bool applicable, struct monotime now)
 {
     state->applicable = applicable;
-    state->streak = state->helpless = 0;
+    state->streak = state->helpless = state->obstructed = 0;
+    state->obstacle = PROBE_OBSTACLE_NONE;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
     state->outcome = PROBE_OUTCOME_UNKNOWN;
     state->reason = PROBE_REASON_NONE;
@@ -74,6 +75,14 @@ static void keep_result(struct probe_state *state, const struct probe_verdict *v
     memcpy(state->server_status, verdict->server_status, sizeof(state->server_status));
 }
 
+static void count_obstacle(struct probe_state *state, const struct probe_verdict *verdict)
+{
+    state->obstructed = verdict->obstacle != PROBE_OBSTACLE_NONE ? state->obstructed + 1 : 0;
+    state->obstacle = state->obstructed >= state->params.fall || state->health == PROBE_DOWN
+                          ? verdict->obstacle
+                          : PROBE_OBSTACLE_NONE;
+}
+
 static void succeed(struct probe_state *state, struct monotime started, struct monotime ended)
 {
     state->success_started = started;
@@ -131,6 +140,7 @@ bool probe_health_count(struct probe_state *state, const struct probe_verdict *v
         succeed(state, started, ended);
     else
         fail(state, started, ended);
+    count_obstacle(state, verdict);
     return state->health != before;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/curl_options.h"
 #include "probes/http_end.h"
+#include "probes/http_tls.h"
 #include "probes/request.h"
 
 /* By the handle, so that connections which began together do not end together. */
@@ -198,20 +199,22 @@ static void choose_trust(struct probe_http *http)
     const bool verify = http->asker->params->tls_verify || http->call.verify;
 
     curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
-    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYHOST, verify ? 2L : 0L);
+    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYHOST, verify || http->call.is_foreign ? 2L : 0L);
 }
 
 /* Most requests are like the one before, and cost nothing here. */
 static int choose(struct probe_http *http)
 {
     const struct probe_http_call *const call = &http->call;
-    const bool is_plain =
-        call->proof == PROBE_HTTP_ANONYMOUS && call->method == PROBE_HTTP_GET && !call->verify;
+    const bool is_plain = call->proof == PROBE_HTTP_ANONYMOUS && call->method == PROBE_HTTP_GET &&
+                          !call->verify && !call->is_foreign;
 
     if (http->connect_only || (is_plain && http->plain))
         return 0;
     http->plain = is_plain;
     if (http->call.proof == PROBE_HTTP_SIGNED && make_signed_headers(http) < 0)
+        return -ENOMEM;
+    if (probe_http_tls_show(http->easy, http->asker->params, !call->is_foreign) < 0)
         return -ENOMEM;
     choose_trust(http);
     choose_method(http);
@@ -309,39 +312,6 @@ static void set_options(struct probe_http *http)
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
 }
 
-/*
- * Without a ca_file those that libcurl was built to trust. Where it has a folder of them, as on Debian, it
- * finds one by a hash of its name there, and need not parse a bundle of a hundred and more; the RHEL family
- * has nothing but a bundle.
- */
-static bool set_authorities(CURL *easy, const char *ca_file)
-{
-    const char *const folder = curl_version_info(CURLVERSION_NOW)->capath;
-
-    if (ca_file[0] == '\0' && folder == NULL)
-        return true;
-    return curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file[0] != '\0' ? ca_file : NULL) ==
-               CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_CAPATH, ca_file[0] != '\0' ? NULL : folder) == CURLE_OK;
-}
-
-static int set_trust(struct probe_http *http, const struct probe_params *params)
-{
-    CURL *const easy = http->easy;
-
-    if (!set_authorities(easy, params->ca_file))
-        return -ENOMEM;
-    if (params->cert_file[0] == '\0')
-        return 0;
-    /* libcurl reads them at each new connection, so that renewed ones are noticed. */
-    return curl_easy_setopt(easy, CURLOPT_SSLCERT, params->cert_file) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_SSLKEY,
-                                    params->key_file[0] != '\0' ? params->key_file
-                                                                : params->cert_file) == CURLE_OK
-               ? 0
-               : -ENOMEM;
-}
-
 static int set_connect_to(struct probe_http *http, const struct probe_params *params)
 {
     char text[PROBE_REQUEST_BYTES] = "";
@@ -359,7 +329,7 @@ static int set_connect_to(struct probe_http *http, const struct probe_params *pa
 /* Else the first bytes of a body are enough to judge it. */
 static bool needs_whole_body(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_HARBOR ||
+    return params->type == PROBE_TYPE_HARBOR || params->pull ||
            (params->type == PROBE_TYPE_HTTP &&
             (params->wanted.body[0] != '\0' || params->wanted.json[0] != '\0')) ||
            (params->type == PROBE_TYPE_REGISTRY && params->credentials[0] != '\0');
@@ -394,7 +364,7 @@ int probe_http_new(struct probe_asker *asker, probe_http_ended *ended, struct pr
         return -ENOMEM;
     set_options(http);
     choose_trust(http);
-    return set_trust(http, params) < 0 || set_headers(http, params) < 0 ||
+    return probe_http_tls_open(http->easy, params) < 0 || set_headers(http, params) < 0 ||
                    set_connect_to(http, params) < 0 || set_reply(http, params) < 0
                ? -ENOMEM
                : 0;
@@ -465,6 +435,19 @@ enum probe_stage probe_http_stage(const struct probe_http *http)
 const struct probe_reply *probe_http_reply(const struct probe_http *http)
 {
     return &http->reply;
+}
+
+const char *probe_http_location(const struct probe_http *http)
+{
+    char *url = NULL;
+
+    curl_easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &url);
+    return url != NULL ? url : "";
+}
+
+const char *probe_http_certificate(const struct probe_http *http)
+{
+    return probe_http_tls_certificate(http->easy);
 }
 
 void probe_http_wipe_body(struct probe_http *http)

@@ -34,7 +34,8 @@ struct probe_http_call {
         PROBE_HTTP_DELETE,
     } method;
     enum probe_http_proof proof;
-    bool verify;                 /* the certificate, whatever tls_verify says */
+    bool verify;     /* the certificate, whatever tls_verify says */
+    bool is_foreign; /* the server sees no certificate of ours, and must have its name in its own */
     const char *user, *password; /* of BASIC and SIGNED */
     const char *token;           /* of BEARER */
     const char *region;          /* of SIGNED */
@@ -59,6 +60,12 @@ void probe_http_stop(struct probe_http *http, struct monotime now);
 
 enum probe_stage probe_http_stage(const struct probe_http *http);
 const struct probe_reply *probe_http_reply(const struct probe_http *http);
+
+/* Where the answer redirects to, as a whole URL; "": nowhere. Good until the next request. */
+const char *probe_http_location(const struct probe_http *http);
+
+/* See probe_http_tls_certificate(). */
+const char *probe_http_certificate(const struct probe_http *http);
 
 /* Forget a body that has a secret in it. */
 void probe_http_wipe_body(struct probe_http *http);

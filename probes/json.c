@@ -205,3 +205,36 @@ bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_
     *ret_life_s = life_of(json);
     return true;
 }
+
+/* The OCI image specification, "Registered algorithms". */
+static bool take_digest(json_object *json, const char *pointer,
+                        char digest[PROBE_JSON_DIGEST_BYTES])
+{
+    json_object *descriptor = NULL;
+
+    if (json_pointer_get(json, pointer, &descriptor) < 0)
+        return false;
+    const char *const text = member_text(descriptor, "digest");
+    const size_t head = strlen("sha256:");
+    const size_t digits = strncmp(text, "sha256:", head) == 0   ? 64
+                          : strncmp(text, "sha512:", head) == 0 ? 128
+                                                                : 0;
+    if (digits == 0 || strspn(text + head, "0123456789abcdef") != digits ||
+        text[head + digits] != '\0')
+        return false;
+    memcpy(digest, text, head + digits + 1);
+    return true;
+}
+
+enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
+                                         char ret_digest[PROBE_JSON_DIGEST_BYTES])
+{
+    ret_digest[0] = '\0';
+    CLEANUP(cleanup_json)
+    json_object *json = parse(body, bytes);
+    if (json == NULL)
+        return PROBE_JSON_NO_PART;
+    if (take_digest(json, "/config", ret_digest))
+        return PROBE_JSON_BLOB;
+    return take_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_IMAGE : PROBE_JSON_NO_PART;
+}

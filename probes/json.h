@@ -12,9 +12,10 @@
 
 #include "probes/params.h"
 
-#define PROBE_JSON_TOKEN_BYTES 8192
-#define PROBE_JSON_TEXT_BYTES  96
-#define PROBE_JSON_INPUT_BYTES 65536 /* more is not looked at */
+#define PROBE_JSON_TOKEN_BYTES  8192
+#define PROBE_JSON_TEXT_BYTES   96
+#define PROBE_JSON_DIGEST_BYTES 136   /* of SHA-512 */
+#define PROBE_JSON_INPUT_BYTES  65536 /* more is not looked at */
 
 /* The result of a JSON pointer (RFC 6901). */
 enum probe_json {
@@ -45,5 +46,15 @@ enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct p
  */
 bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
                       int *ret_life_s);
+
+enum probe_json_part {
+    PROBE_JSON_NO_PART,
+    PROBE_JSON_IMAGE, /* the first manifest of an index */
+    PROBE_JSON_BLOB,  /* an image's configuration, which is small */
+};
+
+/* The part of a manifest that a client asks for next. Its digest is safe in a URL; "": none. */
+enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
+                                         char ret_digest[PROBE_JSON_DIGEST_BYTES]);
 
 #endif

@@ -36,7 +36,10 @@ struct probe_state {
     char text[PROBE_TEXT_BYTES]; /* the last result in words: "200 in 2 ms", "connection refused" */
     size_t cause_at;             /* in it: where the words of the cause begin, if it is a failure */
     enum probe_fault fault;      /* of a registry's last failure */
-    bool shallow; /* the registry asked for credentials: the read is not a real one */
+    /* Met `fall` times in a row, or while it is down. If it is up, clients may be spared. */
+    enum probe_obstacle obstacle;
+    unsigned obstructed; /* attempts in a row that met one */
+    bool shallow;        /* the registry asked for credentials: the read is not a real one */
     bool applicable;
     unsigned streak; /* equal outcomes in a row; unknown ones neither count nor break it */
     enum probe_outcome streak_outcome; /* of the row; UNKNOWN: none yet */

@@ -42,6 +42,7 @@ static const struct {
     VALUE(scope),
     VALUE(check),
     VALUE(method),
+    VALUE(pull),
     VALUE(tls_verify),
     VALUE(interval_ns),
     VALUE(timeout_ns),

@@ -104,6 +104,7 @@ struct probe_params {
      * For a registry probe: "repository:tag", whose manifest, or "repository@digest", which blob.
      */
     char read[PROBE_READ_BYTES];
+    bool pull;                       /* of a registry probe: go on to a blob, as a client does */
     char debug_url[PROBE_URL_BYTES]; /* of a registry probe: its debug server; "": not asked */
     uint8_t status_count;            /* of an http probe: what is UP; 0: 200 to 399 */
     struct probe_span status[PROBE_SPANS];

@@ -225,6 +225,19 @@ static const char *host_end(const char *host)
     return colon != NULL ? colon : end;
 }
 
+void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
+{
+    const char *const begin = host_of(params->url);
+    const size_t bracket = *begin == '[';
+    struct probe_text to;
+
+    probe_text_start(&to, host, PROBE_HOST_BYTES);
+    if (params->server_name[0] != '\0')
+        probe_text_add(&to, params->server_name);
+    else
+        probe_text_add_bytes(&to, begin + bracket, (size_t)(host_end(begin) - begin) - 2 * bracket);
+}
+
 /* The url, with the server's own name. */
 static void add_url(struct probe_text *to, const struct probe_params *params)
 {
@@ -303,7 +316,7 @@ static void add_encoded(struct probe_text *to, const char *text, size_t length_b
 }
 
 /* A probe that names nothing reads what does not exist: that asks the storage as well. */
-static const char *read_of(const struct probe_params *params)
+const char *probe_request_read(const struct probe_params *params)
 {
     return params->read[0] != '\0' ? params->read : "regha/probe:latest";
 }
@@ -311,7 +324,7 @@ static const char *read_of(const struct probe_params *params)
 bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge, char url[PROBE_REQUEST_BYTES])
 {
-    const char *const read = read_of(params);
+    const char *const read = probe_request_read(params);
     struct probe_text to;
 
     probe_text_start(&to, url, PROBE_REQUEST_BYTES);
@@ -330,12 +343,31 @@ bool probe_request_token_url(const struct probe_params *params,
 
 static void add_read(struct probe_text *to, const struct probe_params *params)
 {
-    const char *const read = read_of(params);
+    const char *const read = probe_request_read(params);
     const char *const divide = read_divide(read);
 
     probe_text_add_bytes(to, read, (size_t)(divide - read));
     probe_text_format(to, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
                       *divide != '\0' ? divide + 1 : "latest");
+}
+
+bool probe_request_is_pull(unsigned step)
+{
+    return step == PROBE_REQUEST_IMAGE || step == PROBE_REQUEST_BLOB ||
+           step == PROBE_REQUEST_REDIRECT;
+}
+
+void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
+                            char url[PROBE_REQUEST_BYTES])
+{
+    const char *const read = probe_request_read(params);
+    struct probe_text to;
+
+    probe_text_start(&to, url, PROBE_REQUEST_BYTES);
+    add_url(&to, params);
+    add_path(&to, "/v2/");
+    probe_text_add_bytes(&to, read, (size_t)(read_divide(read) - read));
+    probe_text_format(&to, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
 }
 
 void probe_request_version_url(const struct probe_params *params, const char *version,

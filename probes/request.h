@@ -17,14 +17,29 @@
 
 /* The steps of an attempt; the first one is 0 of every type, and most have only that. */
 enum probe_request_step {
-    PROBE_REQUEST_PING,   /* of a registry: /v2/: is it one? Of s3: the read */
-    PROBE_REQUEST_READ,   /* of a registry: a manifest or a blob: does its storage answer? */
-    PROBE_REQUEST_TOKEN,  /* of a registry: a token, from the server that its challenge names */
-    PROBE_REQUEST_HEALTH, /* of a registry: its debug server's word */
-    PROBE_REQUEST_WRITE,  /* of s3 */
-    PROBE_REQUEST_FORGET, /* of s3: delete what was written, where nothing is to be left */
+    PROBE_REQUEST_PING,     /* of a registry: /v2/: is it one? Of s3: the read */
+    PROBE_REQUEST_READ,     /* of a registry: a manifest or a blob: does its storage answer? */
+    PROBE_REQUEST_TOKEN,    /* of a registry: a token, from the server that its challenge names */
+    PROBE_REQUEST_HEALTH,   /* of a registry: its debug server's word */
+    PROBE_REQUEST_WRITE,    /* of s3 */
+    PROBE_REQUEST_FORGET,   /* of s3: delete what was written, where nothing is to be left */
+    PROBE_REQUEST_IMAGE,    /* of a pull: a manifest that an index names */
+    PROBE_REQUEST_BLOB,     /* of a pull */
+    PROBE_REQUEST_REDIRECT, /* of a pull: the blob, where the last answer says that it is */
     PROBE_REQUEST_STEPS,
 };
+
+bool probe_request_is_pull(unsigned step);
+
+/* "repository:tag" or "repository@digest", also of a probe that names none. */
+const char *probe_request_read(const struct probe_params *params);
+
+/* server_name, or else the host of the url, without brackets. */
+void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
+
+/* The URL of the IMAGE or BLOB with this digest, in the repository that is read. */
+void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
+                            char url[PROBE_REQUEST_BYTES]);
 
 /* A read that names a digest asks for a blob, without its content. */
 bool probe_request_is_blob(const struct probe_params *params);

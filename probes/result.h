@@ -44,6 +44,16 @@ enum probe_fault {
     PROBE_FAULT_WAITS,  /* it answers, and a read does not end */
 };
 
+/* In the way of a pull from a registry that answers. Nodes tell each other these numbers. */
+enum probe_obstacle {
+    PROBE_OBSTACLE_NONE,
+    PROBE_OBSTACLE_BLOB,     /* the registry does not hand it out */
+    PROBE_OBSTACLE_REDIRECT, /* nor does the server that it redirects to */
+    PROBE_OBSTACLE_LOOPBACK, /* it redirects clients to themselves */
+    PROBE_OBSTACLE_NAME,     /* its certificate is not for what clients call it */
+    PROBE_OBSTACLES,
+};
+
 /* Whether a store can be read, or written to. */
 enum probe_ability {
     PROBE_ABILITY_UNKNOWN,

@@ -96,15 +96,16 @@ static bool judge_broken(const struct probe_facts *facts, struct probe_verdict *
 
 /*
  * Whether the judge of its type knows better what it means that a transfer broke off: the token
- * server is not the registry, a write that was cut may have happened, a neighbour without echo may
- * answer ARP.
+ * server is not the registry, nor is that of a blob, a write that was cut may have happened, a
+ * neighbour without echo may answer ARP.
  */
 static bool is_judged_by_type(const struct probe_facts *facts)
 {
     if (facts->transfer == PROBE_TRANSFER_DONE || facts->by_arp)
         return true;
     if (facts->params->type == PROBE_TYPE_REGISTRY)
-        return facts->step == PROBE_REQUEST_TOKEN;
+        return facts->step == PROBE_REQUEST_TOKEN ||
+               (probe_request_is_pull(facts->step) && facts->transfer != PROBE_TRANSFER_OURS);
     return facts->params->type == PROBE_TYPE_S3 &&
            (facts->step == PROBE_REQUEST_FORGET ||
             (facts->step == PROBE_REQUEST_WRITE && facts->transfer != PROBE_TRANSFER_OURS));

@@ -9,6 +9,7 @@
 #include "probes/json.h"
 #include "probes/message.h"
 #include "probes/reply.h"
+#include "probes/target.h"
 
 /* How the transfer ended. */
 enum probe_transfer {
@@ -75,6 +76,12 @@ struct probe_web {
     /* The second one, which wrote. */
     int64_t write_ns;
     char version[PROBE_REPLY_VERSION_BYTES]; /* "": the bucket does not keep it */
+    /* A pull. */
+    enum probe_json_part part;            /* to be asked for next, */
+    char digest[PROBE_JSON_DIGEST_BYTES]; /* by this name */
+    struct probe_target target;           /* of the last redirect */
+    unsigned redirects;                   /* followed */
+    bool is_misnamed; /* the certificate of the last handshake, in this attempt or before */
     /* The result of the search in the body of this step. */
     enum probe_web_body body;
     char found[PROBE_JSON_TEXT_BYTES];
@@ -112,6 +119,7 @@ struct probe_verdict {
     char text[PROBE_TEXT_BYTES];
     size_t cause_at; /* in the text: where the words of the cause begin */
     enum probe_fault fault;
+    enum probe_obstacle obstacle;
     bool answered; /* by a server; what follows is its word */
     bool shallow;
     unsigned next; /* the step to ask, if this is no verdict yet */

@@ -174,6 +174,8 @@ static bool judge_read(const struct probe_facts *facts, struct probe_verdict *ve
 
     if (is_asked(facts) && facts->params->debug_url[0] != '\0')
         return go_on(verdict, PROBE_REQUEST_HEALTH);
+    if (is_asked(facts) && facts->params->pull)
+        return probe_verdict_pull_begin(facts, verdict);
     if (is_asked(facts)) {
         add_answer(facts, verdict);
         return probe_outcome_success(verdict, "");
@@ -189,6 +191,8 @@ static bool judge_read(const struct probe_facts *facts, struct probe_verdict *ve
 /* 200 and {}, or 503 and {"CHECK":"ERROR"}. */
 static bool judge_health(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
+    if (facts->reply->status == 200 && facts->params->pull)
+        return probe_verdict_pull_begin(facts, verdict);
     if (facts->reply->status == 200)
         return probe_outcome_success(verdict, "200 in %jd, read and /debug/health",
                                      facts->spent_ns);
@@ -197,8 +201,10 @@ static bool judge_health(const struct probe_facts *facts, struct probe_verdict *
                                  "the read is well, /debug/health says %d", facts->reply->status);
 }
 
-bool probe_verdict_registry_judge(const struct probe_facts *facts, struct probe_verdict *verdict)
+static bool judge_step(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
+    if (probe_request_is_pull(facts->step))
+        return probe_verdict_pull_judge(facts, verdict);
     switch (facts->step) {
     case PROBE_REQUEST_PING:
         return judge_ping(facts, verdict);
@@ -209,4 +215,13 @@ bool probe_verdict_registry_judge(const struct probe_facts *facts, struct probe_
     default:
         return judge_read(facts, verdict);
     }
+}
+
+bool probe_verdict_registry_judge(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    if (!judge_step(facts, verdict))
+        return false;
+    if (facts->params->pull)
+        probe_verdict_pull_name(facts, verdict);
+    return true;
 }

@@ -25,4 +25,9 @@ probe_verdict_judge_type probe_verdict_registry_judge;
 probe_verdict_judge_type probe_verdict_store_minio;
 probe_verdict_judge_type probe_verdict_store_s3;
 
+/* For a registry probe that pulls: after its read, after each further step, and on its verdict. */
+probe_verdict_judge_type probe_verdict_pull_begin;
+probe_verdict_judge_type probe_verdict_pull_judge;
+void probe_verdict_pull_name(const struct probe_facts *facts, struct probe_verdict *verdict);
+
 #endif

@@ -6,12 +6,14 @@
  * It holds the credentials that the parameters name, and a registry's token as long as that is
  * good. Both are wiped when they are not needed any more.
  */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/certificate.h"
 #include "probes/credential.h"
 #include "probes/http.h"
 #include "probes/request.h"
@@ -34,6 +36,7 @@ struct web {
     struct probe_web known;
     struct probe_credential credential; /* if `known.access` is HELD */
     struct token *token;                /* NULL: the parameters have no use for one */
+    char *location;                     /* of the last redirect; NULL: the probe does not pull */
     bool has_pattern;
     regex_t pattern;
     char why[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
@@ -119,12 +122,63 @@ static enum probe_web_body judge_harbor(struct web *web, const struct probe_repl
         probe_json_harbor(reply->whole, reply->whole_bytes, web->asker.params, web->known.found));
 }
 
+/*
+ * Looked at after the handshake, for a registry logs each one that is broken off. A probe that knows
+ * only an address cannot tell which name leads clients there, so any name will do.
+ */
+static void look_at_certificate(struct web *web)
+{
+    const char *const pem = probe_http_certificate(web->http);
+    char host[PROBE_HOST_BYTES];
+    uint8_t address[16];
+
+    if (pem == NULL)
+        return;
+    probe_request_host(web->asker.params, host);
+    const size_t bytes = inet_pton(AF_INET, host, address) == 1    ? 4
+                         : inet_pton(AF_INET6, host, address) == 1 ? 16
+                                                                   : 0;
+    const struct certificate_host wanted = {bytes == 0 ? host : NULL, address, bytes};
+    web->known.is_misnamed = certificate_lacks(pem, strlen(pem), &wanted);
+}
+
+static void take_part(struct web *web, const struct probe_reply *reply)
+{
+    const char *const named = strchr(web->asker.params->read, '@');
+    struct probe_web *const known = &web->known;
+
+    known->part = PROBE_JSON_NO_PART;
+    if (named != NULL && reply->status < 400) {
+        known->part = PROBE_JSON_BLOB;
+        (void)snprintf(known->digest, sizeof(known->digest), "%s", named + 1);
+    } else if (reply->status == 200) {
+        known->part = probe_json_manifest(reply->whole, reply->whole_bytes, known->digest);
+    }
+}
+
+static void search_pull(struct web *web, const struct probe_reply *reply)
+{
+    if (web->step == PROBE_REQUEST_PING || web->step == PROBE_REQUEST_READ ||
+        web->step == PROBE_REQUEST_IMAGE || web->step == PROBE_REQUEST_BLOB)
+        look_at_certificate(web);
+    if (web->step == PROBE_REQUEST_READ || web->step == PROBE_REQUEST_IMAGE) {
+        take_part(web, reply);
+    } else if (probe_request_is_pull(web->step) && reply->status / 100 == 3) {
+        const char *const location = probe_http_location(web->http);
+
+        web->known.target = probe_target_judge(web->asker.params, location);
+        (void)snprintf(web->location, PROBE_TARGET_URL_BYTES, "%s", location);
+    }
+}
+
 /* Tokens, patterns and JSON need libraries, which the pure verdict cannot call. */
 static void search_answer(struct web *web, struct monotime now)
 {
     const struct probe_reply *const reply = probe_http_reply(web->http);
     const struct probe_params *const params = web->asker.params;
 
+    if (params->pull)
+        search_pull(web, reply);
     if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
         web->known.body = judge_harbor(web, reply);
     if (params->type == PROBE_TYPE_HTTP && reply->whole != NULL)
@@ -178,7 +232,8 @@ static enum probe_http_proof proof_of(const struct web *web)
         return type == PROBE_TYPE_S3 ? PROBE_HTTP_SIGNED : PROBE_HTTP_BASIC;
     if (web->step == PROBE_REQUEST_TOKEN)
         return PROBE_HTTP_BASIC;
-    if (web->step != PROBE_REQUEST_READ || scheme == PROBE_SCHEME_NONE)
+    if (web->step == PROBE_REQUEST_PING || web->step == PROBE_REQUEST_HEALTH ||
+        scheme == PROBE_SCHEME_NONE)
         return PROBE_HTTP_ANONYMOUS;
     return scheme == PROBE_SCHEME_BASIC ? PROBE_HTTP_BASIC : PROBE_HTTP_BEARER;
 }
@@ -209,8 +264,9 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
 
     web->step = step;
     if (step == PROBE_REQUEST_PING) {
-        web->known =
-            (struct probe_web){.access = web->known.access, .token = token_state(web->token, now)};
+        web->known = (struct probe_web){.access = web->known.access,
+                                        .token = token_state(web->token, now),
+                                        .is_misnamed = web->known.is_misnamed};
         web->attempt_started = now;
     }
     if (web->why[0] != '\0')
@@ -223,13 +279,19 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
          * Without tls_verify the registry alone is trusted unseen, not every server that it names.
          */
         call.verify = !probe_request_is_own(asker->params, web->url);
+    } else if (step == PROBE_REQUEST_REDIRECT) {
+        web->known.redirects++;
+        call.url = web->location;
+        call.is_foreign = web->known.target.kind != PROBE_TARGET_OWN;
+    } else if (probe_request_is_pull(step)) {
+        probe_request_part_url(asker->params, step, web->known.digest, web->url);
     } else if (step == PROBE_REQUEST_FORGET) {
         probe_request_version_url(asker->params, web->known.version, web->url);
     } else {
         probe_request_url(asker->params, step, web->url);
     }
     call.method = method_of(web);
-    call.proof = proof_of(web);
+    call.proof = call.is_foreign ? PROBE_HTTP_ANONYMOUS : proof_of(web);
     return probe_http_start(web->http, &call, now);
 }
 
@@ -256,6 +318,7 @@ static void close_web(struct probe_asker *asker, struct monotime now)
     probe_credential_wipe(&web->credential);
     drop_token(web->token);
     free(web->token);
+    free(web->location);
     if (web->has_pattern)
         regfree(&web->pattern);
 }
@@ -308,6 +371,11 @@ static int open_web(struct probe_asker *asker)
     if (params->type == PROBE_TYPE_REGISTRY && params->credentials[0] != '\0') {
         web->token = calloc(1, sizeof(*web->token));
         if (web->token == NULL)
+            return -ENOMEM;
+    }
+    if (params->pull) {
+        web->location = calloc(1, PROBE_TARGET_URL_BYTES);
+        if (web->location == NULL)
             return -ENOMEM;
     }
     return probe_http_new(asker, handle_ended, &web->http);

@@ -84,6 +84,9 @@ static void probe(struct trouble_report *report, const struct probe_state *probe
                            probe->params.name, probe_type_name((enum probe_type)probe->params.type),
                            probe_scope_name((enum probe_scope)probe->params.scope),
                            trouble_report_since(probe->changed.ns, report->now, ago), probe->text);
+    else if (probe->obstacle != PROBE_OBSTACLE_NONE)
+        trouble_report_add(report, TROUBLE_DEGRADED, look, "pulls may fail: probe %s: %s",
+                           probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
              monotime_since(report->world->started, report->now) > PROBE_UNKNOWN_S * NS_PER_S &&
              !is_other_store(report, probe))
@@ -237,6 +240,22 @@ static void idle_registry(struct trouble_report *report, const struct world_regi
                            status->detail);
 }
 
+/* The registry answers at its address, and a pull gets no further. False: no node says so. */
+static bool obstacle(struct trouble_report *report, const struct world_registry *registry,
+                     const struct probe_state *own, enum world_clients seen)
+{
+    const bool is_down = seen == WORLD_CLIENTS_NONE;
+    char look[128];
+
+    if (!own || own->obstacle == PROBE_OBSTACLE_NONE)
+        return false;
+    snprintf(look, sizeof(look), "reghactl show probes %s", registry->settings.clients);
+    trouble_report_add(report, is_down ? TROUBLE_DOWN : TROUBLE_DEGRADED, look,
+                       "pulls from registry %s %s at its virtual address: %s",
+                       registry->settings.params.name, is_down ? "fail" : "may fail", own->text);
+    return true;
+}
+
 /* The holder cannot see that its address reaches nobody; the others can. */
 static void clients(struct trouble_report *report, const struct world_registry *registry)
 {
@@ -248,6 +267,8 @@ static void clients(struct trouble_report *report, const struct world_registry *
     const enum world_clients seen =
         world_clients_judge(report->world, registry, report->now, names);
 
+    if (obstacle(report, registry, own, seen) && seen == WORLD_CLIENTS_NONE)
+        return;
     if (seen != WORLD_CLIENTS_NONE && seen != WORLD_CLIENTS_SOME)
         return;
     snprintf(look, sizeof(look), "reghactl show probes %s%s", registry->settings.clients,

@@ -40,6 +40,8 @@ static void note(struct derive *derive, const struct probe_params *probe,
         if (derive_is_set(derive, (const char *)ready + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
             derive_note(derive, probe, key->name, ready->name);
+    if (probe->pull)
+        derive_note(derive, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
         derive_note(derive, probe, "server_name", ready->name);
     for (size_t at = 0; at < sizeof(keys) / sizeof(keys[0]); at++)
@@ -62,6 +64,7 @@ static void add(struct derive *derive, struct settings_registry *registry)
     memcpy(registry->clients, probe.name, sizeof(registry->clients));
     if (derive_is_probe(derive, probe.name))
         return;
+    probe.pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;
     probe.interval_ns = INTERVAL_NS;
     probe.timeout_ns = ready->timeout_ns;

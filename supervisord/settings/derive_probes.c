@@ -400,7 +400,7 @@ static void choose_read(const struct addition *addition, struct probe_params *pr
     const char *silence = find_silence(facts);
     const char *path = "";
 
-    if (facts->letsencrypt && !silence)
+    if (facts->tls && !silence)
         memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
     if (silence) {
         probe->type = PROBE_TYPE_TCP;

@@ -226,7 +226,9 @@ static void take_tls(struct work *work)
     facts->client_certificates = facts->tls && find(work, REGISTRY_MEANS_CLIENT_CA);
     while ((name = registry_reading_next(&work->reading, REGISTRY_MEANS_NAME, name)))
         take_server_name(work, name->text);
-    if (url_parse(registry_reading_text(&work->reading, REGISTRY_MEANS_HOST), &url) == URL_FINE)
+    /* At another port stands a proxy, which may have a certificate of its own. */
+    if (url_parse(registry_reading_text(&work->reading, REGISTRY_MEANS_HOST), &url) == URL_FINE &&
+        (facts->letsencrypt || url.port == facts->port))
         take_server_name(work, url.host);
     snprintf(facts->certificate, sizeof(facts->certificate), "%.255s",
              registry_reading_text(&work->reading, REGISTRY_MEANS_CERTIFICATE));

@@ -46,6 +46,8 @@ const struct key settings_keys_probe[] = {
      KEY_RULE("regha/any:latest, of a registry probe"),
      KEY_HELP("repository:tag of the manifest or repository@digest of the blob to ask for, of a "
               "registry probe only")},
+    {"pull", KEY_BOOL(probe_params, pull), KEY_RULE("false, of a registry probe"), KEY_QUIET,
+     KEY_HELP("whether to go on to a blob as a client does, of a registry probe only")},
     {"debug_url", KEY_TEXT(probe_params, debug_url), KEY_RULE("none"), KEY_QUIET,
      KEY_HELP("the registry's debug server, whose /debug/health must be well, too, of a registry "
               "probe only")},

@@ -66,7 +66,7 @@ static void check(const struct probe_facts *facts, const struct probe_verdict *v
     assert(verdict->outcome == PROBE_OUTCOME_SUCCESS || verdict->reason != PROBE_REASON_NONE);
     /* A registry answers, whatever its token server does; a write is one, whatever becomes of it. */
     assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->shallow ||
-           facts->step == PROBE_REQUEST_FORGET ||
+           verdict->obstacle != PROBE_OBSTACLE_NONE || facts->step == PROBE_REQUEST_FORGET ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));
     assert(memchr(verdict->server_status, '\0', sizeof(verdict->server_status)) != NULL);
     assert(verdict->write_quorum >= 0 && verdict->read_quorum >= 0);
@@ -82,6 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const struct probe_params params = {
         .type = types[bytes[0] % sizeof(types)],
         .check = bytes[1] % (PROBE_CHECK_MAINTENANCE + 1),
+        .pull = bytes[3] & 0x80,
         .status_count = 1,
         .status = {{200, 299}},
         .timeout_ns = NS_PER_S,
@@ -98,6 +99,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .read_code = "NoSuchKey",
         .version = {(char)(bytes[4] & 1)},
         .found = "found",
+        .part = bytes[0] / 8 % (PROBE_JSON_BLOB + 1),
+        .target = {bytes[0] / 64, {(char)bytes[4]}},
+        .redirects = bytes[2] / 16,
     };
     struct probe_state state = {.params = params};
     struct probe_reply reply = {.status = 0};
@@ -110,9 +114,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                           .age_ns = bytes[4] * NS_PER_S};
     const struct probe_facts facts = {
         .params = &params,
-        .step = params.type == PROBE_TYPE_REGISTRY ? bytes[1] % PROBE_REQUEST_WRITE
-                : params.type == PROBE_TYPE_S3     ? steps[bytes[1] % sizeof(steps)]
-                                                   : 0,
+        .step = params.type == PROBE_TYPE_REGISTRY
+                    ? bytes[1] % (params.pull ? PROBE_REQUEST_STEPS : PROBE_REQUEST_WRITE)
+                : params.type == PROBE_TYPE_S3 ? steps[bytes[1] % sizeof(steps)]
+                                               : 0,
         .transfer = bytes[2] % (PROBE_TRANSFER_OTHER + 1),
         .stage = bytes[3] % (PROBE_STAGE_FILE + 1),
         .spent_ns = NS_PER_MS,

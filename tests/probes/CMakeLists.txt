@@ -5,6 +5,7 @@ foreach(file challenge echo health locator params redis_reply reply request sche
 endforeach()
 regha_test(probes/credential probe_credential base)
 regha_test(probes/json probe_json)
+regha_test(probes/verdict_pull probes_pure probe_json)
 regha_test(probes/http_end probes)
 regha_test(probes/http_trust probes PkgConfig::CURL)
 target_link_options(probes_http_trust_test PRIVATE -Wl,--wrap=curl_version_info,--wrap=curl_easy_setopt)
@@ -23,6 +24,9 @@ set_tests_properties(lab/probes_plain PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77
 set_tests_properties(lab/probes_real PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS plain)
 add_test(NAME lab/probes_web COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/web_test.py $<TARGET_FILE:probes_print>)
+add_test(NAME lab/probes_pull COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/pull_test.py $<TARGET_FILE:probes_print>)
+set_tests_properties(lab/probes_pull PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS sanitized)
 set_tests_properties(lab/probes_web PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS plain)
 # These judge how long callbacks take: other tests would be in the way.
 set_tests_properties(lab/probes_real lab/probes_web probes/set PROPERTIES RUN_SERIAL TRUE)

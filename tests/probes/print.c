@@ -117,6 +117,8 @@ static int set_key(struct probe_params *params, const char *key, const char *val
         return duration_parse(value, &params->file.max_age_ns);
     if (strcmp(key, "mount") == 0)
         params->file.mount = strcmp(value, "true") == 0;
+    else if (strcmp(key, "pull") == 0)
+        params->pull = strcmp(value, "true") == 0;
     else if (strcmp(key, "tls_verify") == 0)
         params->tls_verify = strcmp(value, "true") == 0;
     else

@@ -99,7 +99,7 @@ class Stage:
         shutil.rmtree(self.folder)
 
 
-def ask(method, url, body=None, headers=(), seconds=5):
+def ask(method, url, body=None, headers=(), seconds=30):
     request = urllib.request.Request(url, data=body, method=method, headers=dict(headers))
     try:
         with urllib.request.urlopen(request, timeout=seconds) as answer:

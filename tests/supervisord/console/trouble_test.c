@@ -381,6 +381,19 @@ static void test_clients_are_not_served(void **state)
     expect_trouble(0, NULL);
 }
 
+static void test_obstacle_of_pulls(void **state)
+{
+    struct probe_state *own = &fixture.probes.states[2];
+
+    (void)state;
+    world_fixture_init_well(&fixture);
+    own->obstacle = PROBE_OBSTACLE_NAME;
+    snprintf(own->text, sizeof(own->text), "the cause");
+    expect_trouble(1, "pulls may fail: probe minio-read: the cause");
+    memcpy(fixture.registries[0].settings.clients, own->params.name, PROBE_NAME_BYTES);
+    expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
+}
+
 /* Each way in which an interface cannot carry adverts has its words; and nobody holds the address. */
 static void test_reason_of_no_part(void **state)
 {
@@ -609,6 +622,7 @@ int main(void)
         cmocka_unit_test(test_launcher_is_away),
         cmocka_unit_test(test_storage_is_unreadable),
         cmocka_unit_test(test_clients_are_not_served),
+        cmocka_unit_test(test_obstacle_of_pulls),
         cmocka_unit_test(test_reason_of_no_part),
         cmocka_unit_test(test_certificate_ends),
         cmocka_unit_test(test_peers),

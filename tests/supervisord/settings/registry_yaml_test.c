@@ -216,6 +216,8 @@ static void test_server_names(void **state)
         {"host: 'https://10.0.0.1', tls: {letsencrypt: {cachefile: /x}}", "", true},
         {"host: 'a b', tls: {letsencrypt: {cachefile: /x, hosts: [a/b]}}", "", true},
         {"tls: {letsencrypt: {cachefile: '', email: a@b}}", "", false},
+        {"host: 'https://e.f:5000'", "e.f", false},
+        {"host: 'https://proxy.f'", "", false},
     };
     char text[512];
 

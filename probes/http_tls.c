@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/http_tls.h"
+
+#include <errno.h>
+#include <string.h>
+
+/*
+ * Without a ca_file those that libcurl was built to trust. Where it has a folder of them, as on Debian, it
+ * finds one by a hash of its name there, and need not parse a bundle of a hundred and more; the RHEL family
+ * has nothing but a bundle.
+ */
+static bool set_authorities(CURL *easy, const char *ca_file)
+{
+    const char *const folder = curl_version_info(CURLVERSION_NOW)->capath;
+
+    if (ca_file[0] == '\0' && folder == NULL)
+        return true;
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file[0] != '\0' ? ca_file : NULL) ==
+               CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_CAPATH, ca_file[0] != '\0' ? NULL : folder) == CURLE_OK;
+}
+
+int probe_http_tls_open(CURL *easy, const struct probe_params *params)
+{
+    if (params->pull) {
+        curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
+        /* A resumed session shows no certificate. */
+        curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    }
+    return set_authorities(easy, params->ca_file) ? probe_http_tls_show(easy, params, true)
+                                                  : -ENOMEM;
+}
+
+/* libcurl reads the files at each new connection, so that renewed ones are noticed. */
+int probe_http_tls_show(CURL *easy, const struct probe_params *params, bool is_shown)
+{
+    const char *const key = params->key_file[0] != '\0' ? params->key_file : params->cert_file;
+
+    if (params->cert_file[0] == '\0')
+        return 0;
+    if (curl_easy_setopt(easy, CURLOPT_SSLCERT, is_shown ? params->cert_file : NULL) != CURLE_OK)
+        return -ENOMEM;
+    return curl_easy_setopt(easy, CURLOPT_SSLKEY, is_shown ? key : NULL) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+const char *probe_http_tls_certificate(CURL *easy)
+{
+    struct curl_certinfo *chain = NULL;
+
+    if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain == NULL ||
+        chain->num_of_certs < 1)
+        return NULL;
+    for (const struct curl_slist *line = chain->certinfo[0]; line != NULL; line = line->next)
+        if (strncmp(line->data, "Cert:", strlen("Cert:")) == 0)
+            return line->data + strlen("Cert:");
+    return NULL;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * http_tls - the certificates of a handle of libcurl: those it trusts, shows and was shown.
+ */
+#ifndef PROBES_HTTP_TLS_H
+#define PROBES_HTTP_TLS_H
+
+#include "base/curl_options.h"
+#include "probes/params.h"
+
+/* Returns 0 or -ENOMEM. */
+int probe_http_tls_open(CURL *easy, const struct probe_params *params);
+
+/* Whether the next requests show the probe's own certificate. Returns 0 or -ENOMEM. */
+int probe_http_tls_show(CURL *easy, const struct probe_params *params, bool is_shown);
+
+/* The server's as PEM, for a probe that pulls; NULL: the last request made no handshake. */
+const char *probe_http_tls_certificate(CURL *easy);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The input as a manifest, a redirect and a certificate: a digest is safe in a URL, and only the
+ * registry's own server is taken for it.
+ */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/certificate.h"
+#include "probes/json.h"
+#include "probes/target.h"
+
+#define OWN "https://h:5000"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .url = OWN};
+    static const uint8_t address[] = {192, 0, 2, 9};
+    const char *const input = (const char *)bytes;
+    char digest[PROBE_JSON_DIGEST_BYTES];
+    char *const url = strndup(input, size);
+
+    assert(url != NULL);
+    if (probe_target_judge(&params, url).kind == PROBE_TARGET_OWN)
+        assert(strncmp(url, OWN, strlen(OWN)) == 0 && strchr("/?#", url[strlen(OWN)]));
+    free(url);
+    (void)probe_json_manifest(input, size, digest);
+    assert(digest[strspn(digest, "sh:0123456789abcdef")] == '\0');
+    (void)certificate_lacks(input, size, &(struct certificate_host){"a.b.c", address, 4});
+    return 0;
+}

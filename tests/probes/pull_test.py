@@ -1,0 +1,122 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Probes that pull: from real registries on a real MinIO, with redirects, a password and TLS.
+
+pull_test.py PRINT runs in a network namespace of its own (root), and prints a line per claim. Exit status 1: a claim
+failed; 77: skipped, with the reason.
+"""
+import json, os, signal, ssl, subprocess, sys
+
+from real_test import ACCOUNT, SKIPPED, Failed, Printer, Stage, ask, push_nothing
+from web_test import Server, authority, crypt, issued, secret, signed
+
+import minio, registry
+
+HERE = "192.0.2.1"  # no loopback address, as a virtual one is none
+PULL = "type=registry pull=true read=library/any tls_verify=false interval=300ms timeout=20s"
+IMAGE, INDEX = (f"application/vnd.docker.distribution.manifest.{kind}v2+json" for kind in ("", "list."))
+
+
+def serve(stage, port, store=HERE, storage=(), http=(), **more):
+    user, password = ACCOUNT.values()
+    s3 = {"region": "us-east-1", "regionendpoint": f"http://{store}:9000", "bucket": "registry", "secure": False,
+          "accesskey": user, "secretkey": password, "forcepathstyle": True}
+    path = stage.folder / f"{port}.yml"
+    path.write_text(json.dumps({"version": "0.1", "log": {"level": "warn", "accesslog": {"disabled": True}},
+                                "storage": {"s3": s3, "maintenance": {"uploadpurging": {"enabled": False}}, **dict(storage)},
+                                "http": {"addr": f":{port}", "secret": "s", **dict(http)}, **more}))
+    stage.spawn(str(port), registry.Registry().path, "serve", str(path), OTEL_TRACES_EXPORTER="none")
+
+
+def fill(stage, program):
+    """MinIO with an image, and an index of it."""
+    secret(stage, "store", *ACCOUNT.values())
+    stage.spawn("minio", program, "server", "--quiet", "--address", ":9000", str(stage.folder / "drive"), **ACCOUNT)
+    serve(stage, 5000)
+    printer = Printer(stage.program, f"name=empty url=http://{HERE}:5000 {PULL}", "name=store type=s3 bucket=registry "
+                      f"url=http://{HERE}:9000 read_key=a credentials=store interval=300ms timeout=20s")
+    printer.wait("store", "MinIO serves", 90, text="NoSuchBucket")
+    signed("PUT", "registry")
+    printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="no blob of library/any")
+    printer.stop()
+    push_nothing(f"http://{HERE}:5000")
+    manifests = f"http://{HERE}:5000/v2/library/any/manifests"
+    _, head = ask("HEAD", f"{manifests}/latest", headers={"Accept": IMAGE})
+    first = {"mediaType": IMAGE, "digest": head["Docker-Content-Digest"], "size": int(head["Content-Length"]),
+             "platform": {"architecture": "amd64", "os": "linux"}}
+    ask("PUT", f"{manifests}/index", json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [first]}).encode(),
+        {"Content-Type": INDEX})
+
+
+def guarded(stage):
+    """Port 5003 wants a password and a certificate, and redirects to a server that notes what it is shown."""
+    ours = authority(stage, "ours")
+    key, pem = issued(stage, "server", ours, f"subjectAltName=DNS:registry.example,IP:{HERE}\n")
+    client_key, client_pem = issued(stage, "client", ours, "extendedKeyUsage=clientAuth\n")
+    context, shown = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), set()
+    context.load_cert_chain(pem, key)
+    context.load_verify_locations(ours[1])
+    context.verify_mode = ssl.CERT_OPTIONAL
+
+    def answer(request):
+        shown.add((request.headers["Authorization"], bool(request.connection.getpeercert())))
+        return 200, {}, b"{}"
+
+    Server(answer, HERE, 8443, context)
+    secret(stage, "puller", "puller", "word")
+    passwords = stage.folder / "htpasswd"
+    passwords.write_text(f"puller:{crypt.crypt('word', crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=2 ** 4))}\n")
+    tls = {"certificate": str(pem), "key": str(key)}
+    serve(stage, 5002, storage={"redirect": {"disable": True}}, http={"tls": tls})
+    serve(stage, 5003, http={"tls": {**tls, "clientcas": [str(ours[1])]}},
+          auth={"htpasswd": {"realm": "lab", "path": str(passwords)}},
+          middleware={"storage": [{"name": "redirect", "options": {"baseurl": f"https://{HERE}:8443"}}]})
+    return f"credentials=puller cert_file={client_pem} key_file={client_key}", shown
+
+
+def pulls(stage):
+    serve(stage, 5001, "127.0.0.1")
+    proofs, shown = guarded(stage)
+    rows = [("redirect", "http", 5000, "", "up", f"with a blob from {HERE}:9000"),
+            ("index", "http", 5000, "read=library/any:index", "up", f"with a blob from {HERE}:9000"),
+            ("loopback", "http", 5001, "", "down", "redirected to 127.0.0.1:9000: that is the client itself"),
+            ("address", "https", 5002, "", "up", "with a blob"),
+            ("name", "https", 5002, "server_name=registry.example", "up", "with a blob"),
+            ("other-name", "https", 5002, "server_name=other.example", "up", "no subjectAltName for other.example"),
+            ("guarded", "https", 5003, proofs, "up", f"with a blob from {HERE}:8443")]
+    printer = Printer(stage.program, *(f"name={name} url={scheme}://{HERE}:{port} {PULL} {more}"
+                                       for name, scheme, port, more, _, _ in rows))
+    for name, *_, health, text in rows + rows[-2:]:  # the last ones again, on connections that are open
+        printer.wait(name, name, 60, health=health, text=text)
+    logged = (stage.folder / "5002.log").read_text()
+    printer.stop()
+    if shown != {(None, False)}:
+        raise Failed(f"the server of a redirect was shown (password, certificate): {shown}")
+    if logged:
+        raise Failed(f"the registry logs of the probes: {logged}")
+    print("  ok a redirect gets no credentials, and the registry logs nothing")
+
+
+def main():
+    program = minio.find() if os.geteuid() == 0 else None
+    if program is None:
+        print("skipped: needs root and MinIO")
+        return 1 if os.environ.get("CI") == "true" else SKIPPED
+    if "--inside" not in sys.argv:
+        os.execv("/usr/bin/unshare", ["unshare", "--net", "--", sys.executable, *sys.argv, "--inside"])
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    subprocess.run(["/usr/sbin/ip", "-batch", "-"], input=f"link set lo up\naddress add {HERE}/32 dev lo\n", text=True, check=True)
+    stage = Stage(sys.argv[1])
+    try:
+        fill(stage, program)
+        pulls(stage)
+    except Failed as failed:
+        print(f"FAILED {failed}")
+        return 1
+    finally:
+        stage.clean()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A pull: the part that is asked for, where redirects lead, and which obstacles are failures. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "probes/health.h"
+#include "probes/request.h"
+#include "probes/verdict.h"
+
+#define HEX   "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+#define STORE "https://s3.example/b?Signature=secret"
+#define DONE  PROBE_TRANSFER_DONE
+
+static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY,
+                                           .url = "https://192.0.2.1:5000",
+                                           .pull = true,
+                                           .timeout_ns = NS_PER_S,
+                                           .rise = 1,
+                                           .fall = 2};
+
+static void test_parts(void **unused)
+{
+    static const struct {
+        const char *body;
+        enum probe_json_part part;
+    } rows[] = {
+        {"{\"config\":{\"digest\":\"sha256:" HEX "\"}}", PROBE_JSON_BLOB},
+        {"{\"manifests\":[{\"digest\":\"sha512:" HEX HEX "\"}]}", PROBE_JSON_IMAGE},
+        {"{\"config\":{\"digest\":\"sha256:" HEX "/../x\"}}", PROBE_JSON_NO_PART},
+        {"{\"config\":{\"digest\":\"sha512:" HEX "\"}}", PROBE_JSON_NO_PART},
+        {"{\"config\":null,\"manifests\":[]}", PROBE_JSON_NO_PART},
+        {"{\"config\":", PROBE_JSON_NO_PART},
+    };
+    char digest[PROBE_JSON_DIGEST_BYTES];
+
+    (void)unused;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+        if (probe_json_manifest(rows[at].body, strlen(rows[at].body), digest) != rows[at].part)
+            fail_msg("%s", rows[at].body);
+}
+
+static void test_targets(void **unused)
+{
+    static const struct {
+        const char *url;
+        enum probe_target_kind kind;
+    } rows[] = {
+        {"https://192.0.2.1:5000/x", PROBE_TARGET_OWN},
+        {"http://192.0.2.1:5000/x", PROBE_TARGET_FOREIGN},
+        {"https://192.0.2.1/x", PROBE_TARGET_FOREIGN},
+        {"https://192.0.2.1:5000@other.example/", PROBE_TARGET_NONE},
+        {"http://127.0.1.1:9000/", PROBE_TARGET_LOOPBACK},
+        {"http://[::1]/", PROBE_TARGET_LOOPBACK},
+        {"http://localhost?a", PROBE_TARGET_LOOPBACK},
+        {"http://localhost.example/", PROBE_TARGET_FOREIGN},
+        {"http://127.example/", PROBE_TARGET_FOREIGN},
+        {"file:///x", PROBE_TARGET_NONE},
+        {"http:///x", PROBE_TARGET_NONE},
+    };
+
+    (void)unused;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+        if (probe_target_judge(&params, rows[at].url).kind != rows[at].kind)
+            fail_msg("%s", rows[at].url);
+}
+
+static const struct {
+    const char *place;
+    enum probe_transfer transfer;
+    int status;
+    const char *body;
+    bool fails;
+    enum probe_obstacle obstacle;
+    const char *text;
+} ends[] = {
+    {STORE, DONE, 200, "", false, PROBE_OBSTACLE_NONE, "with a blob from s3.example"},
+    {"", DONE, 404, "", false, PROBE_OBSTACLE_BLOB, "but not its blob: 404"},
+    {"", DONE, 500, "", true, PROBE_OBSTACLE_BLOB, "but not its blob: 500"},
+    {"", DONE, 307, "", false, PROBE_OBSTACLE_BLOB, "307 without a place"},
+    {STORE, DONE, 403, "<Code>AccessDenied<", false, PROBE_OBSTACLE_REDIRECT, "403, AccessDenied"},
+    {STORE, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_OBSTACLE_REDIRECT, "NotMatch"},
+    {STORE, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_OBSTACLE_REDIRECT, "no answer in 1 s"},
+    {STORE, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_OBSTACLE_REDIRECT, "s3.example: detail"},
+    {STORE, DONE, 302, "", true, PROBE_OBSTACLE_REDIRECT, "the redirects do not end"},
+    {"http://[::1]/", DONE, 307, "", true, PROBE_OBSTACLE_LOOPBACK, "the client itself"},
+};
+
+static void test_ends(void **unused)
+{
+    (void)unused;
+    for (size_t at = 0; at < sizeof(ends) / sizeof(ends[0]); at++) {
+        struct probe_web web = {.target = probe_target_judge(&params, ends[at].place)};
+        struct probe_reply reply = {.status = ends[at].status};
+        const struct probe_facts facts = {.params = &params,
+                                          .step = PROBE_REQUEST_REDIRECT,
+                                          .transfer = ends[at].transfer,
+                                          .detail = "detail",
+                                          .reply = &reply,
+                                          .web = &web};
+        struct probe_verdict verdict;
+
+        probe_reply_body(&reply, ends[at].body, strlen(ends[at].body));
+        while (!probe_verdict_judge(&facts, &verdict))
+            assert_true(++web.redirects <= 10);
+        if (verdict.outcome != (ends[at].fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS) ||
+            verdict.obstacle != ends[at].obstacle || !strstr(verdict.text, ends[at].text) ||
+            strstr(verdict.text, "secret"))
+            fail_msg("row %zu: %s", at, verdict.text);
+    }
+}
+
+static void test_index_of_indexes_ends(void **unused)
+{
+    const struct probe_web web = {.part = PROBE_JSON_IMAGE};
+    const struct probe_reply reply = {.status = 200};
+    const struct probe_facts facts = {
+        .params = &params, .step = PROBE_REQUEST_IMAGE, .reply = &reply, .web = &web};
+    struct probe_verdict verdict;
+
+    (void)unused;
+    assert_true(probe_verdict_judge(&facts, &verdict));
+    assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
+}
+
+static void test_one_obstacle_is_not_told(void **unused)
+{
+    static const bool met[] = {1, 0, 1, 1, 0}, told[] = {0, 0, 0, 1, 0};
+    struct probe_state state = {.params = params};
+    const struct monotime now = {1};
+
+    (void)unused;
+    probe_health_start(&state, true, now);
+    for (size_t at = 0; at < sizeof(met) / sizeof(met[0]); at++) {
+        const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
+                                              .obstacle = met[at] ? PROBE_OBSTACLE_NAME
+                                                                  : PROBE_OBSTACLE_NONE};
+
+        probe_health_count(&state, &verdict, now, now);
+        assert_int_equal(state.obstacle == PROBE_OBSTACLE_NAME, told[at]);
+        assert_int_equal(state.health, PROBE_UP);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_parts),
+        cmocka_unit_test(test_targets),
+        cmocka_unit_test(test_ends),
+        cmocka_unit_test(test_index_of_indexes_ends),
+        cmocka_unit_test(test_one_obstacle_is_not_told),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
