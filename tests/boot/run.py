@@ -372,6 +372,17 @@ def restarts_move_nothing(machine):
     expect(answers(machine), "the registry does not answer")
 
 
+def a_restart_needs_no_bus(machine):
+    """In an upgrade of the whole system the bus may be slow, or away."""
+    registry, bus = registry_pid(machine), machine.pid("dbus")
+    machine.run("kill", "-STOP", bus)
+    try:
+        machine.run("systemctl", "try-restart", "regha-launcher")
+    finally:
+        machine.run("kill", "-CONT", bus)
+    expect(registry_pid(machine) == registry, "the registry went")
+
+
 def a_wrong_configuration_is_refused_once(machine):
     """Refused at the reload; after a crash reghad stays down, what runs runs on."""
     before, registry = pids(machine), registry_pid(machine)
@@ -513,7 +524,7 @@ CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start,
          kill_9_of_regha_vrrp, kill_9_of_regha_net, kill_9_of_regha_launcher, kill_9_of_the_registry,
          kill_9_of_launcher_and_registry, kill_9_of_all_four_at_once,
          a_stopped_regha_vrrp_is_replaced, a_reload_keeps_all_pids,
-         restarts_move_nothing, a_wrong_configuration_is_refused_once,
+         restarts_move_nothing, a_restart_needs_no_bus, a_wrong_configuration_is_refused_once,
          a_stop_without_reghad_stops_the_rest, stop_leaves_nothing, it_starts_again_with_the_machine,
          a_dead_launcher_leaves_no_registry_behind, regha_init_does_without_units,
          power_off_gives_the_address_away)
@@ -539,8 +550,8 @@ def run_case(case, machine):
         say(f"FAILED {case.__name__}: {reason[:600] or type(error).__name__}")
         if machine.nspawn.poll() is not None:
             return False
-        _, out = machine.output("journalctl", "--no-pager", "--lines=12", "--output=cat",
-                                "-u", "regha*", "-u", "reghad")
+        _, out = machine.output("journalctl", "--no-pager", "--lines=40", "--output=cat",
+                                *(f"--unit={unit}" for unit in UNITS))
         print("".join(f"     | {line}\n" for line in out.splitlines()), end="", flush=True)
         return False
     say(f"ok {case.__name__}" + (": " + "; ".join(machine.notes) if machine.notes else ""))
