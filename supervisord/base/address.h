@@ -90,4 +90,15 @@ static inline bool address_is_same(const struct address *a, const struct address
     return a->family == b->family && memcmp(a->bytes, b->bytes, address_bytes(a)) == 0;
 }
 
+/* Whether `address` is in the network that the prefix of `network` names. */
+static inline bool address_holds(const struct address *network, const struct address *address)
+{
+    const size_t whole = network->prefix_bits / 8;
+    const int rest = network->prefix_bits % 8;
+
+    return network->family == address->family &&
+           memcmp(network->bytes, address->bytes, whole) == 0 &&
+           (rest == 0 || (network->bytes[whole] ^ address->bytes[whole]) >> (8 - rest) == 0);
+}
+
 #endif

@@ -143,17 +143,6 @@ int networks_find_address(const struct networks *networks, const struct address 
     return -ENOENT;
 }
 
-static bool holds(const struct address *network, const struct address *address)
-{
-    const size_t whole = network->prefix_bits / BITS_PER_BYTE;
-    const int rest = network->prefix_bits % BITS_PER_BYTE;
-
-    return network->family == address->family &&
-           memcmp(network->bytes, address->bytes, whole) == 0 &&
-           (rest == 0 ||
-            (network->bytes[whole] ^ address->bytes[whole]) >> (BITS_PER_BYTE - rest) == 0);
-}
-
 int networks_find_prefix(const struct networks *networks, const struct address *address,
                          char interface[IFNAMSIZ])
 {
@@ -164,7 +153,7 @@ int networks_find_prefix(const struct networks *networks, const struct address *
         /* A /32 is no network. */
         if (place->is_ours ||
             place->address.prefix_bits == address_bytes(&place->address) * BITS_PER_BYTE ||
-            place->address.prefix_bits <= best || !holds(&place->address, address))
+            place->address.prefix_bits <= best || !address_holds(&place->address, address))
             continue;
         best = place->address.prefix_bits;
         memcpy(interface, place->interface, IFNAMSIZ);

@@ -351,7 +351,8 @@ static int open_all(struct kernel_addresses *addresses, struct monotime now, str
     if (failed == 0)
         failed = kernel_macvlan_open(&macvlan, &addresses->macvlan, err);
     if (failed == 0)
-        failed = kernel_stale_clients_open(addresses->loop, &addresses->stale_clients, err);
+        failed = kernel_stale_clients_open(addresses->loop, &addresses->state.shared,
+                                           &addresses->stale_clients, err);
     if (failed == 0)
         failed = kernel_observe_open(addresses->loop, &observe, now, &addresses->observe, err);
     return failed;
@@ -399,6 +400,11 @@ void kernel_addresses_free(struct kernel_addresses *addresses)
     kernel_link_fini(&addresses->state.links);
     free(addresses->state.observed.entries);
     free(addresses);
+}
+
+struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses)
+{
+    return &addresses->state;
 }
 
 int kernel_addresses_want(struct kernel_addresses *addresses, const struct kernel_wanted_set *set,

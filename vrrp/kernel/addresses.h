@@ -43,6 +43,8 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listen
                          struct err *err);
 void kernel_addresses_free(struct kernel_addresses *addresses); /* changes nothing in the kernel */
 
+struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
+
 /* As kernel_wanted_apply(), and the work that follows. */
 int kernel_addresses_want(struct kernel_addresses *addresses, const struct kernel_wanted_set *set,
                           struct monotime now, struct err *err);

@@ -24,7 +24,7 @@ struct kernel_breaker {
     struct loop *loop;
     struct kernel_nft *nft;
     struct nl_sock *queries; /* for elements alone */
-    struct kernel_challenge challenge;
+    struct raw raw;
     struct kernel_breaker_goal goal;
     struct monotime until[KERNEL_BREAKER_PEERS]; /* when the element that cuts the peer ends */
     bool fresh[KERNEL_BREAKER_PEERS];            /* cut now: its sockets are to be destroyed */
@@ -148,7 +148,7 @@ static void challenge(struct kernel_breaker *breaker, const struct kernel_breake
         return;
     const size_t count =
         kernel_breaker_rules_forwarded(kernel_nft_output(breaker->nft), peer, paths, CHALLENGE_MAX);
-    const size_t sent = kernel_challenge_send(&breaker->challenge, paths, count, &error);
+    const size_t sent = kernel_challenge_send(&breaker->raw, paths, count, &error);
     if (error != 0)
         log_warning("some forwarded connections wait for their own keepalive",
                     "address=%s connections=%zu sent=%zu error=\"%s\"",
@@ -439,7 +439,7 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
     breaker->loop = loop;
     loop_timer_init(&breaker->lapse, "breaker lapse", handle_lapse, breaker);
     loop_timer_init(&breaker->survey, "breaker sockets", handle_survey, breaker);
-    kernel_challenge_open(&breaker->challenge);
+    raw_open(&breaker->raw);
     breaker->queries = kernel_nft_query_open(err);
     if (breaker->queries == NULL) {
         kernel_breaker_close(breaker);
@@ -457,7 +457,7 @@ void kernel_breaker_close(struct kernel_breaker *breaker)
     loop_timer_cancel(breaker->loop, &breaker->survey);
     kernel_nft_close(breaker->nft);
     kernel_netlink_close(breaker->queries);
-    kernel_challenge_close(&breaker->challenge);
+    raw_close(&breaker->raw);
     free(breaker);
 }
 

@@ -9,8 +9,6 @@
  * the circuit breaker. A connection that is alive goes on unharmed. A bare ACK would do as much, but
  * connection tracking counts one that is far from what the connection is at as invalid, and many
  * packet filters drop that.
- *
- * Source: RFC 791, RFC 8200, RFC 9293; raw(7).
  */
 #ifndef VRRP_KERNEL_CHALLENGE_H
 #define VRRP_KERNEL_CHALLENGE_H
@@ -18,9 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
-
-#define KERNEL_CHALLENGE_BYTES 60 /* IPv6; of IPv4 40 */
+#include "base/raw.h"
 
 /* A connection: the end that is to answer, and the other end, under whose address it is asked. */
 struct kernel_challenge_path {
@@ -30,22 +26,11 @@ struct kernel_challenge_path {
     uint16_t peer_port;
 };
 
-/* Raw sockets, which receive nothing; negative errnos if they could not be opened. */
-struct kernel_challenge {
-    int ipv4, ipv6;
-};
+/* Returns how many segments were sent; `ret_error`: why not all, or 0. */
+size_t kernel_challenge_send(const struct raw *raw, const struct kernel_challenge_path paths[],
+                             size_t count, int *ret_error);
 
-/* Needs CAP_NET_RAW, and sending does not. */
-void kernel_challenge_open(struct kernel_challenge *challenge);
-void kernel_challenge_close(struct kernel_challenge *challenge);
-
-/* All of one family. Returns how many segments were sent; `ret_error`: why not all, or 0. */
-size_t kernel_challenge_send(const struct kernel_challenge *challenge,
-                             const struct kernel_challenge_path paths[], size_t count,
-                             int *ret_error);
-
-/* One segment with its IP header. Returns the length. */
-size_t kernel_challenge_write(const struct kernel_challenge_path *path,
-                              uint8_t bytes[KERNEL_CHALLENGE_BYTES]);
+/* Sequence number, acknowledgement number and window are 0. */
+struct segment kernel_challenge_segment(const struct kernel_challenge_path *path);
 
 #endif

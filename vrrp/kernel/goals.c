@@ -14,6 +14,7 @@
 #include "vrrp/kernel/netlink.h"
 #include "vrrp/kernel/nft_query.h"
 #include "vrrp/kernel/reconcile.h"
+#include "vrrp/kernel/share.h"
 
 #define TICK_NS NS_PER_S
 /* By then the elements that a killed regha-net left have ended, and goals have come. */
@@ -21,7 +22,8 @@
 #define GOALS_MAX 1024 /* in one set, as in the channel */
 
 static const struct wire_layout *const layouts[] = {
-    &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal, NULL};
+    &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal,
+    &kernel_message_share_goal, NULL};
 
 struct kernel_goals {
     struct kernel_goals_params params;
@@ -30,8 +32,9 @@ struct kernel_goals {
     struct kernel_addresses *addresses;
     struct kernel_breaker *breaker;
     struct kernel_hold *hold;
+    struct kernel_share *share;
     const struct channel_peer *wanting; /* whose goals are in force; NULL: it has disconnected */
-    struct channel_peer *reghad;        /* gets the breaker's status; NULL: not connected */
+    struct channel_peer *reghad;        /* gets states that are for it alone; NULL: not connected */
     bool is_silent;                     /* `wanting` is connected, and gives no sign of life */
     struct loop_timer tick;
     struct loop_timer clean;
@@ -58,6 +61,14 @@ static void tell_breaker(void *owner, const struct kernel_breaker_status *status
 
     if (goals->reghad != NULL)
         (void)channel_send(goals->reghad, &kernel_message_breaker_status, status, -1);
+}
+
+static void tell_share(void *owner, const struct kernel_share_status *status)
+{
+    const struct kernel_goals *goals = owner;
+
+    if (goals->reghad != NULL)
+        (void)channel_send(goals->reghad, &kernel_message_share_status, status, -1);
 }
 
 static void handle_connected(void *owner, struct channel_peer *peer)
@@ -138,6 +149,17 @@ static void take_hold(struct kernel_goals *goals, struct channel_peer *peer,
     (void)channel_send(peer, &kernel_message_hold_status, &status, -1);
 }
 
+static void take_shares(struct kernel_goals *goals, struct channel_peer *peer,
+                        const struct kernel_share_goals *shares, struct monotime now)
+{
+    if (!may_break(goals, channel_peer_user(peer))) {
+        refuse(goals, peer, "goals of shared ports come from reghad", now);
+        return;
+    }
+    goals->reghad = peer;
+    kernel_share_want(goals->share, shares, now);
+}
+
 static bool are_all_goals(const struct channel_goals *sent)
 {
     for (size_t at = 0; at < sent->count; at++)
@@ -152,8 +174,13 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
     struct kernel_goals *goals = owner;
     const struct kernel_goal *wanted[GOALS_MAX];
     const struct kernel_wanted_set set = {wanted, sent->count, sent->partial};
+    struct kernel_share_goals shares;
     struct err err;
 
+    if (kernel_message_shares(sent, &shares)) {
+        take_shares(goals, peer, &shares, now);
+        return;
+    }
     if (is_for_breaker(goals, peer, sent)) {
         take_breaker(goals, peer, sent, now);
         return;
@@ -256,6 +283,18 @@ static int open_server(struct kernel_goals *goals, struct err *err)
     return channel_server_open(goals->loop, &server, &goals->server, err);
 }
 
+static int open_share(struct kernel_goals *goals, struct err *err)
+{
+    const struct kernel_share_params params = {
+        .state = kernel_addresses_state(goals->addresses),
+        .prober = goals->params.reghad_user,
+        .owner = goals,
+        .tell = tell_share,
+    };
+
+    return kernel_share_open(goals->loop, &params, &goals->share, err);
+}
+
 int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *params,
                       struct monotime now, struct kernel_goals **ret_goals, struct err *err)
 {
@@ -279,6 +318,8 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
     if (failed == 0)
         failed = kernel_hold_open(loop, &goals->hold, err);
     if (failed == 0)
+        failed = open_share(goals, err);
+    if (failed == 0)
         failed = open_server(goals, err);
     if (failed < 0) {
         kernel_goals_close(goals);
@@ -297,6 +338,7 @@ void kernel_goals_stop(struct kernel_goals *goals, struct monotime now)
 
     kernel_breaker_remove(goals->breaker, now);
     kernel_hold_remove(goals->hold, now);
+    kernel_share_want(goals->share, &(struct kernel_share_goals){0}, now);
     if (left > 0)
         log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
                 left);
@@ -312,6 +354,7 @@ void kernel_goals_close(struct kernel_goals *goals)
     channel_server_close(goals->server);
     kernel_breaker_close(goals->breaker);
     kernel_hold_close(goals->hold);
+    kernel_share_close(goals->share);
     kernel_addresses_free(goals->addresses);
     free(goals);
 }

@@ -18,7 +18,6 @@
 
 struct kernel_link_request {
     struct nl_sock *socket;
-    int answer;
 };
 
 int kernel_link_request_open(struct kernel_link_request **ret_ask, struct err *err)
@@ -44,45 +43,9 @@ void kernel_link_request_close(struct kernel_link_request *ask)
     free(ask);
 }
 
-static void handle_answer(void *owner, struct nlmsghdr *message)
-{
-    struct kernel_link_request *ask = owner;
-
-    if (message->nlmsg_type != NLMSG_ERROR || nlmsg_datalen(message) < (int)sizeof(int))
-        return;
-    const struct nlmsgerr *answer = nlmsg_data(message);
-    ask->answer = answer->error;
-}
-
 static struct nl_msg *begin(int type, int flags, const struct ifinfomsg *header)
 {
-    struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_ACK | flags);
-    struct ifinfomsg copy = *header;
-
-    if (message != NULL && nlmsg_append(message, &copy, sizeof(copy), NLMSG_ALIGNTO) == 0)
-        return message;
-    nlmsg_free(message);
-    return NULL;
-}
-
-/* Frees `message`; NULL: there was no memory for it. */
-static int ask_kernel(struct kernel_link_request *ask, struct nl_msg *message, bool whole)
-{
-    int count;
-
-    if (message == NULL || !whole) {
-        nlmsg_free(message);
-        return -ENOMEM;
-    }
-    ask->answer = -EAGAIN;
-    const int failed = nl_send_auto(ask->socket, message);
-    nlmsg_free(message);
-    if (failed < 0)
-        return -EIO;
-    do
-        count = kernel_netlink_receive(ask->socket, handle_answer, ask);
-    while (count >= 0);
-    return ask->answer;
+    return kernel_netlink_begin(type, flags, header, sizeof(*header));
 }
 
 static bool put_kind(struct nl_msg *message)
@@ -109,7 +72,7 @@ int kernel_link_request_make(struct kernel_link_request *ask,
                        nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 &&
                        put_kind(message);
 
-    return ask_kernel(ask, message, whole);
+    return kernel_netlink_ask(ask->socket, message, whole);
 }
 
 int kernel_link_request_up(struct kernel_link_request *ask, uint32_t index)
@@ -119,14 +82,14 @@ int kernel_link_request_up(struct kernel_link_request *ask, uint32_t index)
                                      .ifi_flags = IFF_UP,
                                      .ifi_change = IFF_UP};
 
-    return ask_kernel(ask, begin(RTM_SETLINK, 0, &header), true);
+    return kernel_netlink_ask(ask->socket, begin(RTM_SETLINK, 0, &header), true);
 }
 
 int kernel_link_request_remove(struct kernel_link_request *ask, uint32_t index)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)index};
 
-    return ask_kernel(ask, begin(RTM_DELLINK, 0, &header), true);
+    return kernel_netlink_ask(ask->socket, begin(RTM_DELLINK, 0, &header), true);
 }
 
 /* Begin a change of settings of one address family. */
@@ -174,7 +137,7 @@ int kernel_link_request_sysctls(struct kernel_link_request *ask, uint32_t index,
 
     if (whole)
         end_family(message, nests);
-    return ask_kernel(ask, message, whole);
+    return kernel_netlink_ask(ask->socket, message, whole);
 }
 
 int kernel_link_request_no_addresses(struct kernel_link_request *ask, uint32_t index)
@@ -186,7 +149,7 @@ int kernel_link_request_no_addresses(struct kernel_link_request *ask, uint32_t i
 
     if (whole)
         end_family(message, nests);
-    return ask_kernel(ask, message, whole);
+    return kernel_netlink_ask(ask->socket, message, whole);
 }
 
 /*
@@ -210,7 +173,7 @@ int kernel_link_request_route(struct kernel_link_request *ask, uint32_t index)
                        nla_put(message, RTA_DST, sizeof(link_local), link_local) == 0 &&
                        nla_put_u32(message, RTA_OIF, index) == 0 &&
                        nla_put_u32(message, RTA_PRIORITY, ROUTE_METRIC) == 0;
-    const int failed = ask_kernel(ask, message, whole);
+    const int failed = kernel_netlink_ask(ask->socket, message, whole);
 
     return failed == -EEXIST ? 0 : failed;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/message.h"
 
+#include "base/channel.h"
+
 #define ADDRESS(owner, name)                                                                       \
     WIRE_UPTO(owner, name.family, AF_INET6), WIRE_UPTO(owner, name.prefix_bits, 128),              \
         WIRE_BYTES(owner, name.bytes)
@@ -110,6 +112,35 @@ static const struct wire_field hold_status_fields[] = {
     WIRE_END,
 };
 
+static const struct wire_field share_node_fields[] = {
+    WIRE_INT(kernel_share_node, id),      ADDRESS(kernel_share_node, address),
+    WIRE_INT(kernel_share_node, weight),  WIRE_BOOL(kernel_share_node, in_ring),
+    WIRE_BOOL(kernel_share_node, serves), WIRE_END,
+};
+
+static const struct wire_field share_goal_fields[] = {
+    WIRE_INT(kernel_share_goal, id),
+    WIRE_TEXT(kernel_share_goal, interface),
+    WIRE_INT(kernel_share_goal, port),
+    WIRE_ARRAY(kernel_share_goal, addresses, address_count, wire_address_fields),
+    WIRE_BOOL(kernel_share_goal, is_early),
+    WIRE_BOOL(kernel_share_goal, leaves),
+    WIRE_INT(kernel_share_goal, self),
+    WIRE_ARRAY(kernel_share_goal, nodes, node_count, share_node_fields),
+    WIRE_END,
+};
+
+static const struct wire_field share_status_fields[] = {
+    WIRE_INT(kernel_share_status, id),
+    WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATES - 1),
+    ADDRESS(kernel_share_status, address),
+    WIRE_INT(kernel_share_status, unsent),
+    WIRE_INT(kernel_share_status, counters.connections),
+    WIRE_INT(kernel_share_status, counters.sent_bytes),
+    WIRE_INT(kernel_share_status, counters.received_bytes),
+    WIRE_END,
+};
+
 const struct wire_layout kernel_message_goal = {
     KERNEL_MESSAGE_GOAL, 5, sizeof(struct kernel_goal), goal_fields, "kernel_goal",
 };
@@ -138,6 +169,46 @@ const struct wire_layout kernel_message_hold_status = {
     KERNEL_MESSAGE_HOLD_STATUS, 1, sizeof(struct kernel_hold_status), hold_status_fields,
     "kernel_hold_status",
 };
+const struct wire_layout kernel_message_share_goal = {
+    KERNEL_MESSAGE_SHARE_GOAL, 1, sizeof(struct kernel_share_goal), share_goal_fields,
+    "kernel_share_goal",
+};
+const struct wire_layout kernel_message_share_status = {
+    KERNEL_MESSAGE_SHARE_STATUS, 1, sizeof(struct kernel_share_status), share_status_fields,
+    "kernel_share_status",
+};
+
+/* Whether it names a port, and its indices and families agree. */
+static bool is_share_whole(const struct kernel_share_goal *goal)
+{
+    const uint8_t family = goal->addresses[0].family;
+    bool is_whole = goal->port != 0 && goal->address_count > 0 && goal->self < goal->node_count &&
+                    (family == AF_INET || family == AF_INET6);
+
+    for (size_t at = 0; at < goal->node_count; at++) {
+        const struct kernel_share_node *node = &goal->nodes[at];
+
+        is_whole &= !node->serves || (node->in_ring && node->weight > 0);
+        is_whole &= node->address.family == family ||
+                    (node->address.family == 0 && (at == goal->self || !node->in_ring));
+    }
+    return is_whole;
+}
+
+bool kernel_message_shares(const struct channel_goals *set, struct kernel_share_goals *ret_goals)
+{
+    bool any = false;
+
+    ret_goals->count = 0;
+    for (size_t at = 0; at < set->count; at++) {
+        if (set->messages[at].layout != &kernel_message_share_goal)
+            continue;
+        any = true;
+        if (ret_goals->count < KERNEL_SHARES && is_share_whole(set->messages[at].value))
+            ret_goals->all[ret_goals->count++] = set->messages[at].value;
+    }
+    return any;
+}
 
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])
 {

@@ -14,6 +14,7 @@
 
 #include "base/address.h"
 #include "base/wire.h"
+#include "vrrp/kernel/share_goal.h"
 
 #define KERNEL_NAME_BYTES 32
 #define KERNEL_ADDRESSES  20
@@ -172,6 +173,8 @@ enum kernel_message_type {
     KERNEL_MESSAGE_MACS,
     KERNEL_MESSAGE_HOLD_GOAL,
     KERNEL_MESSAGE_HOLD_STATUS,
+    KERNEL_MESSAGE_SHARE_STATUS,
+    KERNEL_MESSAGE_SHARE_GOAL = 64, /* on the channel of regha-vrrp, too */
 };
 
 extern const struct wire_layout kernel_message_goal;
@@ -182,8 +185,13 @@ extern const struct wire_layout kernel_message_breaker_goal;
 extern const struct wire_layout kernel_message_breaker_status;
 extern const struct wire_layout kernel_message_hold_goal;
 extern const struct wire_layout kernel_message_hold_status;
+extern const struct wire_layout kernel_message_share_goal, kernel_message_share_status;
 
 /* 00-00-5E-00-01-{VRID} of IPv4, 00-00-5E-00-02-{VRID} of IPv6. RFC 9568 section 7.3. */
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES]);
+
+/* Whether a set is of shared ports; then `ret_goals` has those that are whole. */
+struct channel_goals;
+bool kernel_message_shares(const struct channel_goals *set, struct kernel_share_goals *ret_goals);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <linux/netlink.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include <netlink/errno.h>
@@ -75,4 +76,42 @@ int kernel_netlink_receive(struct nl_sock *socket,
     for (; nlmsg_ok(message, left); message = nlmsg_next(message, &left), count++)
         handle(owner, message);
     return count;
+}
+
+struct nl_msg *kernel_netlink_begin(int type, int flags, const void *header, size_t header_bytes)
+{
+    struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_ACK | flags);
+    void *room = message != NULL ? nlmsg_reserve(message, header_bytes, NLMSG_ALIGNTO) : NULL;
+
+    if (room == NULL) {
+        nlmsg_free(message);
+        return NULL;
+    }
+    memcpy(room, header, header_bytes);
+    return message;
+}
+
+static void handle_answer(void *owner, struct nlmsghdr *message)
+{
+    int *answer = owner;
+
+    if (message->nlmsg_type == NLMSG_ERROR && nlmsg_datalen(message) >= (int)sizeof(int))
+        *answer = ((const struct nlmsgerr *)nlmsg_data(message))->error;
+}
+
+int kernel_netlink_ask(struct nl_sock *socket, struct nl_msg *message, bool whole)
+{
+    int answer = -EAGAIN;
+
+    if (message == NULL || !whole) {
+        nlmsg_free(message);
+        return -ENOMEM;
+    }
+    int count = nl_send_auto(socket, message);
+    nlmsg_free(message);
+    if (count < 0)
+        return -EIO;
+    while (count >= 0)
+        count = kernel_netlink_receive(socket, handle_answer, &answer);
+    return answer;
 }

@@ -5,6 +5,7 @@
 #ifndef VRRP_KERNEL_NETLINK_H
 #define VRRP_KERNEL_NETLINK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -13,6 +14,7 @@
 /* The most that the kernel puts into one part of a dump. */
 #define KERNEL_NETLINK_BYTES 32768
 
+struct nl_msg;
 struct nlmsghdr;
 struct nl_sock;
 
@@ -28,5 +30,14 @@ int kernel_netlink_fd(const struct nl_sock *socket);
  */
 int kernel_netlink_receive(struct nl_sock *socket,
                            void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
+
+/* A request that is to be acknowledged, with its fixed header. NULL: no memory. */
+struct nl_msg *kernel_netlink_begin(int type, int flags, const void *header, size_t header_bytes);
+
+/*
+ * Send a request that the kernel answers within the call, and free it. Returns 0 or a negative errno;
+ * -ENOMEM if `message` is NULL or not `whole`.
+ */
+int kernel_netlink_ask(struct nl_sock *socket, struct nl_msg *message, bool whole);
 
 #endif

@@ -162,8 +162,9 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
         failed = -EIO;
     }
     read_own_events(nft);
-    /* -ENOMEM: the context stays. */
-    (void)loop_timer_set(nft->loop, &nft->rest, monotime_add(now, REST_NS));
+    /* The socket of the context is the owner. -ENOMEM: the context stays. */
+    if (!nft->params.is_owned)
+        (void)loop_timer_set(nft->loop, &nft->rest, monotime_add(now, REST_NS));
     if (nft->is_lost || nft->is_overrun)
         /* -ENOMEM: with the next event. */
         (void)loop_timer_set(nft->loop, &nft->loss, now);

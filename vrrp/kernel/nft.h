@@ -18,6 +18,8 @@ struct kernel_nft;
 struct kernel_nft_params {
     uint8_t family; /* NFPROTO_* */
     const char *table;
+    bool
+        is_owned; /* `flags owner`: it lives until this is closed, and no other program removes it */
     const char *refused; /* what the log says when commands are refused */
     void *owner;
     /* Another program may have removed some of the table. Called from the loop. */

@@ -81,6 +81,9 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_search 
         nla_parse_nested(key, NFTA_DATA_VALUE, of[NFTA_SET_ELEM_KEY], NULL) < 0 ||
         key[NFTA_DATA_VALUE] == NULL || nla_len(key[NFTA_DATA_VALUE]) < (int)sizeof(index))
         return;
+    if (search->handle != NULL)
+        search->handle(search->owner, nla_data(key[NFTA_DATA_VALUE]),
+                       (size_t)nla_len(key[NFTA_DATA_VALUE]));
     memcpy(&index, nla_data(key[NFTA_DATA_VALUE]), sizeof(index));
     if (search->key != KERNEL_NFT_QUERY_ANY && search->key != index)
         return;
@@ -97,6 +100,17 @@ static void take_handle(struct kernel_nft_query_search *search, struct nlmsghdr 
     _Static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
     if (nlmsg_parse(message, sizeof(struct nfgenmsg), of, NFTA_TABLE_HANDLE, NULL) == 0)
         search->print = (search->print ^ read_number(of[type])) * prime;
+}
+
+static void take_counter(struct kernel_nft_query_search *search, struct nlmsghdr *message)
+{
+    struct nlattr *data = nlmsg_find_attr(message, sizeof(struct nfgenmsg), NFTA_OBJ_DATA);
+    struct nlattr *of[NFTA_COUNTER_PACKETS + 1];
+
+    if (data == NULL || nla_parse_nested(of, NFTA_COUNTER_PACKETS, data, NULL) < 0)
+        return;
+    search->counter.packets = read_number(of[NFTA_COUNTER_PACKETS]);
+    search->counter.bytes = read_number(of[NFTA_COUNTER_BYTES]);
 }
 
 void kernel_nft_query_take(void *owner, struct nlmsghdr *message)
@@ -119,6 +133,8 @@ void kernel_nft_query_take(void *owner, struct nlmsghdr *message)
         take_handle(search, message, NFTA_TABLE_HANDLE);
     if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWRULE))
         take_handle(search, message, NFTA_RULE_HANDLE);
+    if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWOBJ))
+        take_counter(search, message);
     if (message->nlmsg_type != (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWSETELEM) ||
         nlmsg_parse(message, sizeof(struct nfgenmsg), of, NFTA_SET_ELEM_LIST_ELEMENTS, NULL) < 0 ||
         of[NFTA_SET_ELEM_LIST_ELEMENTS] == NULL)
@@ -129,18 +145,51 @@ void kernel_nft_query_take(void *owner, struct nlmsghdr *message)
         read_element(element, search);
 }
 
-int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
-                                 uint32_t key, int64_t *ret_age_ms)
+static int list(struct nl_sock *socket, const struct kernel_nft_query_object *set,
+                struct kernel_nft_query_search *search)
 {
-    struct kernel_nft_query_search search = {.key = key};
     struct nl_msg *message =
-        kernel_nft_query_begin(NFT_MSG_GETSETELEM, NLM_F_DUMP, NFPROTO_NETDEV, set->table);
+        kernel_nft_query_begin(NFT_MSG_GETSETELEM, NLM_F_DUMP, set->family, set->table);
 
     if (message != NULL && nla_put_string(message, NFTA_SET_ELEM_LIST_SET, set->name) < 0) {
         nlmsg_free(message);
         message = NULL;
     }
+    return ask(socket, message, search);
+}
+
+int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
+                          kernel_nft_query_handle *handle, void *owner)
+{
+    struct kernel_nft_query_search search = {.handle = handle, .owner = owner};
+
+    return list(socket, set, &search);
+}
+
+int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
+                             struct kernel_nft_query_counter *ret_counter)
+{
+    struct kernel_nft_query_search search = {0};
+    struct nl_msg *message =
+        kernel_nft_query_begin(NFT_MSG_GETOBJ, NLM_F_ACK, counter->family, counter->table);
+
+    if (message != NULL && (nla_put_string(message, NFTA_OBJ_NAME, counter->name) < 0 ||
+                            nla_put_u32(message, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_COUNTER)) < 0)) {
+        nlmsg_free(message);
+        message = NULL;
+    }
     const int failed = ask(socket, message, &search);
+    *ret_counter = search.counter;
+    return failed;
+}
+
+int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
+                                 uint32_t key, int64_t *ret_age_ms)
+{
+    const struct kernel_nft_query_object object = {NFPROTO_NETDEV, set->table, set->name};
+    struct kernel_nft_query_search search = {.key = key};
+    const int failed = list(socket, &object, &search);
+
     if (failed < 0)
         return failed;
     if (ret_age_ms != NULL)

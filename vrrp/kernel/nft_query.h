@@ -10,6 +10,7 @@
 #define VRRP_KERNEL_NFT_QUERY_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -45,6 +46,26 @@ int kernel_nft_query_is_table(struct nl_sock *socket, uint8_t family, const char
  */
 int kernel_nft_query_print(struct nl_sock *socket, const char *table, uint64_t *ret_print);
 
+/* A set or a counter. */
+struct kernel_nft_query_object {
+    uint8_t family; /* NFPROTO_* */
+    const char *table, *name;
+};
+
+typedef void kernel_nft_query_handle(void *owner, const uint8_t *key, size_t key_bytes);
+
+/* The key of each element of a set with timeouts. Returns 0, or a negative errno after some. */
+int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
+                          kernel_nft_query_handle *handle, void *owner);
+
+struct kernel_nft_query_counter {
+    uint64_t packets, bytes;
+};
+
+/* Returns 0 or a negative errno. */
+int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
+                             struct kernel_nft_query_counter *ret_counter);
+
 /* A message of this kind, NFT_MSG_*, about a table; NULL: no memory. For nft_elements, too. */
 struct nl_msg *kernel_nft_query_begin(int kind, int flags, uint8_t family, const char *table);
 
@@ -57,6 +78,9 @@ struct kernel_nft_query_search {
     uint64_t print;   /* of all tables and rules in the answer */
     int error;        /* 0, or a negative errno */
     bool done;
+    struct kernel_nft_query_counter counter;
+    kernel_nft_query_handle *handle; /* gets all keys; may be NULL */
+    void *owner;
 };
 
 /* `message` may be a part of the answer; `owner` is the search. */

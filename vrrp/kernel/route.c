@@ -47,9 +47,57 @@ int kernel_route_put(struct nl_msg *message, const struct kernel_change *change,
 }
 
 /* While a list of routes is read. */
+struct visit {
+    const struct kernel_route_filter *filter;
+    void (*handle)(void *owner, struct nlmsghdr *message);
+    void *owner;
+    bool done;
+};
+
+static void take_listed(void *owner, struct nlmsghdr *message)
+{
+    struct visit *visit = owner;
+    const struct rtmsg *route = nlmsg_data(message);
+
+    visit->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
+    if (message->nlmsg_type == RTM_NEWROUTE && nlmsg_datalen(message) >= (int)sizeof(*route) &&
+        route->rtm_family == visit->filter->family &&
+        route->rtm_protocol == visit->filter->protocol && route->rtm_type == RTN_LOCAL)
+        visit->handle(visit->owner, message);
+}
+
+/* The kernel filters the list, for a host may have a million other routes. */
+static int ask_list(struct nl_sock *list, const struct kernel_route_filter *filter)
+{
+    struct rtmsg wanted = {
+        .rtm_family = filter->family, .rtm_protocol = filter->protocol, .rtm_type = RTN_LOCAL};
+    struct nl_msg *message =
+        kernel_netlink_begin(RTM_GETROUTE, NLM_F_DUMP, &wanted, sizeof(wanted));
+    const int fd = nl_socket_get_fd(list), on = 1;
+    const bool sent = message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0 &&
+                      setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
+                      nl_send_auto(list, message) >= 0;
+
+    nlmsg_free(message);
+    return sent ? 0 : -EIO;
+}
+
+int kernel_route_visit(const struct kernel_route_filter *filter,
+                       void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
+{
+    struct visit visit = {filter, handle, owner, false};
+    struct err err;
+    struct nl_sock *list = kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
+    int failed = list == NULL ? -EIO : ask_list(list, filter);
+
+    while (failed >= 0 && !visit.done)
+        failed = kernel_netlink_receive(list, take_listed, &visit);
+    kernel_netlink_close(list);
+    return failed < 0 ? failed : 0;
+}
+
 struct purge {
     struct nl_sock *remover;
-    bool done;
     int removed;
 };
 
@@ -57,40 +105,21 @@ struct purge {
 static void remove_listed(void *owner, struct nlmsghdr *message)
 {
     struct purge *purge = owner;
-    const struct rtmsg *route = nlmsg_data(message);
 
-    purge->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
-    if (message->nlmsg_type != RTM_NEWROUTE || nlmsg_datalen(message) < (int)sizeof(*route) ||
-        route->rtm_protocol != KERNEL_ADDRESS_PROTOCOL || route->rtm_type != RTN_LOCAL)
-        return;
     message->nlmsg_type = RTM_DELROUTE;
     message->nlmsg_flags = NLM_F_REQUEST;
     message->nlmsg_seq = 0;
     purge->removed += nl_sendto(purge->remover, message, message->nlmsg_len) > 0;
 }
 
-/* The kernel filters the list, for a host may have a million other routes. Returns how many there were. */
+/* Returns how many there were. */
 static int purge_once(struct nl_sock *remover)
 {
+    static const struct kernel_route_filter ours = {AF_INET, KERNEL_ADDRESS_PROTOCOL,
+                                                    RT_TABLE_LOCAL};
     struct purge purge = {.remover = remover};
-    const int on = 1;
-    struct err err;
-    struct nl_sock *list = kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
-    struct rtmsg wanted = local_route;
-    int failed = -EIO;
+    const int failed = kernel_route_visit(&ours, remove_listed, &purge);
 
-    if (list == NULL)
-        return -EIO;
-    wanted.rtm_dst_len = 0;
-    wanted.rtm_scope = 0;
-    if (setsockopt(nl_socket_get_fd(list), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) ==
-            0 &&
-        nl_send_simple(list, RTM_GETROUTE, NLM_F_REQUEST | NLM_F_DUMP, &wanted, sizeof(wanted)) >=
-            0)
-        failed = 0;
-    while (failed >= 0 && !purge.done)
-        failed = kernel_netlink_receive(list, remove_listed, &purge);
-    kernel_netlink_close(list);
     return failed < 0 ? failed : purge.removed;
 }
 

@@ -22,6 +22,7 @@
 #include "vrrp/kernel/reconcile.h"
 
 struct nl_msg;
+struct nlmsghdr;
 
 /*
  * Write the request that adds (KERNEL_CHANGE_ROUTE) or else removes the route for `change->address`. With
@@ -29,6 +30,15 @@ struct nl_msg;
  */
 int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
                      uint32_t port);
+
+struct kernel_route_filter {
+    uint8_t family, protocol;
+    uint32_t table;
+};
+
+/* Each such local route to `handle`, as a message with a whole rtmsg. Returns 0 or a negative errno. */
+int kernel_route_visit(const struct kernel_route_filter *filter,
+                       void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
 
 /* Remove all routes of ours. Returns how many there were, or a negative errno. */
 int kernel_route_purge(void);

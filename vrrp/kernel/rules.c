@@ -155,6 +155,7 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
     write_hook(file, link);
     fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule, index);
     fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule, index);
+    fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule, index, KERNEL_SHARE_MARK_ANSWER);
     fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule, index);
     fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule, index);
     fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule, index);

@@ -7,7 +7,8 @@
  * virtual address as source, and ARP packets and Neighbor Advertisements that name one, are dropped
  * unless the interface is in the set. ARP requests, too: the next request of a frozen host would draw
  * the address back. Forwarded packets pass where the address is not local, as on a Backup that forwards
- * for its containers. By another interface than the virtual router's only ARP is checked.
+ * for its containers. By another interface than the virtual router's only ARP is checked. Answers from
+ * a shared port pass on every node (share_rules).
  *
  * Source: nft(8); what nft 1.0.6 cannot do is noted at the rules.
  */

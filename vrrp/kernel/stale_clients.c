@@ -37,7 +37,8 @@ struct paths {
 
 struct kernel_stale_clients {
     struct loop *loop;
-    struct kernel_challenge challenge;
+    const struct kernel_share_goals *shared;
+    struct raw raw;
     struct moved moved[ADDRESSES_MAX];
     size_t moved_count;
     uint32_t number;
@@ -96,6 +97,9 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 
     if (paths->count == PATHS_MAX)
         return;
+    for (size_t at = 0; at < clients->shared->count; at++)
+        if (kernel_share_goal_has(clients->shared->all[at], &socket->local, socket->local_port))
+            return;
     if (has_moved(clients, &socket->local, false))
         paths->all[paths->count++] = (struct kernel_challenge_path){
             socket->remote, socket->local, socket->remote_port, socket->local_port};
@@ -122,10 +126,8 @@ static bool challenge(struct kernel_stale_clients *clients)
                  "connections=%zu", found);
     clients->rounds++;
     /* Without a route to them the host cannot do more. */
-    (void)kernel_challenge_send(&clients->challenge, clients->ipv4.all, clients->ipv4.count,
-                                &error);
-    (void)kernel_challenge_send(&clients->challenge, clients->ipv6.all, clients->ipv6.count,
-                                &error);
+    (void)kernel_challenge_send(&clients->raw, clients->ipv4.all, clients->ipv4.count, &error);
+    (void)kernel_challenge_send(&clients->raw, clients->ipv6.all, clients->ipv6.count, &error);
     return found > 0;
 }
 
@@ -153,15 +155,16 @@ void kernel_stale_clients_note(struct kernel_stale_clients *clients, const struc
                          monotime_earlier(clients->timer.deadline, due));
 }
 
-int kernel_stale_clients_open(struct loop *loop, struct kernel_stale_clients **ret_clients,
-                              struct err *err)
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared,
+                              struct kernel_stale_clients **ret_clients, struct err *err)
 {
     struct kernel_stale_clients *clients = calloc(1, sizeof(*clients));
 
     if (clients == NULL)
         return err_set(err, ENOMEM, "no memory for clients of addresses that move");
     clients->loop = loop;
-    kernel_challenge_open(&clients->challenge);
+    clients->shared = shared;
+    raw_open(&clients->raw);
     loop_timer_init(&clients->timer, "stale clients", handle_timer, clients);
     *ret_clients = clients;
     return 0;
@@ -186,6 +189,6 @@ void kernel_stale_clients_close(struct kernel_stale_clients *clients)
         return;
     loop_timer_cancel(clients->loop, &clients->timer);
     finish(clients);
-    kernel_challenge_close(&clients->challenge);
+    raw_close(&clients->raw);
     free(clients);
 }

@@ -16,11 +16,13 @@
 #include "base/address.h"
 #include "base/err.h"
 #include "base/loop.h"
+#include "vrrp/kernel/share_goal.h"
 
 struct kernel_stale_clients;
 
-int kernel_stale_clients_open(struct loop *loop, struct kernel_stale_clients **ret_clients,
-                              struct err *err);
+/* Connections that this host serves at a port of `shared` go on, and are left alone. */
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared,
+                              struct kernel_stale_clients **ret_clients, struct err *err);
 
 /* Sends what is still to be sent, which takes up to 2 seconds. NULL is fine. */
 void kernel_stale_clients_close(struct kernel_stale_clients *clients);

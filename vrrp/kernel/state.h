@@ -14,6 +14,7 @@ struct kernel_state {
     struct kernel_observed observed;
     struct kernel_wanted wanted;
     struct kernel_reconcile reconcile; /* of the two above */
+    struct kernel_share_goals shared;  /* ports whose rules are in force, from share */
 };
 
 /* Make room for one more observed address. false: no memory. */

@@ -34,12 +34,13 @@ static void bytes_are_these(void **state)
     for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
         struct kernel_challenge_path path = {.asked_port = rows[at].asked_port,
                                              .peer_port = rows[at].peer_port};
-        uint8_t bytes[KERNEL_CHALLENGE_BYTES];
+        uint8_t bytes[SEGMENT_BYTES];
 
         print_message("%s\n", rows[at].rule);
         assert_int_equal(address_parse(rows[at].asked, &path.asked), 0);
         assert_int_equal(address_parse(rows[at].peer, &path.peer), 0);
-        assert_int_equal(kernel_challenge_write(&path, bytes), rows[at].length);
+        const struct segment segment = kernel_challenge_segment(&path);
+        assert_int_equal(segment_write(&segment, bytes), rows[at].length);
         assert_memory_equal(bytes, rows[at].bytes, rows[at].length);
     }
 }

@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/share.h"
+
+#include <errno.h>
+#include <linux/rtnetlink.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "vrrp/kernel/netlink.h"
+#include "vrrp/kernel/share_clients.h"
+#include "vrrp/kernel/share_routes.h"
+#include "vrrp/kernel/sockets.h"
+
+#define TICK_NS  NS_PER_S
+#define RENEW_NS (3 * NS_PER_S)
+#define FAMILIES 2
+/* The other nodes close their rings within a test packet's interval. */
+#define CHALLENGE_FIRST_NS (100 * NS_PER_MS)
+/* Linux sends at most two challenge ACKs a second; and the next holder may take seconds to come. */
+#define CHALLENGE_AGAIN_NS (600 * NS_PER_MS)
+#define CHALLENGE_ROUNDS   10
+
+static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
+
+/* A goal's state, which it keeps from one set to the next. */
+struct port {
+    struct kernel_share_status status;
+    struct kernel_share_counters read; /* the kernel's, the last time */
+    int routes_error;
+    unsigned challenges; /* rounds still to come */
+};
+
+struct kernel_share {
+    struct kernel_share_params params;
+    struct loop *loop;
+    struct nl_sock *queries, *routes;
+    struct raw raw;
+    size_t count;
+    struct kernel_share_place places[KERNEL_SHARES];
+    struct port ports[KERNEL_SHARES]; /* of the place with the same index */
+    struct copies {
+        struct kernel_share_table owned, plain;
+    } tables[FAMILIES];
+    struct monotime renew;
+    struct loop_timer tick, challenge;
+};
+
+/* Places. */
+
+/* An address with a prefix brings the route to its network, which only the holder has then. */
+static bool reaches_clients(const struct address *own, const struct kernel_share_goal *goal)
+{
+    for (size_t at = 0; at < goal->address_count; at++) {
+        const struct address *address = &goal->addresses[at];
+
+        if (address->prefix_bits < 8 * address_bytes(address) && !address_holds(own, address))
+            return false;
+    }
+    return true;
+}
+
+/* The oldest one: it changes least. */
+static struct address find_own(const struct kernel_state *state, uint32_t index,
+                               const struct kernel_share_goal *goal)
+{
+    const struct kernel_observed_entry *best = NULL;
+
+    for (size_t at = 0; at < state->observed.size && index != 0; at++) {
+        const struct kernel_observed_entry *entry = &state->observed.entries[at];
+
+        if (entry->index == index && entry->address.family == goal->addresses[0].family &&
+            entry->usable && entry->scope < RT_SCOPE_LINK &&
+            !kernel_reconcile_is_ours(&state->reconcile, entry) &&
+            reaches_clients(&entry->address, goal) && (best == NULL || entry->order < best->order))
+            best = entry;
+    }
+    return best != NULL ? address_from_bytes(best->address.family, best->address.bytes)
+                        : (struct address){0};
+}
+
+static void locate(const struct kernel_state *state, struct kernel_share_place *place)
+{
+    const struct kernel_link_entry *link = kernel_link_find(&state->links, place->goal.interface);
+
+    place->index = link != NULL ? link->link.index : 0;
+    place->own = find_own(state, place->index, &place->goal);
+}
+
+/* The copy that sees packets first; NULL: none is in force. */
+static const struct kernel_share_table *find_table(const struct kernel_share *share,
+                                                   const struct kernel_share_place *place)
+{
+    const struct copies *copies = &share->tables[place->own.family == AF_INET6];
+
+    if (place->own.family == 0)
+        return NULL;
+    return copies->owned.text ? &copies->owned : copies->plain.text ? &copies->plain : NULL;
+}
+
+/* Changes. */
+
+static void put_routes(struct kernel_share *share, const struct kernel_share_goal *goal,
+                       struct port *port)
+{
+    int failed = 0;
+
+    for (size_t at = 0; at < goal->address_count && failed == 0; at++)
+        failed = kernel_share_routes_put(share->routes, &goal->addresses[at],
+                                         KERNEL_SHARE_RULES_VALID_S);
+    if (failed < 0 && port->routes_error != -failed)
+        log_err("the routes for a shared port were refused", "port=%u error=\"%s\"", goal->port,
+                strerror(-failed));
+    port->routes_error = -failed;
+}
+
+/* One copy is whole while the other one changes. */
+static void put_tables(struct kernel_share *share, bool renews, struct monotime now)
+{
+    for (size_t at = 0; at < FAMILIES; at++) {
+        struct copies *copies = &share->tables[at];
+
+        copies->owned.rules.place_count = copies->plain.rules.place_count = share->count;
+        kernel_share_table_put(&copies->owned, now);
+        kernel_share_table_put(&copies->plain, now);
+        if (renews)
+            kernel_share_table_renew(&copies->plain, now);
+    }
+}
+
+/* Reports. */
+
+/* A counter that is less than before belongs to a new table. */
+static void add_up(uint64_t value, uint64_t *read, uint64_t *sum)
+{
+    *sum += value >= *read ? value - *read : value;
+    *read = value;
+}
+
+static bool read_counter(const struct kernel_share_table *table, const char *kind, uint32_t id,
+                         struct kernel_nft_query_counter *ret_counter)
+{
+    char name[32];
+
+    snprintf(name, sizeof(name), "%s_%08x", kind, id);
+    const struct kernel_nft_query_object object = kernel_share_table_object(table, name);
+    return kernel_nft_query_counter(table->queries, &object, ret_counter) == 0;
+}
+
+static void read_counters(const struct kernel_share_table *table, struct port *port)
+{
+    struct kernel_share_counters *sum = &port->status.counters;
+    struct kernel_nft_query_counter counter;
+
+    if (read_counter(table, "connections", port->status.id, &counter))
+        add_up(counter.packets, &port->read.connections, &sum->connections);
+    if (read_counter(table, "sent", port->status.id, &counter))
+        add_up(counter.bytes, &port->read.sent_bytes, &sum->sent_bytes);
+    if (read_counter(table, "received", port->status.id, &counter))
+        add_up(counter.bytes, &port->read.received_bytes, &sum->received_bytes);
+}
+
+static void handle_socket(void *owner, const struct kernel_socket *socket)
+{
+    struct kernel_share *share = owner;
+
+    for (size_t at = 0; at < share->count && socket->unsent_bytes > 0; at++)
+        share->ports[at].status.unsent +=
+            kernel_share_goal_has(&share->places[at].goal, &socket->local, socket->local_port);
+}
+
+static void count_unsent(struct kernel_share *share)
+{
+    bool leaves = false;
+
+    for (size_t at = 0; at < share->count; at++) {
+        share->ports[at].status.unsent = 0;
+        leaves |= share->places[at].goal.leaves;
+    }
+    if (leaves) /* after a failure the counters still show what flows */
+        (void)kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, share);
+}
+
+static void report(struct kernel_share *share, size_t at, bool is_early)
+{
+    const struct kernel_share_place *place = &share->places[at];
+    const struct kernel_share_table *table = find_table(share, place);
+    struct kernel_share_goals *shared = &share->params.state->shared;
+    struct port *port = &share->ports[at];
+
+    port->status.address = place->own;
+    port->status.state = port->routes_error != 0  ? KERNEL_SHARE_NO_ROUTES
+                         : place->own.family == 0 ? KERNEL_SHARE_NO_ADDRESS
+                         : table != NULL          ? KERNEL_SHARE_IN_FORCE
+                         : is_early               ? KERNEL_SHARE_WAITS
+                                                  : KERNEL_SHARE_NO_RULES;
+    if (table != NULL) {
+        shared->all[shared->count++] = &place->goal;
+        read_counters(table, port);
+    }
+    share->params.tell(share->params.owner, &port->status);
+}
+
+static void work(struct kernel_share *share, struct monotime now)
+{
+    const bool renews = monotime_reached(share->renew, now);
+    bool is_early = false;
+
+    for (size_t at = 0; at < share->count; at++) {
+        struct kernel_share_place *place = &share->places[at];
+
+        locate(share->params.state, place);
+        put_routes(share, &place->goal, &share->ports[at]);
+        if (share->ports[at].routes_error != 0)
+            place->own = (struct address){0};
+        is_early |= place->goal.is_early;
+    }
+    if (!is_early)
+        put_tables(share, renews, now);
+    if (renews && !is_early)
+        share->renew = monotime_add(now, RENEW_NS);
+    count_unsent(share);
+    share->params.state->shared.count = 0;
+    for (size_t at = 0; at < share->count; at++)
+        report(share, at, is_early);
+    if (share->count > 0) /* -ENOMEM: the rules end, unless a goal comes */
+        (void)loop_timer_set(share->loop, &share->tick, monotime_add(now, TICK_NS));
+}
+
+static void handle_tick(struct loop_timer *timer, struct monotime now)
+{
+    work(timer->owner, now);
+}
+
+static void handle_lost(void *owner, struct monotime now)
+{
+    struct kernel_share *share = owner;
+
+    (void)loop_timer_set(share->loop, &share->tick, now); /* -ENOMEM: at the next tick */
+}
+
+/* Clients of a node that has left. */
+
+static bool is_served(const struct kernel_share_goal *goal)
+{
+    for (size_t at = 0; at < goal->node_count; at++)
+        if (goal->nodes[at].serves)
+            return true;
+    return false;
+}
+
+/* containerd connects again once, and at once: so its connection is not ended before a node serves. */
+static void challenge(struct kernel_share *share, const struct kernel_share_place *place,
+                      struct port *port)
+{
+    const struct kernel_share_table *table = find_table(share, place);
+
+    if (port->challenges == 0 || table == NULL || !is_served(&place->goal))
+        return;
+    const size_t asked = kernel_share_clients_challenge(table, &place->goal, &share->raw);
+    if (port->challenges-- == CHALLENGE_ROUNDS && asked > 0)
+        log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
+                 place->goal.port, asked);
+}
+
+static void handle_challenge(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_share *share = timer->owner;
+
+    for (size_t at = 0; at < share->count; at++) {
+        challenge(share, &share->places[at], &share->ports[at]);
+        if (share->ports[at].challenges > 0) /* -ENOMEM: they have their keepalive */
+            (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_AGAIN_NS));
+    }
+}
+
+static bool is_in_ring(const struct kernel_share_goal *goal, uint32_t id)
+{
+    for (size_t at = 0; at < goal->node_count; at++)
+        if (goal->nodes[at].id == id)
+            return goal->nodes[at].in_ring;
+    return false;
+}
+
+/* Whether the node before this one, whose connections are noted here, has left the ring. */
+static bool has_lost_previous(const struct kernel_share_goal *former,
+                              const struct kernel_share_goal *goal)
+{
+    for (size_t step = former->node_count - 1U; step > 0 && !goal->is_early; step--) {
+        const struct kernel_share_node *node =
+            &former->nodes[(former->self + step) % former->node_count];
+
+        if (node->in_ring)
+            return !is_in_ring(goal, node->id);
+    }
+    return false;
+}
+
+/* Goals. */
+
+static struct port carry_port(struct kernel_share *share, const struct kernel_share_goal *goal,
+                              struct monotime now)
+{
+    for (size_t at = 0; at < share->count; at++) {
+        if (share->places[at].goal.id != goal->id)
+            continue;
+        if (has_lost_previous(&share->places[at].goal, goal)) {
+            share->ports[at].challenges = CHALLENGE_ROUNDS;
+            (void)loop_timer_set(share->loop, &share->challenge,
+                                 monotime_add(now, CHALLENGE_FIRST_NS));
+        }
+        return share->ports[at];
+    }
+    return (struct port){.status.id = goal->id};
+}
+
+static bool is_wanted(void *owner, const struct address *address)
+{
+    const struct kernel_share *share = owner;
+
+    for (size_t at = 0; at < share->count; at++)
+        if (kernel_share_goal_has(&share->places[at].goal, address, share->places[at].goal.port))
+            return true;
+    return false;
+}
+
+void kernel_share_want(struct kernel_share *share, const struct kernel_share_goals *goals,
+                       struct monotime now)
+{
+    struct port ports[KERNEL_SHARES];
+
+    for (size_t at = 0; at < goals->count; at++)
+        ports[at] = carry_port(share, goals->all[at], now);
+    for (size_t at = 0; at < goals->count; at++) {
+        share->places[at].goal = *goals->all[at];
+        share->ports[at] = ports[at];
+    }
+    share->count = goals->count;
+    work(share, now);
+    for (size_t at = 0; at < FAMILIES; at++)
+        kernel_share_routes_sweep(share->routes, families[at], is_wanted, share);
+}
+
+static void init_tables(struct kernel_share *share)
+{
+    for (size_t at = 0; at < FAMILIES; at++) {
+        share->tables[at].owned = share->tables[at].plain = (struct kernel_share_table){
+            .rules = {families[at], false, share->params.prober, share->places, 0},
+            .loop = share->loop,
+            .queries = share->queries,
+            .lost = handle_lost,
+            .owner = share,
+        };
+        share->tables[at].owned.rules.is_owned = true;
+    }
+}
+
+int kernel_share_open(struct loop *loop, const struct kernel_share_params *params,
+                      struct kernel_share **ret_share, struct err *err)
+{
+    struct kernel_share *share = calloc(1, sizeof(*share));
+
+    if (share == NULL)
+        return err_set(err, ENOMEM, "no memory for shared ports");
+    share->params = *params;
+    share->loop = loop;
+    loop_timer_init(&share->tick, "shared ports", handle_tick, share);
+    loop_timer_init(&share->challenge, "clients of a lost node", handle_challenge, share);
+    raw_open(&share->raw);
+    share->queries = kernel_nft_query_open(err);
+    share->routes = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_BYTES, err);
+    if (share->queries == NULL || share->routes == NULL) {
+        kernel_share_close(share);
+        return -EIO;
+    }
+    init_tables(share);
+    *ret_share = share;
+    return 0;
+}
+
+void kernel_share_close(struct kernel_share *share)
+{
+    if (share == NULL)
+        return;
+    share->params.state->shared.count = 0;
+    loop_timer_cancel(share->loop, &share->tick);
+    loop_timer_cancel(share->loop, &share->challenge);
+    for (size_t at = 0; at < FAMILIES; at++) {
+        kernel_share_table_close(&share->tables[at].owned);
+        kernel_share_table_close(&share->tables[at].plain);
+    }
+    raw_close(&share->raw);
+    kernel_netlink_close(share->queries);
+    kernel_netlink_close(share->routes);
+    free(share);
+}

@@ -1,0 +1,432 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/share_rules.h"
+
+#include "vrrp/kernel/text.h"
+
+#define TTL_KEPT 140 /* it is delivered here */
+#define TTL_LAST 150 /* the last node of the ring has it; and one more for each node still to ask */
+#define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
+#define TTL_COPY 190 /* only to be noted */
+
+/* Tries among all nodes before the one among those that serve; see write_spread(). */
+#define ROUNDS 4
+/* A packet of this length is a part of an upload. */
+#define SENDER_BYTES 1000
+
+struct writer {
+    FILE *file;
+    const struct kernel_share_rules *rules;
+    const struct kernel_share_place *place; /* whose rules are written */
+};
+
+#define put(writer, ...) kernel_share_words_put((writer)->file, (writer)->place, __VA_ARGS__)
+
+const char *kernel_share_rules_name(bool is_owned)
+{
+    return is_owned ? "regha_share_owned" : "regha_share";
+}
+
+/* Nodes. */
+
+static void write_dup(const struct writer *writer, const struct kernel_share_node *node)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    put(writer, " dup to %s device $link", address_format_host(&node->address, text));
+}
+
+/* The first node after this one that is in the ring, or that serves. NULL: there is no other. */
+static const struct kernel_share_node *find_next(const struct kernel_share_goal *goal, bool serving)
+{
+    for (size_t step = 1; step < goal->node_count; step++) {
+        const struct kernel_share_node *node = &goal->nodes[(goal->self + step) % goal->node_count];
+
+        if (serving ? node->serves : node->in_ring)
+            return node;
+    }
+    return NULL;
+}
+
+static bool serves_here(const struct writer *writer)
+{
+    return writer->place->goal.nodes[writer->place->goal.self].serves;
+}
+
+static unsigned sum_weights(const struct kernel_share_goal *goal, bool of_all)
+{
+    unsigned sum = 0;
+
+    for (size_t at = 0; at < goal->node_count; at++)
+        sum += of_all || goal->nodes[at].serves ? goal->nodes[at].weight : 0U;
+    return sum;
+}
+
+/* The chains of one port. */
+
+static void write_round(const struct writer *writer, unsigned round)
+{
+    const struct kernel_share_goal *goal = &writer->place->goal;
+    const bool of_all = round < ROUNDS;
+    unsigned first = 0;
+
+    /* Twice the weights: the kernel refuses a hash modulo 1. */
+    put(writer, " jhash $ip saddr . tcp sport mod %u seed %u vmap {", 2 * sum_weights(goal, of_all),
+        round + 1);
+    for (size_t at = 0; at < goal->node_count; at++) {
+        const unsigned width = 2U * goal->nodes[at].weight;
+
+        if (goal->nodes[at].serves)
+            put(writer, " %u-%u : goto to_$id_%zu,", first, first + width - 1, at);
+        first += of_all || goal->nodes[at].serves ? width : 0;
+    }
+    put(writer, " }\n");
+}
+
+/*
+ * Each node has a range as wide as its weight. A hash that falls on a node that does not serve is drawn
+ * again, so the shares are exact, and a node that comes or goes moves only its own. While no node serves,
+ * the holder takes all, as it does without sharing.
+ */
+static void write_spread(const struct writer *writer)
+{
+    const struct kernel_share_goal *goal = &writer->place->goal;
+    const unsigned serving = sum_weights(goal, false);
+    const unsigned rounds = serving == sum_weights(goal, true) ? 1 : ROUNDS + 1;
+
+    for (size_t at = 0; at < goal->node_count; at++) {
+        if (!goal->nodes[at].serves)
+            continue;
+        put(writer, "chain to_$id_%zu {\n", at);
+        if (at != goal->self)
+            write_dup(writer, &goal->nodes[at]);
+        put(writer, " %s\n}\n", at == goal->self ? "accept" : "drop");
+    }
+    put(writer, "chain spread_$id {\n $ttl set %d\n", TTL_LAST + goal->node_count);
+    if (serving == 0)
+        put(writer, " $syn $ttl set %d\n", TTL_KEPT);
+    for (unsigned round = 0; serving > 0 && round < rounds; round++)
+        write_round(writer, round);
+    put(writer, "}\n");
+}
+
+/* The kernel answers test packets, so a node whose regha has crashed stays in the ring. */
+static void write_test(const struct writer *writer)
+{
+    const struct kernel_share_goal *goal = &writer->place->goal;
+
+    put(writer,
+        "chain test_$id {\n"
+        " tcp sport %d goto hear\n"
+        " tcp ackseq != %u drop\n"
+        " tcp sport set %d\n",
+        KERNEL_SHARE_TEST_ANSWER, goal->nodes[goal->self].id, KERNEL_SHARE_TEST_ANSWER);
+    for (size_t at = 0; at < goal->node_count; at++) {
+        if (goal->nodes[at].address.family == 0)
+            continue;
+        put(writer, " tcp sequence %u", goal->nodes[at].id);
+        write_dup(writer, &goal->nodes[at]);
+        put(writer, "\n");
+    }
+    put(writer, " drop\n}\n");
+}
+
+/* "Packet too big" comes to the holder, and is meant for the node that sends. */
+static void write_error(const struct writer *writer)
+{
+    const struct kernel_share_goal *goal = &writer->place->goal;
+
+    put(writer,
+        "chain error_$id {\n"
+        " $ttl %d-%d $ttl set %d accept\n"
+        " limit rate over 1000/second burst 1000 packets accept\n"
+        " $ttl set %d\n",
+        TTL_KEPT, TTL_COPY, TTL_KEPT, TTL_COPY);
+    for (size_t at = 0; at < goal->node_count; at++) {
+        if (at == goal->self || !goal->nodes[at].in_ring)
+            continue;
+        write_dup(writer, &goal->nodes[at]);
+        put(writer, "\n");
+    }
+    put(writer, " $ttl set %d\n}\n", TTL_KEPT);
+}
+
+static void write_arrive(const struct writer *writer)
+{
+    put(writer,
+        "chain arrive_$id {\n"
+        " $ip saddr $test goto test_$id\n"
+        " $ttl %d-%d accept\n"
+        " $ttl %d-%d goto note\n"
+        " iif $link goto spread_$id\n"
+        " iifname \"$macvlans\" goto spread_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_RING, TTL_RING + 1, TTL_COPY);
+}
+
+/* A SYN that no node takes is dropped: the client sends it again, and a refusal would end its pull. */
+static void write_next(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->place->goal, false);
+
+    put(writer, "chain next_$id {\n");
+    if (next != NULL) {
+        put(writer, " $ttl > %d", TTL_LAST);
+        write_dup(writer, next);
+        put(writer, " drop\n");
+    }
+    put(writer,
+        " tcp flags & (syn | ack | rst) == ack limit rate 5000/second burst 200 packets goto hear\n"
+        " drop\n}\n");
+}
+
+static void write_keep(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->place->goal, false);
+
+    put(writer, "chain copy_$id {\n");
+    if (next != NULL) {
+        put(writer, " $ttl set %d", TTL_COPY);
+        write_dup(writer, next);
+    }
+    put(writer,
+        " $ttl set %d\n"
+        "}\n"
+        "chain keep_$id {\n"
+        " counter name received_$id $ttl set %d\n"
+        " tcp flags & (fin | rst) != 0 goto copy_$id\n"
+        " $flow != @copied add @copied { $flow } goto copy_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT);
+}
+
+/*
+ * Port mappings of containers apply to local addresses only, which a virtual one is not on a Backup. So a
+ * SYN bears the node's own address while it passes NAT, and gets the virtual one back if no rule took it;
+ * connection tracking has seen the virtual one before.
+ *
+ * Any other packet is this node's if it is tracked, as behind a port mapping or with a SYN cookie, or has
+ * a socket that is no listener. One in TIME-WAIT may be of a former connection: then it is invalid.
+ *
+ * Packets that come by another interface, as from containers, are served here or left to the routes.
+ */
+static void write_own(const struct writer *writer)
+{
+    put(writer, "chain listen_$id {\n $socket $ttl set %d accept\n goto next_$id\n}\n", TTL_KEPT);
+    put(writer, "chain begin_$id {\n%s}\n",
+        serves_here(writer) ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
+                            : " goto next_$id\n");
+    put(writer, "chain inner_$id {\n iiftype loopback accept\n");
+    if (serves_here(writer))
+        put(writer, " $syn $ttl set %d goto begin_$id\n", TTL_LAST);
+    put(writer, " socket wildcard 1 accept\n $socket $ttl set %d\n}\n", TTL_KEPT);
+    put(writer,
+        "chain own_$id {\n"
+        " $ttl %d accept\n"
+        " $ttl != %d-%d goto inner_$id\n"
+        " fib saddr type local goto next_$id\n"
+        " $syn goto begin_$id\n"
+        " ct state established goto keep_$id\n"
+        " socket wildcard 0 goto keep_$id\n"
+        " socket wildcard 1 goto next_$id\n"
+        " ct state != invalid $socket goto keep_$id\n"
+        " goto next_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT, TTL_RING);
+}
+
+static void write_port(const struct writer *writer)
+{
+    put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n");
+    write_spread(writer);
+    write_test(writer);
+    write_error(writer);
+    write_arrive(writer);
+    write_next(writer);
+    write_keep(writer);
+    write_own(writer);
+}
+
+/* The rules of one port in each base chain. */
+
+static void hook_arrive(const struct writer *writer)
+{
+    put(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
+                " $ip daddr $virtual $error goto error_$id\n");
+}
+
+static void hook_own(const struct writer *writer)
+{
+    put(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
+}
+
+static void hook_unmapped(const struct writer *writer)
+{
+    put(writer,
+        " $ip daddr $own tcp dport $port ct status & dnat == 0 ct original $ip daddr $virtual"
+        " $ip daddr set ct original $ip daddr goto listen_$id\n");
+}
+
+static void hook_ask(const struct writer *writer)
+{
+    if (!serves_here(writer))
+        return;
+    if (find_next(&writer->place->goal, true) != NULL)
+        put(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
+            (unsigned)writer->rules->prober);
+    put(writer, " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
+}
+
+/* A holder that does not serve cannot take answers from the virtual address, which is its own. */
+static void hook_detour(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->place->goal, true);
+    char text[ADDRESS_TEXT_BYTES];
+
+    if (!serves_here(writer) && next != NULL)
+        put(writer,
+            " $ip daddr $virtual $ip daddr @addresses tcp dport $port $syn fib daddr type local"
+            " dnat to %s\n",
+            address_format_host(&next->address, text));
+}
+
+static void hook_ask_nat(const struct writer *writer)
+{
+    put(writer, " $ip daddr $own tcp dport $port ct original $ip daddr $virtual dnat to $own\n");
+    hook_detour(writer);
+}
+
+static void hook_detour_source(const struct writer *writer)
+{
+    if (!serves_here(writer))
+        put(writer, " oif $link tcp dport $port ct status dnat ct original $ip daddr $virtual"
+                    " snat to $own\n");
+}
+
+/* A program that connected on the holder has the virtual address as its source, also after a move. */
+static void hook_reply(const struct writer *writer)
+{
+    put(writer,
+        " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
+        " meta mark set 0x%x\n",
+        KERNEL_SHARE_MARK_LOCAL);
+}
+
+static void hook_deliver(const struct writer *writer)
+{
+    put(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n", TTL_KEPT,
+        KERNEL_SHARE_MARK_LOCAL);
+    hook_reply(writer);
+}
+
+static void hook_answer(const struct writer *writer)
+{
+    put(writer,
+        " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link meta mark set 0x%x\n"
+        " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
+        " counter name connections_$id\n",
+        KERNEL_SHARE_MARK_ANSWER);
+}
+
+#define TEXT(number)  #number
+#define VALUE(number) TEXT(number)
+#define ONLY_SHARED   " $ip daddr != @addresses accept\n"
+
+/* Fragments are joined at priority -400, connections are tracked at -200, NAT is at -100 and 100. */
+static const struct hook {
+    const char *name, *kind;
+    int priority;
+    const char *head;
+    void (*write)(const struct writer *writer);
+} hooks[] = {
+    {"arrive", "filter hook prerouting", -310,
+     " meta mark " VALUE(KERNEL_SHARE_MARK_HEARD) " drop\n" ONLY_SHARED, hook_arrive},
+    {"own", "filter hook prerouting", -110, ONLY_SHARED, hook_own},
+    {"detour", "nat hook prerouting", -110, "", hook_detour},
+    {"unmapped", "filter hook prerouting", -98, "", hook_unmapped},
+    {"deliver", "filter hook prerouting", 300, ONLY_SHARED, hook_deliver},
+    {"unmark", "filter hook input", -310,
+     " meta mark " VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n", NULL},
+    {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
+    {"ask", "filter hook output", -110, ONLY_SHARED, hook_ask},
+    {"ask_nat", "nat hook output", -90, "", hook_ask_nat},
+    {"reply_here", "route hook output", 300, ONLY_SHARED, hook_reply},
+    {"detour_source", "nat hook postrouting", 90, "", hook_detour_source},
+    {"answer", "filter hook postrouting", 300, " $ip saddr != @addresses accept\n", hook_answer},
+};
+
+/* The table. */
+
+/* Afterwards `place` is the last one of the family, if there is any. */
+static size_t write_each(struct writer *writer, void (*write)(const struct writer *writer))
+{
+    size_t count = 0;
+
+    for (size_t at = 0; at < writer->rules->place_count; at++) {
+        if (writer->rules->places[at].own.family != writer->rules->family)
+            continue;
+        writer->place = &writer->rules->places[at];
+        count++;
+        if (write != NULL)
+            write(writer);
+    }
+    return count;
+}
+
+static void write_flows(const struct writer *writer, const char *name, int timeout_s)
+{
+    put(writer,
+        "set %s { type $type . inet_service . $type . inet_service;"
+        " size 16384; flags dynamic,timeout; timeout %ds; }\n",
+        name, timeout_s);
+}
+
+static void write_head(const struct writer *writer)
+{
+    put(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules->is_owned));
+    if (writer->rules->is_owned)
+        put(writer, "flags owner\nset addresses { type $type; }\n");
+    else
+        put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
+    write_flows(writer, "copied", 1);
+    write_flows(writer, KERNEL_SHARE_RULES_SENDERS, 2);
+    write_flows(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* idle ones send keepalives */
+    put(writer,
+        "chain hear {\n"
+        " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
+        "}\n"
+        "chain note {\n"
+        " tcp flags & (fin | rst) != 0 delete @clients { $flow } drop\n"
+        " meta length >= %d update @senders { $flow }\n"
+        " update @clients { $flow }\n"
+        " drop\n"
+        "}\n",
+        KERNEL_SHARE_MARK_HEARD, SENDER_BYTES);
+}
+
+static void write_elements(const struct writer *writer)
+{
+    put(writer, "add element $ip %s addresses $virtual\n",
+        kernel_share_rules_name(writer->rules->is_owned));
+}
+
+char *kernel_share_rules_table(const struct kernel_share_rules *rules)
+{
+    struct kernel_text text;
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    struct writer writer = {text.file, rules, NULL};
+    if (write_each(&writer, NULL) == 0)
+        return kernel_text_end(&text);
+    write_head(&writer);
+    write_each(&writer, write_port);
+    for (size_t at = 0; at < sizeof(hooks) / sizeof(hooks[0]); at++) {
+        put(&writer, "chain %s {\n type %s priority %d\n%s", hooks[at].name, hooks[at].kind,
+            hooks[at].priority + !rules->is_owned, hooks[at].head);
+        write_each(&writer, hooks[at].write);
+        put(&writer, "}\n");
+    }
+    put(&writer, "}\n");
+    write_each(&writer, write_elements);
+    return kernel_text_end(&text);
+}

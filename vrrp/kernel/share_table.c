@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/share_table.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "vrrp/kernel/nft_elements.h"
+#include "vrrp/kernel/text.h"
+
+/* A kernel that lacks something is asked ever more seldom. */
+#define RETRY_NS     (500 * NS_PER_MS)
+#define RETRY_MAX_NS (64 * NS_PER_S)
+
+/* NFPROTO_IPV4 and NFPROTO_IPV6 are AF_INET and AF_INET6. */
+struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
+                                                         const char *name)
+{
+    return (struct kernel_nft_query_object){table->rules.family,
+                                            kernel_share_rules_name(table->rules.is_owned), name};
+}
+
+static void forget(struct kernel_share_table *table)
+{
+    free(table->text);
+    table->text = NULL;
+}
+
+void kernel_share_table_close(struct kernel_share_table *table)
+{
+    kernel_nft_close(table->nft);
+    table->nft = NULL;
+    forget(table);
+}
+
+static int open_nft(struct kernel_share_table *table)
+{
+    const struct kernel_nft_params params = {
+        .family = table->rules.family,
+        .table = kernel_share_rules_name(table->rules.is_owned),
+        .is_owned = table->rules.is_owned,
+        .refused =
+            table->rules.is_owned
+                ? "an owned table was refused, a flush of the ruleset cuts shared connections"
+                : "the rules for shared ports were refused",
+        .owner = table->owner,
+        .lost = table->lost,
+    };
+    struct err err;
+
+    if (table->nft != NULL)
+        return 0;
+    const int failed = kernel_nft_open(table->loop, &params, &table->nft, &err);
+    if (failed < 0)
+        log_err("ports cannot be shared", "reason=\"%s\"", err.text);
+    return failed;
+}
+
+static bool is_there(const struct kernel_share_table *table)
+{
+    return kernel_nft_query_is_table(table->queries, table->rules.family,
+                                     kernel_share_rules_name(table->rules.is_owned)) > 0;
+}
+
+/* A table that this process has not made, or not left so, may have other hooks and sets: it goes. */
+static int replace(struct kernel_share_table *table, const char *text, struct monotime now)
+{
+    char head[64] = "";
+    int failed = open_nft(table);
+
+    if (failed < 0)
+        return failed;
+    if (is_there(table))
+        snprintf(head, sizeof(head), "%s table %s %s\n",
+                 table->text != NULL && text[0] != '\0' ? "flush" : "delete",
+                 table->rules.family == AF_INET6 ? "ip6" : "ip",
+                 kernel_share_rules_name(table->rules.is_owned));
+    char *commands = kernel_text_join(head, text);
+    failed = commands == NULL ? -ENOMEM : kernel_nft_replace(table->nft, commands, now);
+    free(commands);
+    return failed;
+}
+
+/* Frees or keeps `text`. */
+static void install(struct kernel_share_table *table, char *text, struct monotime now)
+{
+    const int failed = replace(table, text, now);
+
+    forget(table);
+    if (failed == 0) {
+        table->text = text;
+        table->retry_ns = 0;
+        kernel_nft_note_accepted(table->nft);
+        return;
+    }
+    free(text);
+    table->retry = monotime_add(now, table->retry_ns);
+    if (table->retry_ns < RETRY_MAX_NS)
+        table->retry_ns = table->retry_ns == 0 ? RETRY_NS : 2 * table->retry_ns;
+}
+
+static void notice_loss(struct kernel_share_table *table)
+{
+    bool is_certain;
+
+    if (table->nft == NULL || !kernel_nft_take_lost(table->nft, &is_certain) ||
+        table->text == NULL || (!is_certain && is_there(table)))
+        return;
+    log_info("another program removed the rules for shared ports, they are restored", "");
+    forget(table);
+}
+
+void kernel_share_table_put(struct kernel_share_table *table, struct monotime now)
+{
+    char *text = kernel_share_rules_table(&table->rules);
+
+    if (text == NULL)
+        return; /* the rules stay until the next time */
+    notice_loss(table);
+    if (text[0] == '\0') {
+        if (is_there(table))
+            (void)replace(table, text, now); /* logged there; the rules end anyway */
+        kernel_share_table_close(table);
+    } else if (table->text != NULL ? strcmp(table->text, text) != 0
+                                   : monotime_reached(table->retry, now)) {
+        install(table, text, now);
+        return;
+    }
+    free(text);
+}
+
+static size_t list_addresses(const struct kernel_share_rules *rules,
+                             struct kernel_nft_element *elements)
+{
+    size_t count = 0;
+
+    for (size_t place = 0; place < rules->place_count; place++) {
+        const struct kernel_share_goal *goal = &rules->places[place].goal;
+
+        if (rules->places[place].own.family != rules->family)
+            continue;
+        for (size_t at = 0; at < goal->address_count; at++, count++) {
+            elements[count] = (struct kernel_nft_element){
+                .set = KERNEL_SHARE_RULES_ADDRESSES,
+                .key_bytes = address_bytes(&goal->addresses[at]),
+                .timeout_ms = KERNEL_SHARE_RULES_VALID_S * 1000,
+            };
+            memcpy(elements[count].key, goal->addresses[at].bytes, elements[count].key_bytes);
+        }
+    }
+    return count;
+}
+
+void kernel_share_table_renew(struct kernel_share_table *table, struct monotime now)
+{
+    static const char *const sets[] = {KERNEL_SHARE_RULES_ADDRESSES};
+    struct kernel_nft_element elements[KERNEL_SHARES * KERNEL_SHARE_ADDRESSES];
+
+    if (table->text == NULL || table->rules.is_owned)
+        return;
+    const struct kernel_nft_elements change = {
+        .family = table->rules.family,
+        .table = kernel_share_rules_name(false),
+        .sets = sets,
+        .set_count = 1,
+        .elements = elements,
+        .element_count = list_addresses(&table->rules, elements),
+    };
+    if (kernel_nft_elements_put(table->queries, &change) == 0)
+        return;
+    forget(table);
+    kernel_share_table_put(table, now);
+}
