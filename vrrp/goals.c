@@ -83,6 +83,11 @@ static void tell_peers(struct vrrp_goals *goals, struct channel_peer *peer)
         tell_peer(goals, peer, at);
 }
 
+static void tell_ring(void *owner, const struct vrrp_ring_state *state)
+{
+    tell(owner, NULL, &vrrp_message_ring_state, state);
+}
+
 static void tell_counters(struct vrrp_goals *goals, struct channel_peer *peer)
 {
     const struct vrrp_routers *routers = goals->routers;
@@ -125,10 +130,15 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
     struct vrrp_goals *goals = owner;
     const struct vrrp_goal *wanted[GOALS_MAX] = {NULL};
     const struct vrrp_cluster_goal *cluster = NULL;
+    struct kernel_share_goals shares;
     size_t count = 0;
 
     if (goals->stopping)
         return;
+    if (kernel_message_shares(set, &shares)) {
+        vrrp_ring_want(&goals->ring, &shares, now);
+        return;
+    }
     if (set->count > GOALS_MAX + 1) {
         log_err("more virtual routers than there are VRIDs: all goals refused" LOG_ID(
                     "more virtual routers than there are VRIDs are refused"),
@@ -175,7 +185,7 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
                     struct err *err)
 {
     static const struct wire_layout *const layouts[] = {&vrrp_message_goal, &vrrp_message_cluster,
-                                                        NULL};
+                                                        &kernel_message_share_goal, NULL};
     struct loop *loop = goals->routers->shared.loop;
     const struct channel_server_params params = {
         .path = access->path,
@@ -189,6 +199,10 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
         .closed = handle_closed,
     };
 
+    goals->ring.loop = loop;
+    goals->ring.tell = tell_ring;
+    goals->ring.owner = goals;
+    vrrp_ring_init(&goals->ring);
     loop_timer_init(&goals->tick, "counters", handle_tick, goals);
     const int failed = channel_server_open(loop, &params, &goals->channel, err);
     if (failed < 0)
@@ -200,6 +214,7 @@ void vrrp_goals_close(struct vrrp_goals *goals)
 {
     goals->reghad = NULL;
     loop_timer_cancel(goals->routers->shared.loop, &goals->tick);
+    vrrp_ring_fini(&goals->ring);
     channel_server_close(goals->channel);
 }
 

@@ -5,10 +5,12 @@
 
 #include "base/channel.h"
 #include "vrrp/peers.h"
+#include "vrrp/ring.h"
 
 struct vrrp_goals {
     struct vrrp_routers *routers;
     struct vrrp_peers *peers;
+    struct vrrp_ring ring;
     struct channel_server *channel;
     struct channel_peer *reghad; /* the last one that sent goals; NULL: it is gone */
     struct loop_timer tick;      /* counters, each second */

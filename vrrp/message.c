@@ -190,6 +190,20 @@ static const struct wire_field rival_fields[] = {
 };
 LAYOUT(rival, VRRP_MESSAGE_RIVAL, 1, rival_fields);
 
+static const struct wire_field ring_node_fields[] = {
+    WIRE_INT(vrrp_ring_node, id),
+    WIRE_UPTO(vrrp_ring_node, path, VRRP_RING_BROKEN),
+    WIRE_END,
+};
+
+static const struct wire_field ring_fields[] = {
+    WIRE_INT(vrrp_ring_state, id),
+    WIRE_INT(vrrp_ring_state, ended),
+    WIRE_ARRAY(vrrp_ring_state, nodes, node_count, ring_node_fields),
+    WIRE_END,
+};
+LAYOUT(ring_state, VRRP_MESSAGE_RING, 1, ring_fields);
+
 const char *vrrp_message_state_name(enum vrrp_state state)
 {
     static const char *const names[] = {

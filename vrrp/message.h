@@ -14,6 +14,7 @@
 #include "base/wire.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/params.h"
+#include "vrrp/ring_state.h"
 
 /* RFC 9568 section 6.3. */
 enum vrrp_state {
@@ -179,6 +180,7 @@ enum vrrp_message_type {
     VRRP_MESSAGE_CLUSTER,
     VRRP_MESSAGE_PEER,
     VRRP_MESSAGE_RIVAL,
+    VRRP_MESSAGE_RING,
 };
 
 extern const struct wire_layout vrrp_message_goal;
@@ -188,7 +190,7 @@ extern const struct wire_layout vrrp_message_counters;
 extern const struct wire_layout vrrp_message_strays;
 extern const struct wire_layout vrrp_message_cluster;
 extern const struct wire_layout vrrp_message_peer;
-extern const struct wire_layout vrrp_message_rival;
+extern const struct wire_layout vrrp_message_rival, vrrp_message_ring_state;
 
 const char *vrrp_message_state_name(enum vrrp_state state);    /* "initialize" "backup" "active" */
 const char *vrrp_message_reason_name(enum vrrp_reason reason); /* "peer-resigned" */

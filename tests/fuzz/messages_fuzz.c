@@ -46,6 +46,9 @@ static const struct wire_layout *const layouts[] = {
     &vrrp_message_peer,
     &vrrp_message_rival,
     &registry_message_bundle,
+    &kernel_message_share_goal,
+    &kernel_message_share_status,
+    &vrrp_message_ring_state,
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/orphan.h"
+
+/* A client that receives sends no more at once: a keepalive, or HTTP/2's window updates in TLS. */
+#define RECEIVER_BYTES 64
+/* Open, so that a client with more to say does, and is reset. */
+#define WINDOW 1024
+
+/* FNV-1a. */
+static uint32_t mix(uint32_t hash, const struct address *address, uint16_t port)
+{
+    static const uint32_t prime = 16777619;
+
+    for (size_t at = 0; at < address_bytes(address); at++)
+        hash = (hash ^ address->bytes[at]) * prime;
+    return (((hash ^ (port & 0xffU)) * prime) ^ (uint32_t)(port >> 8)) * prime;
+}
+
+enum vrrp_orphan_verdict vrrp_orphan_answer(struct vrrp_orphans *orphans,
+                                            const struct segment *segment,
+                                            struct segment *ret_answer)
+{
+    const uint32_t hash = mix(mix(UINT32_C(2166136261), &segment->from, segment->from_port),
+                              &segment->to, segment->to_port);
+    struct vrrp_orphan *known = &orphans->all[(hash ^ hash >> 16) % VRRP_ORPHANS];
+    const bool is_known = known->hash == hash, closes = segment->flags & SEGMENT_FIN;
+    const bool has_fin = is_known && segment->acknowledged == known->sequence + 1;
+
+    if ((segment->flags & (SEGMENT_SYN | SEGMENT_RST | SEGMENT_ACK)) != SEGMENT_ACK ||
+        (has_fin && !closes && segment->data_bytes == 0))
+        return VRRP_ORPHAN_IGNORE;
+    *ret_answer = (struct segment){
+        .from = segment->to,
+        .to = segment->from,
+        .from_port = segment->to_port,
+        .to_port = segment->from_port,
+        .sequence = segment->acknowledged,
+        .flags = SEGMENT_RST,
+    };
+    if (!has_fin && !closes && segment->data_bytes <= RECEIVER_BYTES) {
+        ret_answer->flags = SEGMENT_FIN | SEGMENT_ACK;
+        ret_answer->acknowledged = segment->sequence + segment->data_bytes;
+        ret_answer->window = WINDOW;
+    }
+    if (!has_fin)
+        *known = (struct vrrp_orphan){hash, ret_answer->sequence};
+    return is_known || closes ? VRRP_ORPHAN_AGAIN : VRRP_ORPHAN_FIRST;
+}

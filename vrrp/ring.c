@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/ring.h"
+
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <unistd.h>
+
+#define TICK_NS      (100 * NS_PER_MS)
+#define TELL_TICKS   10
+#define LATE_TICKS   5
+#define BROKEN_TICKS 50
+/* Packets for a host that is off wait for ARP, and fill the socket meanwhile. */
+#define BROKEN_EVERY 5
+/* A flood must not keep the deadlines from running. */
+#define PACKETS_MAX  32
+#define LOOPBACK     1 /* its index in every network namespace */
+#define LOG_EVERY_NS (60 * NS_PER_S)
+
+static struct address test_source(uint8_t family)
+{
+    struct address address = {0};
+
+    (void)address_parse(family == AF_INET6 ? KERNEL_SHARE_TEST_IPV6 : KERNEL_SHARE_TEST_IPV4,
+                        &address);
+    return address;
+}
+
+static void set_path(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t at,
+                     enum vrrp_ring_path path)
+{
+    if (port->state.nodes[at].path == path)
+        return;
+    port->state.nodes[at].path = (uint8_t)path;
+    ring->tell(ring->owner, &port->state);
+}
+
+/* Receiving. */
+
+static void take_answer(struct vrrp_ring *ring, struct vrrp_ring_port *port,
+                        const struct segment *answer)
+{
+    const struct kernel_share_goal *goal = &port->goal;
+
+    for (size_t at = 0; at < goal->node_count; at++) {
+        if (answer->sequence != goal->nodes[goal->self].id ||
+            answer->acknowledged != goal->nodes[at].id)
+            continue;
+        port->unanswered[at] = 0;
+        set_path(ring, port, at, VRRP_RING_ANSWERS);
+    }
+}
+
+static void end_connection(struct vrrp_ring *ring, struct vrrp_ring_port *port,
+                           const struct segment *segment, struct monotime now)
+{
+    char client[ADDRESS_TEXT_BYTES];
+    struct segment answer;
+    uint64_t suppressed;
+    const enum vrrp_orphan_verdict verdict = vrrp_orphan_answer(&ring->orphans, segment, &answer);
+
+    if (verdict != VRRP_ORPHAN_IGNORE) /* after a failure the client is challenged again */
+        (void)raw_send(&ring->raw, &answer, &answer.to);
+    if (verdict != VRRP_ORPHAN_FIRST)
+        return;
+    port->state.ended++;
+    if (log_limit_pass(&ring->ended, NS_PER_S, now, &suppressed))
+        log_info("a connection that no node has is ended",
+                 "client=%s port=%u by=%s suppressed=%llu",
+                 address_format_host(&segment->from, client), segment->to_port,
+                 answer.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed);
+}
+
+static void take(struct vrrp_ring *ring, const struct segment *segment, struct monotime now)
+{
+    const struct address test = test_source(segment->from.family);
+
+    for (size_t at = 0; at < ring->count; at++) {
+        if (!kernel_share_goal_has(&ring->ports[at].goal, &segment->to, segment->to_port))
+            continue;
+        if (address_is_same(&segment->from, &test))
+            take_answer(ring, &ring->ports[at], segment);
+        else
+            end_connection(ring, &ring->ports[at], segment, now);
+    }
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    uint8_t bytes[SEGMENT_READ_BYTES];
+    struct segment segment;
+
+    (void)events;
+    for (int count = 0; count < PACKETS_MAX; count++) {
+        const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+
+        if (length < 0)
+            return;
+        if (segment_read(bytes, (size_t)length, &segment))
+            take(io->owner, &segment, now);
+    }
+}
+
+/* Sockets. */
+
+/* Protocol 0: nothing comes before there is a filter. */
+static int open_listener(void)
+{
+    struct sock_filter program[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_HEARD, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SEGMENT_READ_BYTES),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog filter = {sizeof(program) / sizeof(program[0]), program};
+    const struct sockaddr_ll lo = {
+        .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = LOOPBACK};
+    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1;
+
+    if (fd < 0)
+        return -errno;
+    if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0 &&
+        setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) == 0 &&
+        bind(fd, (const struct sockaddr *)&lo, sizeof(lo)) == 0)
+        return fd;
+    const int failed = -errno;
+    close(fd);
+    return failed;
+}
+
+static void close_sockets(struct vrrp_ring *ring)
+{
+    if (ring->io.fd < 0)
+        return;
+    loop_io_stop(ring->loop, &ring->io);
+    close(ring->io.fd);
+    ring->io.fd = -1;
+    raw_close(&ring->raw);
+}
+
+static void open_sockets(struct vrrp_ring *ring, struct monotime now)
+{
+    int result = open_listener();
+    uint64_t suppressed;
+
+    if (result >= 0) {
+        ring->io.fd = result;
+        raw_open(&ring->raw);
+        result = loop_io_start(ring->loop, &ring->io, LOOP_READ);
+    }
+    if (result == 0)
+        return;
+    close_sockets(ring);
+    if (log_limit_pass(&ring->failed, LOG_EVERY_NS, now, &suppressed))
+        log_err("the way to other nodes cannot be tested, they get no connections", "error=\"%s\"",
+                strerror(-result));
+}
+
+/* Sending. */
+
+static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t at)
+{
+    const struct kernel_share_goal *goal = &port->goal;
+    const struct segment test = {
+        .from = test_source(goal->addresses[0].family),
+        .to = goal->addresses[0],
+        .from_port = KERNEL_SHARE_TEST_ASKS,
+        .to_port = goal->port,
+        .sequence = goal->nodes[goal->self].id,
+        .acknowledged = goal->nodes[at].id,
+        .flags = SEGMENT_RST, /* a host without the rules answers nothing */
+    };
+    const bool is_broken = port->unanswered[at] >= BROKEN_TICKS;
+
+    if (port->unanswered[at] >= LATE_TICKS)
+        set_path(ring, port, at, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
+    if (is_broken && ring->ticks % BROKEN_EVERY != 0)
+        return;
+    /* A full socket says nothing of this node; a firewall's refusal does. */
+    const int failed = raw_send(&ring->raw, &test, &goal->nodes[at].address);
+    port->unanswered[at] += !is_broken && failed != -EAGAIN && failed != -ENOBUFS;
+}
+
+static void handle_tick(struct loop_timer *timer, struct monotime now)
+{
+    struct vrrp_ring *ring = timer->owner;
+
+    (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_NS));
+    if (ring->io.fd < 0)
+        open_sockets(ring, now);
+    ring->ticks++;
+    for (size_t of = 0; of < ring->count && ring->io.fd >= 0; of++) {
+        struct vrrp_ring_port *port = &ring->ports[of];
+
+        for (size_t at = 0; at < port->goal.node_count; at++)
+            if (port->goal.nodes[at].address.family != 0 && !port->goal.is_early)
+                test_node(ring, port, at);
+        if (ring->ticks % TELL_TICKS == 0)
+            ring->tell(ring->owner, &port->state);
+    }
+}
+
+/* Goals. */
+
+static void carry_node(const struct vrrp_ring_port *former, struct vrrp_ring_port *port, size_t to)
+{
+    for (size_t at = 0; at < former->goal.node_count; at++) {
+        if (former->goal.nodes[at].id != port->goal.nodes[to].id ||
+            !address_is_same(&former->goal.nodes[at].address, &port->goal.nodes[to].address))
+            continue;
+        port->state.nodes[to].path = former->state.nodes[at].path;
+        port->unanswered[to] = former->unanswered[at];
+    }
+}
+
+static void make_port(const struct vrrp_ring *ring, const struct kernel_share_goal *goal,
+                      struct vrrp_ring_port *port)
+{
+    *port = (struct vrrp_ring_port){.goal = *goal,
+                                    .state = {.id = goal->id, .node_count = goal->node_count}};
+    for (size_t at = 0; at < goal->node_count; at++)
+        port->state.nodes[at].id = goal->nodes[at].id;
+    for (size_t of = 0; of < ring->count; of++) {
+        if (ring->ports[of].goal.id != goal->id)
+            continue;
+        port->state.ended = ring->ports[of].state.ended;
+        for (size_t at = 0; at < goal->node_count; at++)
+            carry_node(&ring->ports[of], port, at);
+    }
+}
+
+void vrrp_ring_want(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
+                    struct monotime now)
+{
+    struct vrrp_ring_port ports[KERNEL_SHARES];
+
+    if (goals->count == 0)
+        vrrp_ring_fini(ring);
+    else if (ring->count == 0)
+        (void)loop_timer_set(ring->loop, &ring->tick, now);
+    for (size_t at = 0; at < goals->count; at++)
+        make_port(ring, goals->all[at], &ports[at]);
+    for (size_t at = 0; at < goals->count; at++) {
+        ring->ports[at] = ports[at];
+        ring->tell(ring->owner, &ports[at].state);
+    }
+    ring->count = goals->count;
+}
+
+void vrrp_ring_init(struct vrrp_ring *ring)
+{
+    ring->io = (struct loop_io){
+        .name = "shared ports", .fd = -1, .handle = handle_readable, .owner = ring};
+    loop_timer_init(&ring->tick, "test packets", handle_tick, ring);
+}
+
+void vrrp_ring_fini(struct vrrp_ring *ring)
+{
+    loop_timer_cancel(ring->loop, &ring->tick);
+    close_sockets(ring);
+}
