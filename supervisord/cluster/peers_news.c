@@ -3,15 +3,14 @@
 
 #include <string.h>
 
-#include "base/integer.h"
 #include "probes/message.h"
+#include "supervisord/cluster/item.h"
 
 /* News begin with these two bytes. A layout that older readers cannot skip needs others. */
 #define MAGIC_0 0x52
 #define MAGIC_1 0x4e
 
 #define HEAD_BYTES 3 /* tag, and 16 bits of length */
-#define NS_PER_MS  INT64_C(1000000)
 
 /* On the wire for ever; see the head of the header. */
 enum tag {
@@ -25,79 +24,11 @@ enum tag {
     TAG_SETTINGS = 8,  /* hash 4 */
     TAG_SOURCES = 9,   /* family 1 and the address, one after the other */
     TAG_CLOCK = 10,    /* seconds 4 */
+    TAG_SHARE =
+        11, /* id 4, serves 1, family 1, address, ended 4, connections 8, sent 8, received 8 */
 };
 
 #define DIGEST_RAW_BYTES (PEERS_NEWS_DIGEST_BYTES / 2)
-#define NO_AGE           UINT32_MAX
-
-/*
- * An item that is read or written. Beyond its end a reader gets zeros, and a writer adds nothing.
- */
-struct item {
-    uint8_t *to;
-    const uint8_t *from;
-    size_t used_bytes, size_bytes;
-};
-
-static void put(struct item *item, const void *bytes, size_t length_bytes)
-{
-    if (length_bytes <= item->size_bytes - item->used_bytes)
-        memcpy(item->to + item->used_bytes, bytes, length_bytes);
-    item->used_bytes += length_bytes <= item->size_bytes - item->used_bytes ? length_bytes : 0;
-}
-
-static void put_number(struct item *item, uint32_t number, size_t length_bytes)
-{
-    uint8_t bytes[4];
-
-    integer_put(bytes, sizeof(bytes), number);
-    put(item, bytes, length_bytes);
-}
-
-/* Milliseconds: 49 days, and older is as old as that. */
-static void put_age(struct item *item, int64_t age_ns)
-{
-    const int64_t age_ms = age_ns / NS_PER_MS;
-
-    if (age_ns < 0)
-        put_number(item, NO_AGE, 4);
-    else
-        put_number(item, age_ms < NO_AGE ? (uint32_t)age_ms : NO_AGE - 1, 4);
-}
-
-static void put_text(struct item *item, const char *text)
-{
-    put(item, text, strlen(text));
-}
-
-static uint32_t get_number(struct item *item, size_t length_bytes)
-{
-    uint32_t number = 0;
-
-    for (size_t at = 0; at < length_bytes && item->used_bytes < item->size_bytes; at++)
-        number |= (uint32_t)item->from[item->used_bytes++] << (8 * at);
-    return number;
-}
-
-/* One that is not there at all is no age. */
-static int64_t get_age(struct item *item)
-{
-    if (item->size_bytes - item->used_bytes < 4)
-        return PEERS_NEWS_NEVER;
-    const uint32_t age_ms = get_number(item, 4);
-    return age_ms == NO_AGE ? PEERS_NEWS_NEVER : age_ms * NS_PER_MS;
-}
-
-/* Take the rest of the item as text, cut to the room there is. `text` is zero before. */
-static void get_text(struct item *item, char *text, size_t size_bytes)
-{
-    const size_t left_bytes = item->size_bytes - item->used_bytes;
-    const size_t length_bytes = left_bytes < size_bytes ? left_bytes : size_bytes - 1;
-
-    for (size_t at = 0; at < length_bytes && item->from[item->used_bytes + at] != '\0'; at++)
-        text[at] = (char)item->from[item->used_bytes + at];
-    item->used_bytes = item->size_bytes;
-}
 
 /* Digests travel as bytes: hexadecimal digits, or none. */
 
@@ -114,7 +45,7 @@ static void put_digest(struct item *item, const char *digest)
 
     for (size_t at = 0; at < 2 * sizeof(raw) && digest[at] != '\0'; at++)
         raw[at / 2] |= (uint8_t)(nibble_of(digest[at]) << (at % 2 ? 0 : 4));
-    put(item, raw, sizeof(raw));
+    item_put(item, raw, sizeof(raw));
 }
 
 static void get_digest(struct item *item, char digest[PEERS_NEWS_DIGEST_BYTES])
@@ -123,7 +54,7 @@ static void get_digest(struct item *item, char digest[PEERS_NEWS_DIGEST_BYTES])
     uint8_t some = 0;
 
     for (size_t at = 0; at < DIGEST_RAW_BYTES; at++) {
-        const uint8_t byte = (uint8_t)get_number(item, 1);
+        const uint8_t byte = (uint8_t)item_get_number(item, 1);
         some |= byte;
         digest[2 * at] = digits[byte >> 4];
         digest[2 * at + 1] = digits[byte & 15];
@@ -174,12 +105,12 @@ static void add_successor(struct writer *writer, const struct peers_news *news, 
     uint8_t bytes[5 + PEERS_NEWS_VRIDS], count = 0;
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, hash, 4);
-    put_number(&item, 0, 1);
+    item_put_number(&item, hash, 4);
+    item_put_number(&item, 0, 1);
     for (size_t vrid = first; vrid < PEERS_NEWS_VRIDS; vrid++) {
         if (news->routers[vrid].successor_hash != hash)
             continue;
-        put_number(&item, (uint32_t)vrid, 1);
+        item_put_number(&item, (uint32_t)vrid, 1);
         bytes[4] = ++count;
     }
     add(writer, TAG_SUCCESSOR, &item);
@@ -203,11 +134,11 @@ static void add_registry(struct writer *writer, const struct peers_news_registry
     uint8_t bytes[32];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, registry->state, 1);
-    put_number(&item, registry->flags, 1);
-    put_age(&item, registry->failed_age_ns);
+    item_put_number(&item, registry->state, 1);
+    item_put_number(&item, registry->flags, 1);
+    item_put_age(&item, registry->failed_age_ns);
     put_digest(&item, registry->digest);
-    put_number(&item, registry->name_hash, 4);
+    item_put_number(&item, registry->name_hash, 4);
     add(writer, TAG_REGISTRY, &item);
 }
 
@@ -216,10 +147,10 @@ static void add_probe(struct writer *writer, const struct peers_news_probe *prob
     uint8_t bytes[16];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, probe->name_hash, 4);
-    put_number(&item, probe->health, 1);
-    put_age(&item, probe->success_age_ns);
-    put_age(&item, probe->failure_age_ns);
+    item_put_number(&item, probe->name_hash, 4);
+    item_put_number(&item, probe->health, 1);
+    item_put_age(&item, probe->success_age_ns);
+    item_put_age(&item, probe->failure_age_ns);
     add(writer, TAG_PROBE, &item);
 }
 
@@ -229,7 +160,7 @@ static void add_settings(struct writer *writer, const struct peers_news *news)
     uint8_t bytes[4];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, news->settings_hash, 4);
+    item_put_number(&item, news->settings_hash, 4);
     add(writer, TAG_SETTINGS, &item);
 }
 
@@ -238,12 +169,12 @@ static void add_node(struct writer *writer, const struct peers_news *news)
     uint8_t bytes[64];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, news->serial, 4);
-    put_number(&item, news->mode, 1);
-    put_number(&item, news->is_paused, 1);
+    item_put_number(&item, news->serial, 4);
+    item_put_number(&item, news->mode, 1);
+    item_put_number(&item, news->is_paused, 1);
     add(writer, TAG_NODE, &item);
     item.used_bytes = 0;
-    put_text(&item, news->version);
+    item_put_text(&item, news->version);
     add(writer, TAG_VERSION, &item);
 }
 
@@ -252,10 +183,8 @@ static void add_sources(struct writer *writer, const struct peers_news *news)
     uint8_t bytes[PEERS_NEWS_SOURCES * (1 + ADDRESS_IPV6_BYTES)];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    for (size_t at = 0; at < news->source_count; at++) {
-        put_number(&item, news->sources[at].family, 1);
-        put(&item, news->sources[at].bytes, address_bytes(&news->sources[at]));
-    }
+    for (size_t at = 0; at < news->source_count; at++)
+        item_put_address(&item, &news->sources[at]);
     if (news->source_count > 0)
         add(writer, TAG_SOURCES, &item);
 }
@@ -265,9 +194,24 @@ static void add_clock(struct writer *writer, const struct peers_news *news)
     uint8_t bytes[4];
     struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
 
-    put_number(&item, news->wall_s, 4);
+    item_put_number(&item, news->wall_s, 4);
     if (news->wall_s != 0)
         add(writer, TAG_CLOCK, &item);
+}
+
+static void add_share(struct writer *writer, const struct peers_news_share *share)
+{
+    uint8_t bytes[64];
+    struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
+
+    item_put_number(&item, share->id, 4);
+    item_put_number(&item, share->serves, 1);
+    item_put_address(&item, &share->address);
+    item_put_number(&item, share->ended, 4);
+    item_put_number(&item, share->connections, 8);
+    item_put_number(&item, share->sent_bytes, 8);
+    item_put_number(&item, share->received_bytes, 8);
+    add(writer, TAG_SHARE, &item);
 }
 
 size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t size_bytes)
@@ -284,6 +228,8 @@ size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t s
     add_successors(&writer, news);
     for (size_t at = 0; at < news->registry_count; at++)
         add_registry(&writer, &news->registries[at]);
+    for (size_t at = 0; at < news->share_count; at++)
+        add_share(&writer, &news->shares[at]);
     for (size_t at = 0; at < news->probe_count; at++)
         add_probe(&writer, &news->probes[at]);
     add_settings(&writer, news);
@@ -296,9 +242,9 @@ size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t s
 
 static void take_node(struct item *item, struct peers_news *news)
 {
-    news->serial = get_number(item, 4);
-    news->mode = (uint8_t)get_number(item, 1);
-    news->is_paused = get_number(item, 1) != 0;
+    news->serial = item_get_number(item, 4);
+    news->mode = (uint8_t)item_get_number(item, 1);
+    news->is_paused = item_get_number(item, 1) != 0;
 }
 
 static void take_flagged(struct item *item, struct peers_news *news, uint8_t flag)
@@ -310,10 +256,10 @@ static void take_flagged(struct item *item, struct peers_news *news, uint8_t fla
 
 static void take_successor(struct item *item, struct peers_news *news)
 {
-    const uint32_t hash = get_number(item, 4), count = get_number(item, 1);
+    const uint32_t hash = item_get_number(item, 4), count = item_get_number(item, 1);
 
     for (size_t at = 0; at < count && item->used_bytes < item->size_bytes; at++)
-        news->routers[get_number(item, 1)].successor_hash = hash;
+        news->routers[item_get_number(item, 1)].successor_hash = hash;
 }
 
 static void take_registry(struct item *item, struct peers_news *news)
@@ -321,11 +267,11 @@ static void take_registry(struct item *item, struct peers_news *news)
     if (news->registry_count == PEERS_NEWS_REGISTRIES)
         return;
     struct peers_news_registry *registry = &news->registries[news->registry_count++];
-    registry->state = (uint8_t)get_number(item, 1);
-    registry->flags = (uint8_t)get_number(item, 1);
-    registry->failed_age_ns = get_age(item);
+    registry->state = (uint8_t)item_get_number(item, 1);
+    registry->flags = (uint8_t)item_get_number(item, 1);
+    registry->failed_age_ns = item_get_age(item);
     get_digest(item, registry->digest);
-    registry->name_hash = get_number(item, 4);
+    registry->name_hash = item_get_number(item, 4);
 }
 
 static void take_probe(struct item *item, struct peers_news *news)
@@ -333,10 +279,10 @@ static void take_probe(struct item *item, struct peers_news *news)
     if (news->probe_count == PEERS_NEWS_PROBES)
         return;
     struct peers_news_probe *probe = &news->probes[news->probe_count++];
-    probe->name_hash = get_number(item, 4);
-    probe->health = (uint8_t)get_number(item, 1);
-    probe->success_age_ns = get_age(item);
-    probe->failure_age_ns = get_age(item);
+    probe->name_hash = item_get_number(item, 4);
+    probe->health = (uint8_t)item_get_number(item, 1);
+    probe->success_age_ns = item_get_age(item);
+    probe->failure_age_ns = item_get_age(item);
 }
 
 /* All or none. */
@@ -344,21 +290,31 @@ static void take_sources(struct item *item, struct peers_news *news)
 {
     uint8_t family;
 
-    while ((family = (uint8_t)get_number(item, 1)) == AF_INET || family == AF_INET6) {
-        struct address address = {.family = family};
-        const size_t length_bytes = address_bytes(&address);
+    while ((family = (uint8_t)item_get_number(item, 1)) == AF_INET || family == AF_INET6) {
+        const struct address address = item_get_address(item, family);
 
-        if (news->source_count == PEERS_NEWS_SOURCES ||
-            item->size_bytes - item->used_bytes < length_bytes) {
+        if (news->source_count == PEERS_NEWS_SOURCES || address.family == 0) {
             news->source_count = 0;
             memset(news->sources, 0, sizeof(news->sources));
             return;
         }
-        address.prefix_bits = (uint8_t)(8 * length_bytes);
-        memcpy(address.bytes, item->from + item->used_bytes, length_bytes);
-        item->used_bytes += length_bytes;
         news->sources[news->source_count++] = address;
     }
+}
+
+static void take_share(struct item *item, struct peers_news *news)
+{
+    if (news->share_count == PEERS_NEWS_SHARES)
+        return;
+    struct peers_news_share share = {.id = item_get_number(item, 4)};
+    share.serves = item_get_number(item, 1) != 0;
+    share.address = item_get_address(item, (uint8_t)item_get_number(item, 1));
+    share.ended = item_get_number(item, 4);
+    share.connections = item_get_long(item);
+    share.sent_bytes = item_get_long(item);
+    share.received_bytes = item_get_long(item);
+    if (share.address.family != 0)
+        news->shares[news->share_count++] = share;
 }
 
 static void take(uint8_t tag, struct item *item, struct peers_news *news)
@@ -366,7 +322,7 @@ static void take(uint8_t tag, struct item *item, struct peers_news *news)
     if (tag == TAG_NODE)
         take_node(item, news);
     else if (tag == TAG_VERSION)
-        get_text(item, news->version, sizeof(news->version));
+        item_get_text(item, news->version, sizeof(news->version));
     else if (tag == TAG_ELIGIBLE)
         take_flagged(item, news, PEERS_NEWS_ELIGIBLE);
     else if (tag == TAG_FORCED)
@@ -378,11 +334,13 @@ static void take(uint8_t tag, struct item *item, struct peers_news *news)
     else if (tag == TAG_PROBE)
         take_probe(item, news);
     else if (tag == TAG_SETTINGS)
-        news->settings_hash = get_number(item, 4);
+        news->settings_hash = item_get_number(item, 4);
     else if (tag == TAG_SOURCES)
         take_sources(item, news);
+    else if (tag == TAG_SHARE)
+        take_share(item, news);
     else if (tag == TAG_CLOCK)
-        news->wall_s = get_number(item, 4);
+        news->wall_s = item_get_number(item, 4);
 }
 
 bool peers_news_decode(const uint8_t *bytes, size_t length_bytes, struct peers_news *ret_news)
@@ -443,5 +401,13 @@ const struct peers_news_registry *peers_news_registry(const struct peers_news *n
     for (size_t at = 0; at < news->registry_count; at++)
         if (news->registries[at].name_hash == hash)
             return &news->registries[at];
+    return NULL;
+}
+
+const struct peers_news_share *peers_news_share(const struct peers_news *news, uint32_t id)
+{
+    for (size_t at = 0; at < news->share_count; at++)
+        if (news->shares[at].id == id)
+            return &news->shares[at];
     return NULL;
 }

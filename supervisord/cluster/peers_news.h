@@ -25,6 +25,7 @@
 #define PEERS_NEWS_PROBES        24
 #define PEERS_NEWS_VRIDS         256
 #define PEERS_NEWS_SOURCES       8
+#define PEERS_NEWS_SHARES        8
 #define PEERS_NEWS_NEVER         (-1)
 
 enum peers_news_flag {
@@ -56,6 +57,16 @@ struct peers_news_router {
     uint8_t flags;
 };
 
+/* A port that the node shares with the others. Without padding, for news are compared as bytes. */
+struct peers_news_share {
+    uint64_t connections, sent_bytes, received_bytes;
+    uint32_t id;
+    uint32_t ended;         /* connections that no node had */
+    struct address address; /* its own, on the link of the virtual router */
+    bool serves;
+    uint8_t spare[5];
+};
+
 struct peers_news {
     uint32_t serial; /* another one with each change: a reader dates the ages by it */
     char version[PEERS_NEWS_VERSION_BYTES];
@@ -67,6 +78,8 @@ struct peers_news {
     struct address sources[PEERS_NEWS_SOURCES]; /* all that its adverts come from */
     size_t registry_count;
     struct peers_news_registry registries[PEERS_NEWS_REGISTRIES];
+    size_t share_count;
+    struct peers_news_share shares[PEERS_NEWS_SHARES];
     size_t probe_count;
     struct peers_news_probe probes[PEERS_NEWS_PROBES];
     struct peers_news_router
@@ -94,5 +107,6 @@ bool peers_news_differs(const struct peers_news_registry *registry, const char *
 const struct peers_news_probe *peers_news_probe(const struct peers_news *news, const char *name);
 const struct peers_news_registry *peers_news_registry(const struct peers_news *news,
                                                       const char *name);
+const struct peers_news_share *peers_news_share(const struct peers_news *news, uint32_t id);
 
 #endif

@@ -5,6 +5,7 @@
 #include "supervisord/commands/command_verbs.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/core_operator.h"
+#include "supervisord/core/shares.h"
 
 #define SAVE_WAIT_NS  (3 * NS_PER_S)
 #define ASK_WAIT_NS   (15 * NS_PER_S)
@@ -173,6 +174,7 @@ static int is_empty(struct command_call *call)
     const struct world_router *failed = find_failed(world, call->begun);
     const struct world_router *held = find_held(world);
     const struct world_registry *draining = find_draining(world);
+    const struct world_share *finishing = shares_find_finishing(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
         return command_call_end(call, WORLD_FAILED, "somebody said that this node is ready");
@@ -181,6 +183,11 @@ static int is_empty(struct command_call *call)
                                call->now);
         return command_call_end(call, WORLD_FAILED, "%s; this node stays as it was: %s",
                                 failed->handover.why, operator_mode_name(call->former_mode));
+    }
+    if (!held && finishing) {
+        snprintf(call->wait.sentence, sizeof(call->wait.sentence), "connections at port %u go on",
+                 finishing->settings.port);
+        return COMMAND_WAITS;
     }
     if (!held && !draining && !world->operator_unsaved)
         return say_empty(call);
@@ -207,6 +214,8 @@ static int wait_until_empty(struct command_call *call)
         const int64_t ns = registry->start_timeout_ns + registry->params.drain_ns;
         longest_ns = ns > longest_ns ? ns : longest_ns;
     }
+    if (world->share_count > 0)
+        longest_ns += world->settings->policy.share_drain_ns;
     return command_call_wait(call, is_empty, longest_ns + EMPTY_MORE_NS, "it is handed over");
 }
 

@@ -169,6 +169,7 @@ const struct command_row command_table_rows[] = {
     {"show nodes", SHOW(SHOW_NODES), "the nodes, and when they were heard"},
     {"show routers", SHOW(SHOW_ROUTERS), "virtual routers and their states"},
     {"show vips", SHOW(SHOW_VIPS), "virtual addresses in the kernel"},
+    {"show shares", SHOW(SHOW_SHARES), "ports that all nodes serve, and each node's part"},
     {"show guard", SHOW(SHOW_GUARD), "kernel guard per virtual router"},
     {"show timers", SHOW(SHOW_TIMERS), "the longest that takeovers, starts and probes may take"},
     {"show probes", SHOW_SOME(SHOW_PROBES, "[NAME]"), "probes, or all about one"},

@@ -48,6 +48,9 @@ const char *html_class(const char *word)
         {"degraded", "fair"}, {"initialize", "fair"},
         {"failed", "bad"},    {"down", "bad"},
         {"note", "calm"},     {"disabled", "calm"},
+        {"serves", "good"},   {"rests", "calm"},
+        {"doubted", "fair"},  {"absent", "fair"},
+        {"lost", "bad"},      {"unreached", "bad"},
     };
 
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {

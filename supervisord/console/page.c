@@ -127,7 +127,7 @@ static void foot(const struct world *world, struct monotime now, int64_t wall_ns
 int page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
 {
     static const enum show_what parts[] = {
-        SHOW_HEALTH, SHOW_ROUTERS, SHOW_VIPS,      SHOW_REGISTRIES,
+        SHOW_HEALTH, SHOW_ROUTERS, SHOW_VIPS,      SHOW_SHARES,  SHOW_REGISTRIES,
         SHOW_PROBES, SHOW_NODES,   SHOW_PROCESSES, SHOW_HISTORY,
     };
     const struct show show = {.world = world, .now = now};
@@ -135,7 +135,8 @@ int page_write(const struct world *world, struct monotime now, int64_t wall_ns, 
 
     head(world, now, out);
     for (size_t i = 0; result == 0 && i < sizeof(parts) / sizeof(parts[0]); i++)
-        result = show_write_html(&show, parts[i], out);
+        if (parts[i] != SHOW_SHARES || world->share_count > 0)
+            result = show_write_html(&show, parts[i], out);
     if (result < 0)
         return result;
     foot(world, now, wall_ns, out);

@@ -106,23 +106,15 @@ static int number_of(const char *text, uint64_t missing, uint64_t *ret_number, s
 }
 
 static const struct field_table *const tables[SHOW_WHATS] = {
-    [SHOW_INFO] = &fields_info,
-    [SHOW_HEALTH] = &fields_trouble,
-    [SHOW_NODES] = &fields_node,
-    [SHOW_ROUTERS] = &fields_router,
-    [SHOW_GUARD] = &fields_guard,
-    [SHOW_TIMERS] = &fields_timers,
-    [SHOW_VIPS] = &fields_address,
-    [SHOW_PROBES] = &fields_probe,
-    [SHOW_REGISTRIES] = &fields_registry,
-    [SHOW_BUNDLE] = &fields_bundle,
-    [SHOW_BUNDLE_HISTORY] = &fields_bundle_history,
-    [SHOW_BREAKERS] = &fields_breaker,
-    [SHOW_PROCESSES] = &fields_process,
-    [SHOW_HISTORY] = &fields_history,
-    [SHOW_EVENTS] = &fields_events,
-    [SHOW_ERRORS] = &fields_errors,
-    [SHOW_ENV] = &fields_environment,
+    [SHOW_INFO] = &fields_info,        [SHOW_HEALTH] = &fields_trouble,
+    [SHOW_NODES] = &fields_node,       [SHOW_ROUTERS] = &fields_router,
+    [SHOW_GUARD] = &fields_guard,      [SHOW_TIMERS] = &fields_timers,
+    [SHOW_VIPS] = &fields_address,     [SHOW_SHARES] = &fields_share,
+    [SHOW_PROBES] = &fields_probe,     [SHOW_REGISTRIES] = &fields_registry,
+    [SHOW_BUNDLE] = &fields_bundle,    [SHOW_BUNDLE_HISTORY] = &fields_bundle_history,
+    [SHOW_BREAKERS] = &fields_breaker, [SHOW_PROCESSES] = &fields_process,
+    [SHOW_HISTORY] = &fields_history,  [SHOW_EVENTS] = &fields_events,
+    [SHOW_ERRORS] = &fields_errors,    [SHOW_ENV] = &fields_environment,
     [SHOW_VERSION] = &fields_version,
 };
 
@@ -180,7 +172,7 @@ int show_write_status(const struct world *world, struct monotime now, FILE *out)
         {"info", SHOW_INFO},           {"health", SHOW_HEALTH},         {"routers", SHOW_ROUTERS},
         {"vips", SHOW_VIPS},           {"registries", SHOW_REGISTRIES}, {"probes", SHOW_PROBES},
         {"breakers", SHOW_BREAKERS},   {"bundle", SHOW_BUNDLE},         {"nodes", SHOW_NODES},
-        {"processes", SHOW_PROCESSES}, {"history", SHOW_HISTORY},
+        {"processes", SHOW_PROCESSES}, {"history", SHOW_HISTORY},       {"shares", SHOW_SHARES},
     };
     const struct show show = {.world = world, .now = now};
     struct err err;

@@ -20,6 +20,7 @@ enum show_what {
     SHOW_NODES,
     SHOW_ROUTERS,
     SHOW_VIPS,
+    SHOW_SHARES,
     SHOW_GUARD,
     SHOW_TIMERS,
     SHOW_PROBES,

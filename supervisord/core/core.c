@@ -17,6 +17,7 @@
 #include "supervisord/core/peers.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/core/rivals.h"
+#include "supervisord/core/shares.h"
 #include "supervisord/core/steer.h"
 #include "supervisord/core/steer_goals.h"
 #include "supervisord/core/store_watch.h"
@@ -99,6 +100,7 @@ static int apply(struct core *core, struct settings *settings, struct err *err)
     }
     core->postponed[0] = '\0';
     peers_read_key(core);
+    shares_apply(core, monotime_now());
     breakers_apply(core, monotime_now());
     bundles_apply(core->bundles, core->key_count > 0, monotime_now());
     judge_bundles(core, monotime_now());
@@ -286,6 +288,7 @@ static void handle_ready(struct core *core, enum world_process_kind kind, struct
 {
     reports_process(core, kind, true, now);
     core->is_new[kind] = true;
+    core->are_shares_sent = false;
 }
 
 static void handle_vrrp_ready(void *owner, struct monotime now)
@@ -450,6 +453,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *mist
     saved_rules_init(&core->world.saved_rules, loop);
     core_operator_open(core, PROCESS_STATE_FOLDER "/operator");
     peers_read_key(core);
+    shares_apply(core, core->asked);
     breakers_apply(core, core->asked);
     bundles_apply(core->bundles, core->key_count > 0, core->asked);
     core->is_dirty = true;

@@ -49,6 +49,8 @@ struct core {
     struct monotime store_failed; /* when a probe of the store last failed; 0: never */
     struct maint_ask maint_ask;
     struct holds holds;     /* new connections that wait for a hand-over */
+    bool are_shares_sent;   /* the goals of shared ports, as they are now */
+    bool has_shared;        /* any have been sent since the start */
     struct peers_news news; /* as told to the other nodes last */
     struct monotime news_at;
     int64_t wall_ahead_ns;        /* of the monotonic clock, at the last tick */

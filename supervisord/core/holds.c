@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisord/core/shares.h"
 #include "supervisord/settings/url.h"
 #include "supervisord/world/world_lead.h"
 
@@ -22,13 +23,22 @@ static bool follows(const struct world_registry *registry, const struct world_ro
     return strcmp(registry->settings.follows, router->settings.params.name) == 0;
 }
 
+/* 0: no connection of it has to wait for the hand-over of this virtual router. */
+static uint16_t held_port(const struct world *world, const struct world_registry *registry,
+                          const struct world_router *router)
+{
+    return shares_outlive_move(world, registry, router->lead->handover.successor)
+               ? 0
+               : port_of(&registry->settings);
+}
+
 bool holds_is_possible(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
 
     for (size_t at = 0; at < world->registry_count; at++)
         if (world_lead_follows(router, world->registries[at]) &&
-            port_of(&world->registries[at]->settings) != 0)
+            held_port(world, world->registries[at], router) != 0)
             return true;
     return false;
 }
@@ -58,7 +68,7 @@ void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal)
         for (size_t at = 0; at < world->registry_count && is_holding(world->routers[router]); at++)
             if (follows(world->registries[at], world->routers[router]))
                 add(ret_goal, &world->routers[router]->settings.params,
-                    port_of(&world->registries[at]->settings));
+                    held_port(world, world->registries[at], world->routers[router]));
 }
 
 bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b)

@@ -153,6 +153,16 @@ static void collect_routers(const struct world *world, struct peers_news *news)
     }
 }
 
+static void collect_shares(const struct world *world, struct peers_news *news)
+{
+    for (size_t at = 0; at < world->share_count; at++) {
+        const struct peers_news_share *told = &world->shares[at].nodes[world->settings->self].told;
+
+        if (told->address.family != 0)
+            news->shares[news->share_count++] = *told;
+    }
+}
+
 /* This node's news, without the serial. */
 static void collect_news(const struct core *core, struct peers_news *news, struct monotime now)
 {
@@ -166,6 +176,7 @@ static void collect_news(const struct core *core, struct peers_news *news, struc
     collect_probes(core->world.probes, news, now);
     sources_collect(&core->world, news);
     collect_routers(&core->world, news);
+    collect_shares(&core->world, news);
 }
 
 /* Since when the probe of this name fails here; if it is disabled, a probe that depends on it. */
@@ -316,6 +327,7 @@ static bool matters(const struct peers_news *a, const struct peers_news *b)
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
            memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 || a->mode != b->mode ||
            memcmp(a->sources, b->sources, sizeof(a->sources)) != 0 ||
+           memcmp(a->shares, b->shares, sizeof(a->shares)) != 0 ||
            memcmp(a->probes, b->probes, sizeof(a->probes)) != 0;
 }
 
@@ -339,7 +351,8 @@ void peers_take(struct core *core, const struct vrrp_peer_state *state, struct m
     node->role = role_of(core, state);
     if (changed && (node->reachable || state->seen_ns != 0))
         tell_reached(core, node, state->leaving, now);
-    core->is_dirty |= changed;
+    core->is_dirty |= changed || node->is_missed != (state->missed_ns != 0);
+    node->is_missed = state->missed_ns != 0;
     /* While its reghad is away, frames come without news. */
     if (!peers_news_decode(state->blob, state->blob_bytes, &news))
         return;

@@ -12,6 +12,7 @@
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/peers.h"
+#include "supervisord/core/shares.h"
 #include "supervisord/core/store_watch.h"
 #include "supervisord/world/journal.h"
 
@@ -21,16 +22,16 @@
 #define LAST_WORD_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_states[] = {
-    &process_state_layout, &vrrp_message_status, &vrrp_message_transition, &vrrp_message_counters,
-    &vrrp_message_strays,  &vrrp_message_peer,   &vrrp_message_rival,      NULL,
+    &process_state_layout,  &vrrp_message_status,     &vrrp_message_transition,
+    &vrrp_message_counters, &vrrp_message_strays,     &vrrp_message_peer,
+    &vrrp_message_rival,    &vrrp_message_ring_state, NULL,
 };
-const struct wire_layout *const reports_net_states[] = {&process_state_layout,
-                                                        &kernel_message_status,
-                                                        &kernel_message_link,
-                                                        &kernel_message_breaker_status,
-                                                        &kernel_message_hold_status,
-                                                        &kernel_message_macs,
-                                                        NULL};
+const struct wire_layout *const reports_net_states[] = {
+    &process_state_layout,        &kernel_message_status,
+    &kernel_message_link,         &kernel_message_breaker_status,
+    &kernel_message_hold_status,  &kernel_message_macs,
+    &kernel_message_share_status, NULL,
+};
 const struct wire_layout *const reports_launcher_states[] = {
     &process_state_layout,    &registry_message_hook_status, &registry_message_exec_status,
     &registry_message_status, &registry_message_bundle,      NULL};
@@ -185,6 +186,8 @@ void reports_take_vrrp(void *owner, struct channel_message *state, struct monoti
         peers_take(core, state->value, now);
     } else if (state->layout == &vrrp_message_rival) {
         take_rival(&core->world, state->value, now);
+    } else if (state->layout == &vrrp_message_ring_state) {
+        shares_take_ring(core, state->value);
     } else if (state->layout == &vrrp_message_strays) {
         take_strays(&core->world, state->value);
     } else if (state->layout == &vrrp_message_counters) {
@@ -251,6 +254,8 @@ void reports_take_net(void *owner, struct channel_message *state, struct monotim
         breakers_take(core, state->value);
     else if (state->layout == &kernel_message_hold_status)
         holds_take(core, state->value);
+    else if (state->layout == &kernel_message_share_status)
+        shares_take_status(core, state->value, now);
     else if (state->layout == &kernel_message_link)
         take_link(&core->world, state->value);
     else if (state->layout == &kernel_message_macs)

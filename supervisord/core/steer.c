@@ -11,6 +11,7 @@
 #include "supervisord/core/gather.h"
 #include "supervisord/core/holds.h"
 #include "supervisord/core/peers.h"
+#include "supervisord/core/shares.h"
 #include "supervisord/core/steer_goals.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
@@ -165,6 +166,7 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .bundle_awaited = core->bundles && !registry->bundle.is_ready,
         .is_told_to_stop = operator_stops(&core->world.operator, registry->settings.params.name),
         .ends_for_handover = router->handover.ends_here,
+        .finishes = shares_find_finishing(&core->world, registry),
         .wanted = registry->wanted,
         .is_found = registry->known && registry->status.run,
     };
@@ -211,6 +213,9 @@ static void explain_run(const struct core *core, struct world_registry *registry
         return;
     case RUN_AWAITS_BUNDLE:
         snprintf(why, bytes, "waits until a majority of the nodes says which bundle is current");
+        return;
+    case RUN_FINISHES:
+        snprintf(why, bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_LINGERS:
         return; /* what was true stays so for a moment */
@@ -353,9 +358,11 @@ void steer_judge(struct core *core, struct monotime now)
 {
     core->is_dirty = false;
     core->has_begun = core->has_begun || may_begin(core, now);
+    shares_judge_leave(core, now);
     for (size_t at = 0; at < core->world.router_count; at++)
         judge_router(core, core->world.routers[at], now);
     apply_applicable(core, now);
+    shares_steer(core, now);
     holds_send(core, now);
     (void)loop_timer_set(core->loop, &core->again,
                          monotime_earlier(core->again.deadline, peers_compare(core, now)));

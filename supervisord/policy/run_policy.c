@@ -20,6 +20,8 @@ static enum run_reason awaited(const struct run_policy_evidence *evidence)
     /* The Active node purges, so a cold cluster elects first; that takes no second. */
     if (is_everywhere && evidence->is_election && !is_up)
         return RUN_AWAITS_ELECTION;
+    if (!shall_run(evidence) && evidence->finishes && evidence->wanted)
+        return RUN_FINISHES;
     if (!shall_run(evidence))
         return evidence->lingers ? RUN_LINGERS : RUN_BY_ROLE;
     return evidence->bundle_awaited && !is_up ? RUN_AWAITS_BUNDLE : RUN_BY_ROLE;

@@ -32,6 +32,7 @@ struct run_policy_evidence {
     bool candidate;       /* the verdict: this node may serve */
     bool store_stop;      /* the verdict: nothing runs, for the store's sake */
     bool lingers;         /* the role went a moment ago and may come back */
+    bool finishes;        /* the node leaves, and has connections at the shared port */
     bool facts_awaited;   /* its own configuration is being read */
     bool bundle_awaited;  /* the nodes have not agreed yet on the files that it is to run with */
     bool is_told_to_stop; /* by people, on this node */
@@ -49,6 +50,7 @@ enum run_reason {
     RUN_AWAITS_FACTS,    /* as it is, until its configuration is read */
     RUN_AWAITS_ELECTION, /* as it is, until a node is Active */
     RUN_AWAITS_BUNDLE,   /* as it is, until a majority has said which bundle is current */
+    RUN_FINISHES,        /* as it is, until its connections are done */
     RUN_LINGERS,         /* as it is, for a moment */
     RUN_BY_ROLE,         /* as the verdict on its router wants it */
 };

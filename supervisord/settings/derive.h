@@ -100,6 +100,13 @@ void derive_probe_keys_complete(struct derive *derive, struct probe_params *prob
 /* Leave out names of probes that a registry will bring whose configuration is not known yet. */
 void derive_registry_link(struct derive *derive);
 
+/* Share the port of a registry out if it runs on every node; or warn why that cannot be. */
+void derive_share_registry(struct derive *derive, struct settings_registry *registry,
+                           const struct registry_facts *facts);
+
+/* And the ports that are written with virtual routers. */
+void derive_share_ports(struct derive *derive);
+
 /* Which storage peers are watched: those that are written, or the nodes where the store listens. */
 void derive_breaker_complete(struct derive *derive);
 
@@ -120,6 +127,9 @@ struct probe_params *derive_probes_take(struct derive *derive, const struct prob
 
 /* Whether this registry could bring a probe of that name once its configuration is known. */
 bool derive_probes_may_add(const struct settings_registry *registry, const char *name);
+
+/* Whether any registry whose configuration is not known yet could. */
+bool derive_registry_may_bring(const struct settings *settings, const char *name);
 
 /* Whether the value at `field` is written in the file, or has been derived before. */
 bool derive_is_set(const struct derive *derive, const void *field);

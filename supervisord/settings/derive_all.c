@@ -111,6 +111,7 @@ void derive_all_complete(struct derive *derive)
         derive_probe_keys_complete(derive, &settings->probes[at]);
     derive_registry_link(derive);
     derive_clients_add(derive);
+    derive_share_ports(derive);
     derive_breaker_complete(derive);
     derive_missing_warn(derive);
     explicit_bzero(derive->key, sizeof(derive->key));

@@ -285,6 +285,7 @@ static void take_facts(struct derive *derive, struct settings_registry *registry
     derive_listen_check(derive, registry, facts);
     warn_of_storage(derive, registry, facts);
     derive_probes_add(derive, registry, facts);
+    derive_share_registry(derive, registry, facts);
 }
 
 void derive_registry_complete(struct derive *derive, size_t at)
@@ -304,8 +305,7 @@ void derive_registry_complete(struct derive *derive, size_t at)
         take_facts(derive, registry, facts);
 }
 
-/* Whether a registry whose configuration is not known yet may bring a probe of this name. */
-static bool may_come(const struct settings *settings, const char *name)
+bool derive_registry_may_bring(const struct settings *settings, const char *name)
 {
     for (size_t at = 0; at < settings->registry_count; at++)
         if (!settings->registries[at].facts_known &&
@@ -316,7 +316,8 @@ static bool may_come(const struct settings *settings, const char *name)
 
 static bool is_awaited(const struct derive *derive, const char *name)
 {
-    return *name && !derive_is_probe(derive, name) && may_come(derive->settings, name);
+    return *name && !derive_is_probe(derive, name) &&
+           derive_registry_may_bring(derive->settings, name);
 }
 
 static void link_router(const struct derive *derive, struct settings_router *router)

@@ -252,4 +252,8 @@ void settings_write_ports(const struct settings *settings, FILE *out)
     fprintf(out, "TCP %-6d between the nodes: what they ask each other\n", settings->cluster.port);
     for (size_t at = 0; at < settings->registry_count; at++)
         write_registry_port(settings, &settings->registries[at], out);
+    for (size_t at = 0; at < settings->share_count; at++)
+        fprintf(out, "TCP %-6u clients to the IPv%d addresses of %s, on every node: shared out\n",
+                settings->shares[at].port, settings->shares[at].family == AF_INET6 ? 6 : 4,
+                settings->shares[at].router);
 }

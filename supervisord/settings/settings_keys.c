@@ -62,6 +62,8 @@ static const struct key node_keys[] = {
      KEY_HELP("where this node holds virtual addresses")},
     {"witness", KEY_BOOL(settings_node, witness), KEY_DEFAULT("false"),
      KEY_HELP("whether this node never holds anything")},
+    {"weight", KEY_INT(settings_node, weight), KEY_RANGE(0, 100), KEY_DEFAULT("10"),
+     KEY_HELP("its part of the new connections at shared ports; 0: none")},
     {.name = NULL},
 };
 
@@ -79,6 +81,14 @@ static const struct key priority_keys[] = {
     {"priority", KEY_INT(settings_priority, priority),
      KEY_RANGE(VRRP_PRIORITY_MIN, VRRP_PRIORITY_OWNER), KEY_REQUIRED,
      KEY_HELP("what it has here instead of its own")},
+    {.name = NULL},
+};
+
+static const struct key port_keys[] = {
+    {"port", KEY_INT(settings_port, port), KEY_RANGE(1, 65535), KEY_REQUIRED,
+     KEY_HELP("the TCP port, at which a service listens on every node")},
+    {"probe", KEY_NAME(settings_port, probe), KEY_REQUIRED,
+     KEY_HELP("a probe of scope local: a node gets connections while it is up there")},
     {.name = NULL},
 };
 
@@ -130,6 +140,9 @@ static const struct key router_keys[] = {
     {"legacy_password_file", KEY_PATH(settings_router, legacy_password_file), KEY_RULE("none"),
      KEY_QUIET, KEY_HELP("a file that holds it instead, and that others may not read")},
     {"announce", KEY_INLINE(announce_keys), KEY_HELP("gratuitous ARP")},
+    {"share", KEY_GROUPS(settings_router, ports, port_count, settings_port, port_keys),
+     KEY_COUNT(0, SETTINGS_SHARES_MAX), KEY_RULE("none"), KEY_QUIET,
+     KEY_HELP("ports whose connections are shared out to all nodes, besides those of registries")},
     {"requires", KEY_ARRAY(KEY_KIND_NAME, settings_router, requires, require_count),
      KEY_COUNT(0, SETTINGS_REQUIRES_MAX), KEY_RANGE(1, PROBE_NAME_BYTES - 1),
      KEY_RULE("the read probes of the registries that follow it"),
@@ -196,6 +209,9 @@ static const struct key policy_keys[] = {
     {"handover_hold", KEY_DURATION(settings_policy, handover_hold_ns), KEY_RANGE(0, 10 * NS_PER_S),
      KEY_DEFAULT("600ms"),
      KEY_HELP("how long at most new connections wait before a hand-over while answers end")},
+    {"share_drain", KEY_DURATION(settings_policy, share_drain_ns), KEY_RANGE(0, NS_PER_HOUR),
+     KEY_DEFAULT("2m"),
+     KEY_HELP("how long at most a drained node goes on with its connections at shared ports")},
     {.name = NULL},
 };
 

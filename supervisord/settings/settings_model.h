@@ -15,6 +15,7 @@
 #include "supervisord/settings/settings_hooks.h"
 #include "supervisord/settings/settings_node.h"
 #include "supervisord/settings/settings_policy.h"
+#include "supervisord/settings/settings_share.h"
 #include "vrrp/params.h"
 
 #define SETTINGS_PATH_BYTES         256
@@ -45,6 +46,8 @@ struct settings_router {
     bool is_homeless; /* and another one has the VRID there: it can run nowhere until one comes */
     size_t priority_count;
     struct settings_priority *priorities;
+    size_t port_count;
+    struct settings_port *ports; /* that are shared out, besides those of registries */
     size_t require_count;
     char requires[SETTINGS_REQUIRES_MAX][PROBE_NAME_BYTES]; /* names of probes */
     uint16_t on_transition_bytes;
@@ -61,6 +64,7 @@ struct settings_registry {
     char user[SETTINGS_NAME_BYTES]; /* for the local policy; never taken from a goal */
     char follows[VRRP_PARAMS_NAME_BYTES];
     unsigned mode;
+    bool share;
     uint16_t environment_bytes;
     char environment[REGISTRY_LIST_BYTES]; /* as written; the params' has what is derived, too */
     char ready[PROBE_NAME_BYTES];          /* the probe that says it serves; "" only without one */
@@ -117,6 +121,8 @@ struct settings {
     struct probe_params *probes; /* configured and derived */
     size_t registry_count;
     struct settings_registry *registries;
+    size_t share_count;
+    struct settings_share shares[SETTINGS_SHARES_MAX];
     uint32_t host_hash;      /* of the networks of this host then; 0: unknown */
     uint32_t text_hash;      /* of the file as it is written, without comments; never 0 */
     struct origins *origins; /* where each value comes from, for the dump */

@@ -29,6 +29,7 @@ struct settings_node {
     int priority;              /* in force: as written, or by position */
     char interface[IFNAMSIZ];  /* "": the one whose prefix holds the virtual address */
     bool witness;
+    int weight; /* at shared ports */
     size_t home_count;
     struct settings_home homes[SETTINGS_NODE_ADDRESSES + 2]; /* of all these, link_local first */
 };

@@ -23,6 +23,7 @@ struct settings_policy {
     int64_t readonly_hold_ns;
     unsigned on_isolated; /* enum role_on_isolated */
     int64_t handover_hold_ns;
+    int64_t share_drain_ns;
     struct address gateway; /* family 0: none */
 };
 

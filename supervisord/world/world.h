@@ -20,6 +20,7 @@
 #include "supervisord/world/world_bundle.h"
 #include "supervisord/world/world_node.h"
 #include "supervisord/world/world_router.h"
+#include "supervisord/world/world_share.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
@@ -107,6 +108,8 @@ struct world {
     struct world_registry **registries;
     size_t node_count;
     struct world_node **nodes;
+    size_t share_count;
+    struct world_share shares[SETTINGS_SHARES_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
     uint64_t probe_changes;

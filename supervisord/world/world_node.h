@@ -22,6 +22,7 @@ struct world_node {
     struct settings_node settings;
     bool self;
     bool reachable;
+    bool is_missed;        /* a frame or advert of it is overdue */
     bool leaving;          /* it said so: its silence is none */
     struct monotime since; /* of the last change of reachable; 0: never */
     struct monotime seen;  /* 0: never */

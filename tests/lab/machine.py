@@ -214,6 +214,7 @@ class Machine:
             routes = pathlib.Path(f"/proc/{self.pid}/net/fib_trie").read_text()
         except OSError:
             return False
-        lines = routes.splitlines()
+        # Table local only: every node has a route in another one for an address whose ports are shared out.
+        lines = routes.partition("Local:\n")[2].partition("\nId ")[0].splitlines()
         return any(line.strip() == f"|-- {address}" and "/32 host LOCAL" in after
                    for line, after in zip(lines, lines[1:]))

@@ -280,6 +280,31 @@ static void init_peers(struct world_fixture *fixture)
     fixture->world.nodes = fixture->peer_pointers;
 }
 
+static void init_share(struct world_fixture *fixture)
+{
+    struct world_share *share = &fixture->world.shares[fixture->world.share_count++];
+
+    share->settings = (struct settings_share){"registry", AF_INET, 9000, "", "minio-here"};
+    share->router = &fixture->routers[0];
+    share->status.state = KERNEL_SHARE_IN_FORCE;
+    for (size_t at = 0; at < fixture->world.node_count; at++) {
+        fixture->peers[at].settings.weight = 10;
+        share->nodes[share->node_count++] = (struct world_share_node){
+            .node = &fixture->peers[at],
+            .told = {.connections = 400 + at,
+                     .sent_bytes = (9 + at) << 28,
+                     .received_bytes = 1 << 24,
+                     .ended = 4},
+            .told_at = AGO(1),
+            .state = SHARE_SERVES,
+            .since = AGO(890),
+        };
+    }
+    share->nodes[2].state = SHARE_LOST;
+    share->nodes[2].since = share->nodes[2].lost = AGO(74);
+    share->nodes[2].lost_connections = 12;
+}
+
 static void init_breakers(struct world_fixture *fixture)
 {
     static const char *const labels[] = {"10.0.0.11:9000", "10.0.0.13:9000", "10.0.0.14:9000"};
@@ -376,6 +401,7 @@ void world_fixture_init(struct world_fixture *fixture)
     init_registry(fixture);
     init_peers(fixture);
     world_lead_find(world);
+    init_share(fixture);
     init_breakers(fixture);
     init_events(fixture);
     fixture->requests.rejected[REQUEST_FRAME_SEAL] = 4;
@@ -412,6 +438,8 @@ void world_fixture_init_down(struct world_fixture *fixture)
     struct world *world = &fixture->world;
 
     world_fixture_init(fixture);
+    world->shares[0].nodes[0].state = SHARE_UNREACHED;
+    world->shares[0].nodes[3].state = SHARE_ABSENT;
     world->reload.failures = 1;
     world->reload.last_succeeded = false;
     world->stopping = world->waiting_for_address = true;

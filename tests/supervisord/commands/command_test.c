@@ -91,7 +91,7 @@ static void test_words(void **state)
            "write it out, for it changes something: registry\n");
     expect(
         "show", WORLD_USAGE,
-        "incomplete; it goes on with: info, health, nodes, routers, vips, guard, timers, probes, breakers, bundle, registries, "
+        "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, "
         "processes, history, events, errors, config, env, version\n");
     expect("show rooters", WORLD_USAGE,
            "unknown command \"show rooters\", the nearest one is: show routers\n");
@@ -168,7 +168,7 @@ static void test_every_level(void **state)
         call.level = (enum command_level)(entry.level - 1);
         assert_int_equal(answer(entry.words), WORLD_DENIED);
         assert_non_null(strstr(
-            "show info show health show nodes show routers show vips show guard show timers "
+            "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
             "wait "

@@ -80,10 +80,11 @@ static void test_promtool(void **state)
     free(text);
 }
 
-#define ROUTER   fixture.routers[0]
-#define PROBE    fixture.probes.states[1]
-#define REGISTRY fixture.registries[0]
-#define LAUNCHER fixture.world.processes[WORLD_LAUNCHER]
+#define ROUTER      fixture.routers[0]
+#define PROBE       fixture.probes.states[1]
+#define SHARE(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
+#define REGISTRY    fixture.registries[0]
+#define LAUNCHER    fixture.world.processes[WORLD_LAUNCHER]
 
 /* Each moves one field, as its event does. */
 #define MOVE(name, change)                                                                         \
@@ -130,6 +131,12 @@ MOVE(conflict, ROUTER.conflicts[0].rival = ((struct vrrp_rival){
                    .address = ROUTER.kernel.addresses[0], .count = 3}))
 MOVE(unguarded, ROUTER.kernel.guarded = false)
 MOVE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)
+MOVE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_RESTS)
+MOVE(share_connections, fixture.world.shares[0].nodes[1].told.connections++)
+MOVE(share_sent, fixture.world.shares[0].nodes[1].told.sent_bytes++)
+MOVE(share_received, fixture.world.shares[0].nodes[1].told.received_bytes++)
+MOVE(share_ended, fixture.world.shares[0].nodes[1].told.ended++)
+MOVE(share_lost, fixture.world.shares[0].nodes[2].lost_connections++)
 MOVE(probe_up, PROBE.health = PROBE_UP)
 MOVE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
 MOVE(readable, fixture.probes.states[2].health = PROBE_DOWN)
@@ -295,6 +302,23 @@ static const struct {
      "regha_guard_rebuilt_total" VR "} 1"},
     {"regha_address_strays_removed_total", move_strays_removed,
      "regha_address_strays_removed_total" VR "} 0", "regha_address_strays_removed_total" VR "} 1"},
+    {"regha_share_state", move_share_state, "regha_share_state" SHARE("n1") ",state=\"serves\"} 1",
+     "regha_share_state" SHARE("n1") ",state=\"rests\"} 1"},
+    {"regha_share_connections_total", move_share_connections,
+     "regha_share_connections_total" SHARE("n2") "} 401",
+     "regha_share_connections_total" SHARE("n2") "} 402"},
+    {"regha_share_sent_bytes_total", move_share_sent,
+     "regha_share_sent_bytes_total" SHARE("n2") "} 2684354560",
+     "regha_share_sent_bytes_total" SHARE("n2") "} 2684354561"},
+    {"regha_share_received_bytes_total", move_share_received,
+     "regha_share_received_bytes_total" SHARE("n2") "} 16777216",
+     "regha_share_received_bytes_total" SHARE("n2") "} 16777217"},
+    {"regha_share_ended_connections_total", move_share_ended,
+     "regha_share_ended_connections_total" SHARE("n2") "} 4",
+     "regha_share_ended_connections_total" SHARE("n2") "} 5"},
+    {"regha_share_lost_connections", move_share_lost,
+     "regha_share_lost_connections" SHARE("n3") "} 12",
+     "regha_share_lost_connections" SHARE("n3") "} 13"},
     {"regha_probe_up", move_probe_up, "regha_probe_up" PW "} 0", "regha_probe_up" PW "} 1"},
     {"regha_probe_up", move_probe_unknown, "regha_probe_up" PW "} 0", NULL},
     {"regha_probe_state", move_probe_unknown, "regha_probe_state" PW ",state=\"down\"} 1",

@@ -125,6 +125,8 @@ static void check_same_router(const struct settings_router *a, const struct sett
     assert_memory_equal(a->priorities, b->priorities, a->priority_count * sizeof(*a->priorities));
     memcpy(&one, a, sizeof(one));
     memcpy(&other, b, sizeof(other));
+    assert_memory_equal(a->ports, b->ports, a->port_count * sizeof(*a->ports));
+    one.ports = other.ports = NULL;
     one.priorities = other.priorities = NULL;
     one.is_guessed = other.is_guessed = false;
     assert_memory_equal(&one, &other, sizeof(one));

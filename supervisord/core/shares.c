@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/shares.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world_ready.h"
+
+/* A node that has not told of a port by then is older, or has another configuration. */
+#define BEGIN_NS (3 * NS_PER_S)
+/* And the first test packets have come back. */
+#define BEGINNING_NS (2 * BEGIN_NS)
+/* The news of a reghad that starts lack its ports. */
+#define FORGET_NS (30 * NS_PER_S)
+/* A restart of regha-net takes less. */
+#define NET_AWAY_NS (3 * NS_PER_S)
+/* Each client's keepalive has come by then. */
+#define LOSS_NS (60 * NS_PER_S)
+
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEERS_NEWS_SHARES == KERNEL_SHARES,
+               "each is sent, and told of");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
+_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
+
+/* Objects. */
+
+static uint32_t id_of(const struct settings_share *settings)
+{
+    char name[2 * SETTINGS_NAME_BYTES];
+
+    snprintf(name, sizeof(name), "%s %d %u", settings->router, settings->family == AF_INET6 ? 6 : 4,
+             settings->port);
+    return peers_news_hash(name);
+}
+
+static struct world_share *find_share(struct world *world, uint32_t id)
+{
+    for (size_t at = 0; at < world->share_count; at++)
+        if (world->shares[at].id == id)
+            return &world->shares[at];
+    return NULL;
+}
+
+static struct world_share_node *find_node(struct world_share *share, uint32_t id)
+{
+    for (size_t at = 0; share && at < share->node_count; at++)
+        if (share->nodes[at].id == id)
+            return &share->nodes[at];
+    return NULL;
+}
+
+static void make_share(struct world *world, const struct settings_share *settings,
+                       struct world_share *share, struct monotime now)
+{
+    struct world_share *former = find_share(world, id_of(settings));
+
+    *share = former ? *former : (struct world_share){.id = id_of(settings), .made = now};
+    share->settings = *settings;
+    share->router = world_find_router(world, settings->router, settings->family);
+    share->registry = world_find_registry(world, settings->registry);
+    share->node_count = world->node_count;
+    for (size_t at = 0; at < world->node_count; at++) {
+        const uint32_t id = peers_news_hash(world->nodes[at]->settings.name);
+        const struct world_share_node *known = find_node(former, id);
+
+        share->nodes[at] = known ? *known : (struct world_share_node){.id = id, .since = now};
+        share->nodes[at].node = world->nodes[at];
+    }
+}
+
+/* Without a key no node hears of another; a witness neither holds nor serves. */
+void shares_apply(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+    const struct settings *settings = world->settings;
+    const bool takes_part = settings->self != SETTINGS_NO_NODE && core->key_count > 0 &&
+                            !settings->nodes[settings->self].witness;
+    struct world_share shares[SETTINGS_SHARES_MAX];
+    size_t count = 0;
+
+    for (size_t at = 0; at < settings->share_count && takes_part; at++) {
+        make_share(world, &settings->shares[at], &shares[count], now);
+        count += shares[count].router != NULL;
+    }
+    core->are_shares_sent &= count == world->share_count;
+    for (size_t at = 0; at < count; at++)
+        world->shares[at] = shares[at];
+    world->share_count = count;
+}
+
+/* States of the other processes. */
+
+void shares_take_status(struct core *core, const struct kernel_share_status *status,
+                        struct monotime now)
+{
+    struct world_share *share = find_share(&core->world, status->id);
+
+    if (!share)
+        return;
+    const struct kernel_share_counters *before = &share->status.counters;
+    const uint64_t bytes = status->counters.sent_bytes + status->counters.received_bytes;
+    if (status->unsent > 0 ||
+        bytes - before->sent_bytes - before->received_bytes >= SHARE_BUSY_BYTES)
+        share->leave.busy = now;
+    core->is_dirty |= status->state != share->status.state ||
+                      !address_is_same(&status->address, &share->status.address);
+    share->status = *status;
+}
+
+/* A regha-vrrp that has just started knows less than its predecessor did. */
+void shares_take_ring(struct core *core, const struct vrrp_ring_state *state)
+{
+    struct world_share *share = find_share(&core->world, state->id);
+
+    if (!share)
+        return;
+    share->ended = state->ended;
+    for (size_t at = 0; at < state->node_count; at++) {
+        struct world_share_node *node = find_node(share, state->nodes[at].id);
+
+        if (!node || state->nodes[at].path == VRRP_RING_UNTESTED)
+            continue;
+        core->is_dirty |= node->path != state->nodes[at].path;
+        node->path = state->nodes[at].path;
+    }
+}
+
+/* This node. */
+
+static void judge_again(struct core *core, struct monotime when)
+{
+    (void)loop_timer_set(core->loop, &core->again, monotime_earlier(core->again.deadline, when));
+}
+
+void shares_judge_leave(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+
+    for (size_t at = 0; at < world->share_count; at++) {
+        struct world_share *share = &world->shares[at];
+
+        if (world->operator.mode == OPERATOR_READY) {
+            share->leave.since = (struct monotime){0};
+        } else if (share->leave.since.ns == 0) {
+            share->leave.since = now;
+            share->finishes = true;
+        }
+        share->leave.limit_ns = world->settings->policy.share_drain_ns;
+        share->finishes &= share->status.state <= KERNEL_SHARE_IN_FORCE &&
+                           !world->operator_forced &&
+                           !monotime_reached(share_leave_end(&share->leave), now);
+        if (share->finishes)
+            judge_again(core, share_leave_end(&share->leave));
+    }
+}
+
+/* A probe that people have disabled counts for nothing. */
+static bool is_ready(const struct world *world, const struct world_share *share)
+{
+    const struct world_registry *registry = share->registry;
+    const struct probe_state *probe = registry
+                                          ? world_ready_probe(world, registry)
+                                          : probe_set_find(world->probes, share->settings.probe);
+
+    if (!registry)
+        return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
+    return registry->wanted && world_ready_is_alive(registry) &&
+           world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
+}
+
+static struct peers_news_share describe_self(const struct world *world,
+                                             const struct world_share *share, struct monotime now)
+{
+    const struct world_process *net = &world->processes[WORLD_NET];
+
+    return (struct peers_news_share){
+        .id = share->id,
+        .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
+                  (net->connected || monotime_since(net->changed, now) < NET_AWAY_NS) &&
+                  world->operator.mode == OPERATOR_READY && is_ready(world, share),
+        .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
+                                                                : (struct address){0},
+        .ended = share->ended,
+        .connections = share->status.counters.connections,
+        .sent_bytes = share->status.counters.sent_bytes,
+        .received_bytes = share->status.counters.received_bytes,
+    };
+}
+
+/* Each node. */
+
+/* Ended connections are put down to the node that was lost last. */
+static void count_ended(struct world_share *share, uint32_t count, struct monotime now)
+{
+    struct world_share_node *last = &share->nodes[0];
+
+    for (size_t at = 1; at < share->node_count; at++)
+        if (share->nodes[at].lost.ns > last->lost.ns)
+            last = &share->nodes[at];
+    if (last->lost.ns != 0 && monotime_since(last->lost, now) < LOSS_NS)
+        last->lost_connections += count;
+}
+
+static void take_told(struct world_share *share, struct world_share_node *node,
+                      const struct peers_news_share *told, struct monotime now)
+{
+    if (told && told->address.family == share->settings.family) {
+        if (told->ended > node->told.ended && node->told_at.ns != 0)
+            count_ended(share, told->ended - node->told.ended, now);
+        node->told = *told;
+        node->told_at = now;
+        return;
+    }
+    node->told.serves = false;
+    if (!node->node->self && monotime_since(node->told_at, now) < FORGET_NS)
+        return;
+    node->told.address = (struct address){0};
+    node->path = VRRP_RING_UNTESTED;
+}
+
+static enum share_state judge_node(const struct world_share *share,
+                                   const struct world_share_node *node, struct monotime now)
+{
+    const bool is_self = node->node->self;
+    const struct share_evidence evidence = {
+        .has_address = node->told.address.family != 0,
+        .says_serves = node->told.serves && node->node->settings.weight > 0,
+        .is_heard = node->node->reachable,
+        .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
+        .is_beginning = monotime_since(share->made, now) < BEGINNING_NS,
+        .path = is_self ? VRRP_RING_ANSWERS : node->path,
+    };
+
+    return share_judge(&evidence);
+}
+
+/* Steps into and out of the ring are told; those within it come with each late frame. */
+static void set_state(struct world *world, const struct world_share *share,
+                      struct world_share_node *node, enum share_state state, struct monotime now)
+{
+    const bool is_in = share_is_in_ring(state), was_in = share_is_in_ring(node->state);
+    const struct journal_entry entry = {
+        WORLD_EVENT_SHARE, is_in || node->node->leaving ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        node->node->settings.name, share_state_name(node->state), share_state_name(state)};
+
+    if (state == node->state)
+        return;
+    node->state = state;
+    node->since = now;
+    if (is_in != was_in)
+        journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", share->settings.port,
+                    share->settings.router, share->settings.family == AF_INET6 ? 6 : 4,
+                    is_in ? "it takes part" : "it takes no part, its connections are ended");
+    if (is_in || !was_in)
+        return;
+    node->lost = now;
+    node->lost_connections = 0;
+}
+
+/* Nodes that are up are heard within three heartbeats. */
+static bool may_begin(const struct world *world, const struct world_share *share,
+                      struct monotime now)
+{
+    const int64_t age_ns = monotime_since(share->made, now);
+    const bool are_heard = world->processes[WORLD_VRRP].connected &&
+                           age_ns >= 3 * world->settings->cluster.heartbeat_ns;
+
+    for (size_t at = 0; at < share->node_count && age_ns < BEGIN_NS; at++) {
+        const struct world_node *node = share->nodes[at].node;
+
+        if (share->nodes[at].told_at.ns == 0 && !node->settings.witness &&
+            (node->reachable || !are_heard))
+            return false;
+    }
+    return true;
+}
+
+static void judge_share(struct core *core, struct world_share *share, struct monotime now)
+{
+    struct world *world = &core->world;
+    const struct peers_news_share own = describe_self(world, share, now);
+
+    for (size_t at = 0; at < share->node_count; at++) {
+        struct world_share_node *node = &share->nodes[at];
+
+        take_told(share, node,
+                  node->node->self ? &own : peers_news_share(&node->node->news, share->id), now);
+        set_state(world, share, node, judge_node(share, node, now), now);
+    }
+    share->has_begun = share->has_begun || may_begin(world, share, now);
+    if (!share->has_begun)
+        judge_again(core, monotime_add(now, world->settings->cluster.heartbeat_ns));
+}
+
+/* Goals. */
+
+static void make_goal(const struct world_share *share, struct kernel_share_goal *goal)
+{
+    const struct vrrp_params *params = &share->router->settings.params;
+
+    memset(goal, 0, sizeof(*goal)); /* it is compared as bytes */
+    goal->id = share->id;
+    memcpy(goal->interface, params->interface, sizeof(goal->interface));
+    goal->port = share->settings.port;
+    for (size_t at = 0; at < params->address_count; at++)
+        if (!address_is_link_local(&params->addresses[at]))
+            goal->addresses[goal->address_count++] = params->addresses[at];
+    goal->is_early = !share->has_begun;
+    goal->leaves = share->finishes;
+    goal->node_count = (uint8_t)share->node_count;
+    for (size_t at = 0; at < share->node_count; at++) {
+        const struct world_share_node *node = &share->nodes[at];
+
+        if (node->node->self)
+            goal->self = (uint8_t)at;
+        else
+            goal->nodes[at].address = node->told.address;
+        goal->nodes[at].id = node->id;
+        goal->nodes[at].weight = (uint8_t)node->node->settings.weight;
+        goal->nodes[at].in_ring = share_is_in_ring(node->state);
+        goal->nodes[at].serves = node->state == SHARE_SERVES;
+    }
+}
+
+/* A process that is away is sent all when it is back. */
+static void send_goals(struct core *core, enum world_process_kind kind)
+{
+    static const struct kernel_share_goal nothing;
+    struct channel_client *client = core->clients[kind];
+    const struct world *world = &core->world;
+
+    if (!world->processes[kind].connected)
+        return;
+    for (size_t at = 0; at < world->share_count || at == 0; at++)
+        if (channel_client_want(client, &kernel_message_share_goal,
+                                world->share_count > 0 ? &world->shares[at].sent : &nothing) < 0)
+            return;
+    (void)channel_client_end(client, true);
+}
+
+/* The port of a registry is in its own configuration, which regha-launcher reads. */
+static bool are_all_known(const struct core *core)
+{
+    for (size_t at = 0; at < core->world.registry_count && !core->has_shared; at++) {
+        const struct world_registry *registry = core->world.registries[at];
+
+        if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
+            registry->facts_error[0] == '\0' && registry->status.captured_error[0] == '\0')
+            return false;
+    }
+    return true;
+}
+
+void shares_steer(struct core *core, struct monotime now)
+{
+    struct kernel_share_goal goal;
+
+    for (size_t at = 0; at < core->world.share_count; at++) {
+        struct world_share *share = &core->world.shares[at];
+
+        judge_share(core, share, now);
+        make_goal(share, &goal);
+        core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
+        memcpy(&share->sent, &goal, sizeof(goal));
+    }
+    if (core->are_shares_sent || !are_all_known(core))
+        return;
+    send_goals(core, WORLD_NET);
+    send_goals(core, WORLD_VRRP);
+    core->are_shares_sent = core->has_shared = true;
+}
+
+const struct world_share *shares_find_finishing(const struct world *world,
+                                                const struct world_registry *registry)
+{
+    for (size_t at = 0; at < world->share_count; at++)
+        if (world->shares[at].finishes && (!registry || world->shares[at].registry == registry))
+            return &world->shares[at];
+    return NULL;
+}
+
+bool shares_outlive_move(const struct world *world, const struct world_registry *registry, int node)
+{
+    bool any = false;
+
+    for (size_t at = 0; at < world->share_count && node >= 0; at++) {
+        const struct world_share *share = &world->shares[at];
+
+        if (share->registry != registry)
+            continue;
+        if (share->status.state != KERNEL_SHARE_IN_FORCE ||
+            !share_is_in_ring(share->nodes[node].state))
+            return false;
+        any = true;
+    }
+    return any;
+}

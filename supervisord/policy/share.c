@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/policy/share.h"
+
+enum share_state share_judge(const struct share_evidence *evidence)
+{
+    if (!evidence->has_address)
+        return SHARE_ABSENT;
+    if (evidence->path == VRRP_RING_UNTESTED)
+        return evidence->is_beginning ? SHARE_DOUBTED : SHARE_ABSENT;
+    if (evidence->path != VRRP_RING_ANSWERS && !evidence->is_heard)
+        return SHARE_LOST;
+    if (evidence->path == VRRP_RING_BROKEN)
+        return SHARE_UNREACHED;
+    if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late)
+        return SHARE_DOUBTED;
+    return evidence->says_serves ? SHARE_SERVES : SHARE_RESTS;
+}
+
+struct monotime share_leave_end(const struct share_leave *leave)
+{
+    const struct monotime last = leave->busy.ns > leave->since.ns ? leave->busy : leave->since;
+
+    if (leave->since.ns == 0)
+        return leave->since;
+    return monotime_earlier(monotime_add(last, SHARE_QUIET_NS),
+                            monotime_add(leave->since, leave->limit_ns));
+}
+
+const char *share_state_name(enum share_state state)
+{
+    static const char *const names[SHARE_STATES] = {"absent",  "unreached", "lost",
+                                                    "doubted", "rests",     "serves"};
+
+    return names[state];
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * share - which nodes get connections of a shared port, and when a node that leaves is done.
+ *
+ * Pure. Two questions are kept apart, for a wrong answer costs very differently. A node gets *new*
+ * connections only while nothing speaks against it: the first missed frame is enough to stop that, and
+ * costs nothing if it was only late. It is *in the ring*, where its running connections find it, until
+ * its kernel no longer answers test packets: after that its clients' connections are ended.
+ */
+#ifndef SUPERVISORD_POLICY_SHARE_H
+#define SUPERVISORD_POLICY_SHARE_H
+
+#include "base/monotime.h"
+#include "vrrp/message.h"
+
+enum share_state {
+    SHARE_ABSENT,    /* it has not said that it shares the port, as an older regha does not */
+    SHARE_UNREACHED, /* it is heard, but no test packet comes back */
+    SHARE_LOST,      /* neither frames nor test packets */
+    SHARE_DOUBTED,   /* in the ring, as are all that follow; a frame or an answer is late */
+    SHARE_RESTS,     /* it says that it takes no new connections */
+    SHARE_SERVES,
+    SHARE_STATES,
+};
+
+/* Another node. */
+struct share_evidence {
+    bool has_address;  /* it has told one lately */
+    bool says_serves;  /* in its last news */
+    bool is_heard;     /* its frames */
+    bool is_late;      /* a frame or advert is missing, or its news are old */
+    bool is_beginning; /* this reghad: a node that is not tested yet may have connections */
+    enum vrrp_ring_path path;
+};
+
+enum share_state share_judge(const struct share_evidence *evidence);
+
+static inline bool share_is_in_ring(enum share_state state)
+{
+    return state >= SHARE_DOUBTED;
+}
+
+/* This node, once it takes no new connections. */
+struct share_leave {
+    struct monotime since; /* 0: it does not leave */
+    struct monotime busy;  /* when data last flowed or waited */
+    int64_t limit_ns;
+};
+
+/* Less in a second is the talk of probes and idle clients. */
+#define SHARE_BUSY_BYTES 16384
+/* Counters come each second, and a client may think between two requests. */
+#define SHARE_QUIET_NS (2500 * NS_PER_MS)
+
+/* Until when its service runs on for the connections that it has; 0: it does not leave. */
+struct monotime share_leave_end(const struct share_leave *leave);
+
+const char *share_state_name(enum share_state state);
+
+#endif

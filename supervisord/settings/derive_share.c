@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive.h"
+
+#include <string.h>
+
+#include "supervisord/settings/router_family.h"
+
+static bool is_there(const struct settings *settings, const struct settings_share *share)
+{
+    for (size_t at = 0; at < settings->share_count; at++)
+        if (settings->shares[at].port == share->port &&
+            strcmp(settings->shares[at].router, share->router) == 0)
+            return true;
+    return false;
+}
+
+/* Once for each family of the virtual router. Returns why not; NULL: it is added. */
+static const char *add(struct settings *settings, const struct settings_router *router,
+                       struct settings_share *share)
+{
+    const size_t count = settings->share_count;
+
+    memcpy(share->router, router->params.name, sizeof(share->router));
+    if (is_there(settings, share))
+        return "its port is shared out already at this virtual router";
+    for (size_t at = 0; at < ROUTER_FAMILIES && settings->node_count >= 2; at++) {
+        share->family = (uint8_t)router_families[at];
+        if (router_family_count(&router->params, share->family) == 0)
+            continue;
+        if (settings->share_count == SETTINGS_SHARES_MAX) {
+            settings->share_count = count;
+            return "at most 8 ports are shared out, each family counted";
+        }
+        settings->shares[settings->share_count++] = *share;
+    }
+    return NULL;
+}
+
+/* NULL: any node can answer any request. A folder may be one that all nodes mount, if people say so. */
+static const char *find_hindrance(const struct registry_facts *facts, bool is_written)
+{
+    if (facts->is_proxy)
+        return "it is a pull-through cache, and each of those expires what it fetched by itself";
+    if (strcmp(facts->storage, "inmemory") == 0)
+        return "it stores in its own memory";
+    if (strcmp(facts->storage, "filesystem") == 0 && !is_written)
+        return "it stores on a local disk; write share = true if all nodes mount that folder";
+    if (facts->host[0] != '\0' && strcmp(facts->host, "0.0.0.0") != 0 &&
+        strcmp(facts->host, "::") != 0)
+        return "it listens at one address only; leave the host out of its http.addr";
+    return NULL;
+}
+
+static const char *add_registry(struct settings *settings, const struct settings_registry *registry,
+                                uint16_t port)
+{
+    struct settings_share share = {.port = port};
+
+    memcpy(share.registry, registry->params.name, sizeof(share.registry));
+    for (size_t at = 0; at < settings->router_count; at++)
+        if (strcmp(settings->routers[at].params.name, registry->follows) == 0)
+            return add(settings, &settings->routers[at], &share);
+    return NULL; /* refused elsewhere */
+}
+
+void derive_share_registry(struct derive *derive, struct settings_registry *registry,
+                           const struct registry_facts *facts)
+{
+    const bool is_written = derive_is_set(derive, &registry->share);
+
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE && registry->share)
+        derive_refuse(derive, &registry->share, "needs mode = \"active-active\"");
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE || (is_written && !registry->share) ||
+        derive->settings->node_count < 2)
+        return;
+    const char *why = find_hindrance(facts, is_written);
+    why = why ? why : add_registry(derive->settings, registry, facts->port);
+    if (why)
+        derive_warn(derive, registry->params.config,
+                    "%s is not shared out, so the Active node answers all clients: %s",
+                    registry->params.config, why);
+    if (is_written)
+        return;
+    registry->share = !why;
+    derive_note(derive, registry, "share", registry->params.config);
+}
+
+/* Returns why this probe cannot say whether this node serves; NULL: it can, or may come yet. */
+static const char *judge_probe(const struct settings *settings, const char *name)
+{
+    for (size_t at = 0; at < settings->probe_count; at++)
+        if (strcmp(settings->probes[at].name, name) == 0)
+            return settings->probes[at].scope == PROBE_SCOPE_LOCAL
+                       ? NULL
+                       : "must have scope = \"local\", for it says whether this node serves";
+    return derive_registry_may_bring(settings, name) ? NULL : "is no probe's name";
+}
+
+static void add_port(struct derive *derive, const struct settings_router *router,
+                     const struct settings_port *port)
+{
+    struct settings_share share = {.port = (uint16_t)port->port};
+
+    if (port->port == 0 || port->probe[0] == '\0') /* refused before */
+        return;
+    const char *why = judge_probe(derive->settings, port->probe);
+    if (why)
+        derive_refuse(derive, port->probe, "\"%s\" %s", port->probe, why);
+    memcpy(share.probe, port->probe, sizeof(share.probe));
+    why = add(derive->settings, router, &share);
+    if (why)
+        derive_refuse(derive, &port->port, "is one too many: %s", why);
+}
+
+void derive_share_ports(struct derive *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t router = 0; router < settings->router_count; router++)
+        for (size_t at = 0; at < settings->routers[router].port_count; at++)
+            add_port(derive, &settings->routers[router], &settings->routers[router].ports[at]);
+}

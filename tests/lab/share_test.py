@@ -1,0 +1,253 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A port that every node serves, in both families: where connections go, and what becomes of them."""
+import collections
+import time
+
+import scenario
+from lab import ADDRESSES, CLIENT, VIP
+from machine import wait_for
+from node import DAEMONS
+from scenario import require
+from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, wait_states
+
+STRICT_NAT = """table inet strict {
+    chain forward { type filter hook forward priority 0; ct state invalid drop; }
+    chain nat { type nat hook postrouting priority 100; oifname eth0 masquerade; }
+}
+"""
+
+
+def count(cluster, address=VIP, times=200):
+    return collections.Counter(Connection(cluster.client, address).node for _ in range(times))
+
+
+def wait_spread(cluster, is_right, address=VIP):
+    """A frame that is late takes a node's share away for a moment, and the hash is a die."""
+    seen = []
+    wait_for(f"the right shares at {address}", lambda: seen.append(count(cluster, address)) or is_right(seen[-1])
+             or len(seen) == 20, 60)
+    require(is_right(seen[-1]) and all(set(each) <= set(ADDRESSES) for each in seen), f"at {address}: {seen[-3:]}")
+    return dict(sorted(seen[-1].items()))
+
+
+def wait_only(cluster, *names):
+    for address in (VIP, VIP6):
+        wait_spread(cluster, lambda seen: set(seen) == set(names), address)
+
+
+def reload(cluster, **options):
+    cluster.configure(**options)
+    for node in cluster.nodes:
+        node.ctl("reload")
+
+
+def tables(node):
+    return node.run("nft", "list", "tables").stdout.count("regha_share")
+
+
+def spread(cluster, _):
+    even = [wait_spread(cluster, lambda seen: all(seen[name] > 30 for name in ADDRESSES), address)
+            for address in (VIP, VIP6)]
+    for node in cluster.nodes:
+        wait_for(f"the counters of {node.name}", lambda: node.metric("regha_share_connections_total", family="ipv6")
+                 >= even[1][node.name] and node.metric("regha_share_sent_bytes_total") > 0, 30, every=0.2)
+    reload(cluster, weights={"n1": 0, "n2": 100, "n3": 50, "n4": 50})
+    weighted = wait_spread(cluster, lambda seen: seen["n1"] == 0 and 85 < seen["n2"] < 115 and len(seen) == 3)
+    reload(cluster)
+    wait_states(cluster.nodes)
+    return f"{even[0]}; with weights 0, 100, 50, 50: {weighted}"
+
+
+def others_stay(cluster, _):
+    """Other ports are the holder's, for the nodes, too; and no other node answers ARP or solicitations."""
+    holder = cluster.node("n1")
+    cluster.move_to(holder)
+    for machine in (cluster.client, *cluster.nodes):
+        for address in (VIP, VIP6):
+            found = Connection(machine, address, OTHER_PORT).node
+            require(found == cluster.wait_primary().name, f"another port, asked from {machine.name}, is {found}'s")
+    cluster.nft(cluster.switch, f"""table bridge count {{ chain in {{ type filter hook prerouting priority 0
+        iifname != n1 arp saddr ip {VIP} counter
+        iifname != n1 ip6 saddr {VIP6} meta l4proto ipv6-icmp counter; }}; }}\n""")
+    moves = holder.metric("regha_vrrp_transitions_total")
+    for machine in (cluster.client, *cluster.nodes):
+        cluster.ip(machine, "neigh flush all")
+    connect(cluster.client)
+    counted = cluster.switch.run("nft", "list table bridge count").stdout
+    require(counted.count("packets 0 ") == 2 or holder.metric("regha_vrrp_transitions_total") > moves,
+            f"other nodes speak in the name of the address: {counted}")
+
+
+def stay(cluster, _):
+    n1, n2, n3, _ = cluster.nodes
+    connections = connect(cluster.client) + connect(cluster.behind(n2, "inner", 3), ["n2"], 1)
+    for node in cluster.nodes:
+        connections += connect(node, [node.name], 1)
+    with Talk(connections) as talk:
+        for node in (*cluster.nodes[1:], n1):
+            cluster.move_to(node)
+            talk.goes_on(f"a move to {node.name}")
+        n1.run("rm", "/tmp/serves")
+        wait_states(cluster.nodes, n1="rests")
+        wait_only(cluster, "n2", "n3", "n4")
+        connections += connect(cluster.client, ["n2", "n3", "n4"]) + connect(n1, ["n2"], 1)
+        talk.goes_on("a holder that does not serve")
+        n1.run("sh", "-c", "echo 0 >/tmp/serves")
+        wait_states(cluster.nodes)
+        talk.goes_on("a node that joins")
+        for node in (n1, n3):
+            node.run("nft", "flush ruleset")
+            node.ctl("reload")
+            wait_for("the tables", lambda: tables(node) == 4, 30)
+            talk.goes_on(f"a flush of the ruleset of {node.name}")
+        for daemon in DAEMONS:
+            for node, (_, pid) in [(node, node.kill(daemon)) for node in cluster.nodes]:
+                node.wait_pid(daemon, other_than=pid)
+            wait_for("the tables", lambda: all(tables(node) == 4 for node in cluster.nodes), 30)
+            wait_states(cluster.nodes)
+            talk.goes_on(f"kill -9 of {daemon} on all nodes")
+    return f"{len(connections)} connections, each asked {talk.rounds} times"
+
+
+def no_listener(cluster, _):
+    """A service that restarts is gone before any probe can tell."""
+    node = cluster.node("n2")
+    cluster.services["n2"].stop()
+    wait_only(cluster, "n1", "n3", "n4")
+    cluster.serve(node, node)
+
+
+def drained(cluster, _):
+    node = cluster.node("n2")
+    pull = connect(cluster.client, ["n2"], 1)[0]
+    pull.socket.sendall(b"!")
+    drain = node.spawn("reghactl", "drain")
+    wait_states(cluster.nodes, n2="rests")
+    wait_only(cluster, "n1", "n3", "n4")
+    wait_for("more than a quiet node takes", lambda: all(
+        row["state_seconds"] > 4 for row in node.ctl_json("show", "shares") if row["node"] == "n2"), 30, every=0.2)
+    require(drain.poll() is None, "drain did not wait for the connection")
+    require(pull.read(20_000_000) is None, "the connection was cut")
+    pull.socket.close()
+    require(drain.wait(30) == 0, "drain failed")
+    node.ctl("ready")
+    wait_states(cluster.nodes)
+
+
+def far_client(cluster):
+    """Behind NAT, a firewall that drops what is invalid, and a link with an MTU of 1300 that it does not know of."""
+    if not hasattr(cluster, "far"):
+        cluster.far = cluster.behind(cluster.client, "far", 2, mtu=1300)
+        cluster.nft(cluster.client, STRICT_NAT)
+    return cluster.far
+
+
+def small_mtu(cluster, _):
+    for pull in connect(far_client(cluster), each=1):
+        pull.socket.sendall(b"!")
+        require((end := pull.read(1_000_000)) is None, f"{pull.what} at {pull.node}: {end}")
+    for name in ("n1", "n2", "n3"):
+        require("mtu 1300" in cluster.node(name).run("ip", "route", "get", CLIENT).stdout, f"{name} was not told")
+
+
+def power_off(cluster, node):
+    others = [each for each in cluster.nodes if each is not node]
+    pulls = connect(cluster.client, [node.name], 2) + connect(far_client(cluster), [node.name], 2)
+    pushes = connect(cluster.client, [node.name], 1)
+    with Talk(connect(cluster.client, [each.name for each in others])) as talk:
+        begun = time.monotonic()
+        node.power_off()
+        for push in pushes:
+            push.socket.sendall(bytes(5000))
+        ends = collections.Counter(pull.read(1) for pull in pulls)
+        seconds = time.monotonic() - begun
+        require(set(ends) == {"FIN"}, f"clients that wait for {node.name} saw {ends}")
+        require(Connection(cluster.client, VIP).node in ADDRESSES, "no node takes a connection after the FIN")
+        wait_for("resets for clients that send", lambda: all(
+            push.ask() in ("ConnectionResetError", "BrokenPipeError") for push in pushes), 30)
+        talk.goes_on(f"the end of {node.name}")
+        wait_states(others, **{node.name: "lost"})
+        wait_for("the cost in the metrics", lambda: others[0].metric("regha_share_lost_connections", node=node.name)
+                 >= len(pulls), 30, every=0.2)
+        cluster.revive(node)
+        wait_states(cluster.nodes)
+        talk.goes_on(f"the return of {node.name}")
+    return seconds
+
+
+def lost(cluster, _):
+    cluster.move_to(cluster.node("n1"))
+    other, holder = power_off(cluster, cluster.node("n2")), power_off(cluster, cluster.node("n1"))
+    return f"its clients had their FIN after {other:.1f} s; those of the holder after {holder:.1f} s"
+
+
+def at_switch(cluster, rules):
+    cluster.nft(cluster.switch, "table bridge partition\ndelete table bridge partition\n"
+                f"table bridge partition {{ chain forward {{ type filter hook forward priority 0\n{rules}\n}}; }}\n")
+
+
+def two_holders(cluster, _):
+    """The client reaches both sides."""
+    at_switch(cluster, "iifname { n1, n2 } oifname { n3, n4 } drop\niifname { n3, n4 } oifname { n1, n2 } drop\n"
+              f"ip saddr {CLIENT} tcp flags == syn iifname != client counter")
+    wait_states(cluster.nodes[:2], n3="lost", n4="lost")
+    wait_states(cluster.nodes[2:], n1="lost", n2="lost")
+    wait_for("two holders", lambda: len(cluster.holders()) == 2, 30)
+    asked = 0
+    for side in (cluster.nodes[:2], cluster.nodes[2:]):
+        mac = side[1].run("ip", "-br", "link", "show", "eth0").stdout.split()[2]
+        cluster.ip(cluster.client, f"neigh replace {VIP} lladdr {mac} dev eth0")
+        seen = count(cluster)
+        asked += seen.total()
+        require(set(seen) <= {node.name for node in side}, f"by {side[1].name}: {seen}")
+    handed = int(cluster.switch.run("nft", "list table bridge partition").stdout.partition("packets ")[2].split()[0])
+    cluster.ip(cluster.client, f"neigh delete {VIP} dev eth0")
+    cluster.heal()
+    wait_states(cluster.nodes)
+    require(0 < handed < asked, f"{asked} SYNs were handed on {handed} times")
+    return f"{asked} connections, all answered; {handed} were handed on"
+
+
+def source_check(cluster, _):
+    """As a cloud's port does: n2 may send from its own addresses only."""
+    holder = cluster.node("n1")
+    cluster.move_to(holder)
+    at_switch(cluster, f"iifname n2 ip saddr != {ADDRESSES['n2']} drop\n"
+              "iifname n2 ip6 saddr != { 2001:db8::12, fe80::/10 } drop")
+    wait_states([holder], n2="unreached")
+    wait_only(cluster, "n1", "n3", "n4")
+    wait_for("health to say why", lambda: "n2 gets no connections of port 7000 of both: packets with a client's source"
+             in holder.ctl("show", "health", check=False).stdout, 30, every=0.3)
+    cluster.heal()
+    wait_states(cluster.nodes)
+
+
+def virtual_mac(cluster, _):
+    reload(cluster, router="virtual_mac = true;")
+    wait_for("the client to learn it", lambda: connect(cluster.client, each=1) and
+             cluster.client.run("ip", "neigh").stdout.count("00:00:5e") >= 2, 30)
+    with Talk(connect(cluster.client)) as talk:
+        for name in ("n3", "n2"):
+            cluster.move_to(cluster.node(name))
+            talk.goes_on(f"a move to {name}")
+            wait_only(cluster, *ADDRESSES)
+
+
+def nothing_left(cluster, _):
+    node = cluster.node("n3")
+    look = "nft list tables; ip address show dev lo; for f in 4 6; do ip -$f rule; ip -$f route show table all; done"
+    words = ("regha", "fwmark", VIP, VIP6)
+    require(all(word in node.run("sh", "-c", look).stdout for word in words), "there is nothing to leave")
+    node.stop()
+    left = [line for line in node.run("sh", "-c", look).stdout.splitlines() if any(word in line for word in words)]
+    require(not left, f"left: {left}")
+
+
+PARTS = (("spread by weights", spread), ("all else is the holder's", others_stay), ("connections stay", stay),
+         ("no listener", no_listener), ("drained", drained), ("MTU of 1300", small_mtu), ("power-off", lost),
+         ("two holders", two_holders), ("a check of sources", source_check), ("virtual MAC", virtual_mac),
+         ("nothing is left", nothing_left))
+
+if __name__ == "__main__":
+    scenario.main([(f"lab/shared port: {name}", part) for name, part in PARTS], make=Sharing)

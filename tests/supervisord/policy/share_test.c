@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A node's part in a shared port, and when a node that leaves is done.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "supervisord/policy/share.h"
+
+#define TOLD  .has_address = true, .says_serves = true
+#define HEARD TOLD, .is_heard = true
+
+static void test_states(void **state)
+{
+    static const struct {
+        const char *what;
+        struct share_evidence evidence;
+        enum share_state wanted;
+    } rows[] = {
+        {"all is well", {HEARD, .path = VRRP_RING_ANSWERS}, SHARE_SERVES},
+        {"an older regha", {.is_heard = true, .is_beginning = true}, SHARE_ABSENT},
+        {"it joins, and is not tested yet", {HEARD}, SHARE_ABSENT},
+        {"this reghad has just started", {HEARD, .is_beginning = true}, SHARE_DOUBTED},
+        {"drained",
+         {.has_address = true, .is_heard = true, .path = VRRP_RING_ANSWERS},
+         SHARE_RESTS},
+        {"one frame is missed", {HEARD, .is_late = true, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
+        {"its regha has crashed", {TOLD, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
+        {"a full link loses test packets", {HEARD, .path = VRRP_RING_LATE}, SHARE_DOUBTED},
+        {"a switch drops them", {HEARD, .path = VRRP_RING_BROKEN}, SHARE_UNREACHED},
+        {"power-off", {TOLD, .path = VRRP_RING_LATE}, SHARE_LOST},
+        {"and it stays off", {TOLD, .path = VRRP_RING_BROKEN}, SHARE_LOST},
+    };
+
+    (void)state;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+        if (share_judge(&rows[at].evidence) != rows[at].wanted)
+            fail_msg("%s: %s", rows[at].what, share_state_name(share_judge(&rows[at].evidence)));
+}
+
+static void test_leave(void **state)
+{
+    struct share_leave leave = {.busy = {5 * NS_PER_S}, .limit_ns = 60 * NS_PER_S};
+
+    (void)state;
+    assert_int_equal(share_leave_end(&leave).ns, 0);
+    leave.since.ns = 100 * NS_PER_S;
+    assert_int_equal(share_leave_end(&leave).ns, 100 * NS_PER_S + SHARE_QUIET_NS);
+    leave.busy.ns = 130 * NS_PER_S;
+    assert_int_equal(share_leave_end(&leave).ns, 130 * NS_PER_S + SHARE_QUIET_NS);
+    leave.busy.ns = 159 * NS_PER_S;
+    assert_int_equal(share_leave_end(&leave).ns, 160 * NS_PER_S);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_states), cmocka_unit_test(test_leave)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
