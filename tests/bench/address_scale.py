@@ -5,12 +5,14 @@
   address_scale.py [--seconds N]
 
 20 addresses to a virtual router. Prints seconds, and percent of a core at rest; never judges. REGHA_BUILD names
-another build to measure.
+another build to measure. The floor of rest is what address_floor.c spends on as many renewals of lifetimes: for each
+of them the kernel walks the interface's list of addresses.
 """
 from __future__ import annotations
 
 import argparse
 import pathlib
+import subprocess
 import sys
 import time
 
@@ -24,6 +26,7 @@ CONFIG = "/etc/regha/regha.conf"
 OF_ONE = 20  # addresses of a virtual router
 COUNTS = (510, 2550, 5100)
 PATIENCE_S = 120
+RENEWAL_S = 3  # KERNEL_RECONCILE_GUARDED_RENEW_NS; most renewals come a little earlier
 
 
 def configuration(count: int) -> str:
@@ -55,9 +58,25 @@ def spent(begun: float) -> float:
     return time.monotonic() - begun
 
 
+def floor(cluster: One, count: int) -> float:
+    """Percent of a core."""
+    program = cluster.work / "address_floor"
+    subprocess.run(["cc", "-O2", "-D_GNU_SOURCE", "-o", program, pathlib.Path(__file__).with_name("address_floor.c")], check=True)
+    return float(cluster.client.run(program, "eth0", count, 5, seconds=PATIENCE_S).stdout) / 10 / RENEWAL_S
+
+
+def rest(node: Node, seconds: int) -> str:
+    samplers = [Sampler([node.pid_of(name)]) for name in DAEMONS]
+    begun, before = time.monotonic(), [sampler.cpu_s() for sampler in samplers]
+    wait_for("the time to pass", lambda: spent(begun) >= seconds, seconds + 5, every=0.5)
+    shares = [100 * (sampler.cpu_s() - used) / spent(begun) for sampler, used in zip(samplers, before)]
+    return f"{sum(shares):.1f} % of a core ({', '.join(f'{name} {share:.1f}' for name, share in zip(DAEMONS, shares))})"
+
+
 def measure(count: int, seconds: int) -> str:
     with One(count) as cluster:
         node = cluster.nodes[0]
+        least = floor(cluster, count)
         begun = time.monotonic()
         node.run("/usr/local/sbin/reghad", "-t")
         tested, begun = spent(begun), time.monotonic()
@@ -66,11 +85,9 @@ def measure(count: int, seconds: int) -> str:
         started, begun = spent(begun), time.monotonic()
         node.ctl("reload", seconds=PATIENCE_S)
         reloaded = spent(begun)
-        sampler = Sampler([node.pid_of(name) for name in DAEMONS])
-        begun, used = time.monotonic(), sampler.cpu_s()
-        wait_for("the time to pass", lambda: spent(begun) >= seconds, seconds + 5, every=0.5)
+        rest(node, 6)  # the announcements of a new Active end
         return (f"{count:5} addresses: -t {tested:.2f} s, held after {started:.1f} s, reload {reloaded:.2f} s, "
-                f"at rest {100 * (sampler.cpu_s() - used) / spent(begun):.1f} % of a core")
+                f"at rest {rest(node, seconds)}, the kernel's floor {least:.1f} %")
 
 
 def main() -> None:
