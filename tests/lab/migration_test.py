@@ -8,6 +8,7 @@ one takeover a step. No storage: a small web server stands for what is behind th
 """
 import contextlib
 import signal
+import threading
 
 import kernel
 import meter
@@ -21,6 +22,7 @@ NAMES = ("n1", "n2", "n3")
 PRIORITIES = dict(zip(NAMES, (150, 140, 130)))
 PATH = "/etc/keepalived/keepalived.conf"
 GAP_LIMIT_MS = 4000  # of a takeover; far more than it takes, for machines that are busy
+TWICE_LIMIT_MS = 1000  # of two holders; none is wanted, and a second is spared for the same machines
 
 CONFIGURATION = """\
 global_defs {{
@@ -149,11 +151,34 @@ def configure(cluster, kind):
         require(judged.returncode == 0, f"-t refuses what --import prints: {judged.stderr}{made.stdout}")
 
 
+@contextlib.contextmanager
+def held_twice(cluster):
+    """Looks at the kernels each 10 ms. Yields a list: for how many ms two had had the address, at each such look."""
+    spans, ended = [], threading.Event()
+
+    def look():
+        since = None
+        while not ended.wait(0.01):
+            now = kernel.now_ns()
+            since = (since or now) if len(cluster.holders()) > 1 else None
+            if since:
+                spans.append((now - since) / 1e6)
+
+    thread = threading.Thread(target=look)
+    thread.start()
+    try:
+        yield spans
+    finally:
+        ended.set()
+        thread.join()
+
+
 class Steps:
     """One step after another; of each, how often the address moved and how long the client got no answer."""
 
     def __init__(self, cluster, kind, adverts, api):
         self.cluster, self.kind, self.adverts, self.api, self.lines = cluster, kind, adverts, api, []
+        self.gaps, self.twice = [], []
 
     def settle(self, since):
         """One holder, which has been heard some times in a row since, and has answered the client."""
@@ -168,11 +193,15 @@ class Steps:
     def step(self, name, work):
         before = len(self.adverts.seen())
         begun = kernel.now_ns()
-        work()
-        self.settle(len(self.adverts.seen()))
+        with held_twice(self.cluster) as twice:
+            work()
+            self.settle(len(self.adverts.seen()))
+        self.twice += twice
+        require(max(twice, default=0) < TWICE_LIMIT_MS, f"{name}: two held the address for {max(twice, default=0):.0f} ms")
         sources = [source for _, source, priority in self.adverts.seen()[max(before - 1, 0):] if priority > 0]
         takeovers = sum(one != other for one, other in zip(sources, sources[1:]))
         gap = self.api.outage(begun).gap_ms
+        self.gaps.append(gap)
         self.lines.append(f"{name}: {takeovers} takeover{'s' * (takeovers != 1)}, gap {gap:.0f} ms")
         print(f"    {self.kind} {self.lines[-1]}", flush=True)
         require(takeovers <= 1, f"{name}: the address moved {takeovers} times: {sources}")
@@ -229,7 +258,7 @@ def migrate(cluster, kind):
         for node in [each for each in lowest_first if each is not holder] + [holder]:
             steps.step(f"{node.name} back", lambda node=node: to_keepalived(cluster, node))
     cluster.stop_all()
-    return "; ".join(steps.lines)
+    return f"two holders at {len(steps.twice)} looks, longest gap {max(steps.gaps):.0f} ms; " + "; ".join(steps.lines)
 
 
 def version_3(text):
