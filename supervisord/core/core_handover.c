@@ -112,8 +112,6 @@ static void begin(struct core *core, struct world_router *router, int node, stru
             drain_ns = registry->settings.params.drain_ns + DRAIN_MORE_NS;
     }
     handover_begin(&router->handover, node, prepare_ns, drain_ns, now);
-    if (holds_is_possible(core, router))
-        router->handover.hold_ns = core->world.settings->policy.handover_hold_ns;
     vip_ask_begin(core, router);
     core->is_dirty = true;
 }
@@ -146,8 +144,6 @@ int core_handover_begin(struct core *core, struct world_router *router,
         return refuse(&core->world, lead, order->node, now, err);
     begin(core, lead, order->node, now);
     lead->handover.is_forced = order->is_forced;
-    if (order->is_forced)
-        lead->handover.hold_ns = 0; /* at once, whatever is under way */
     return 0;
 }
 
@@ -211,6 +207,11 @@ static void go_on(struct core *core, struct world_router *router, struct monotim
     const struct handover_evidence evidence = evidence_of(core, router, now);
     const struct handover before = *handover;
 
+    /* It depends on the successor whether connections have to wait. By force nothing does. */
+    if (handover->phase == HANDOVER_PREPARES)
+        handover->hold_ns = !handover->is_forced && holds_is_possible(core, router)
+                                ? core->world.settings->policy.handover_hold_ns
+                                : 0;
     if (handover_step(handover, &evidence, now)) {
         tell(core, router, before.phase, before.since, now);
         follow_phase(core, router);
