@@ -64,7 +64,8 @@ void setup_config_regha(const struct setup_answers *answers, struct setup_text *
     setup_text_add(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
                    answers->address,
                    "\" ); } );\n"
-                   "registries = ( { config = \"" SETUP_CONFIG_REGISTRY "\"; } );\n",
+                   "registries = ( { config = \"" SETUP_CONFIG_REGISTRY
+                   "\"; mode = \"active-active\"; } );\n",
                    NULL);
 }
 
