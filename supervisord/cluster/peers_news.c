@@ -24,8 +24,7 @@ enum tag {
     TAG_SETTINGS = 8,  /* hash 4 */
     TAG_SOURCES = 9,   /* family 1 and the address, one after the other */
     TAG_CLOCK = 10,    /* seconds 4 */
-    TAG_SHARE =
-        11, /* id 4, serves 1, family 1, address, ended 4, connections 8, sent 8, received 8 */
+    TAG_SHARE = 11,    /* id 4, serves 1, behind 1, family 1, address, ended 4, three counters 8 */
 };
 
 #define DIGEST_RAW_BYTES (PEERS_NEWS_DIGEST_BYTES / 2)
@@ -206,6 +205,7 @@ static void add_share(struct writer *writer, const struct peers_news_share *shar
 
     item_put_number(&item, share->id, 4);
     item_put_number(&item, share->serves, 1);
+    item_put_number(&item, share->is_behind, 1);
     item_put_address(&item, &share->address);
     item_put_number(&item, share->ended, 4);
     item_put_number(&item, share->connections, 8);
@@ -308,6 +308,7 @@ static void take_share(struct item *item, struct peers_news *news)
         return;
     struct peers_news_share share = {.id = item_get_number(item, 4)};
     share.serves = item_get_number(item, 1) != 0;
+    share.is_behind = item_get_number(item, 1) != 0;
     share.address = item_get_address(item, (uint8_t)item_get_number(item, 1));
     share.ended = item_get_number(item, 4);
     share.connections = item_get_long(item);

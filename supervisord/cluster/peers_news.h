@@ -64,7 +64,8 @@ struct peers_news_share {
     uint32_t ended;         /* connections that no node had */
     struct address address; /* its own, on the link of the virtual router */
     bool serves;
-    uint8_t spare[5];
+    bool is_behind; /* its registry waits for its turn to run the current bundle */
+    uint8_t spare[4];
 };
 
 struct peers_news {

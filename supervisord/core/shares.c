@@ -169,6 +169,12 @@ static bool is_ready(const struct world *world, const struct world_share *share)
            world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
 }
 
+static bool is_behind(const struct world_registry *registry)
+{
+    return registry && registry->bundle.digest[0] != '\0' &&
+           strcmp(registry->bundle.digest, registry->status.digest) != 0;
+}
+
 static struct peers_news_share describe_self(const struct world *world,
                                              const struct world_share *share, struct monotime now)
 {
@@ -181,6 +187,7 @@ static struct peers_news_share describe_self(const struct world *world,
                   world->operator.mode == OPERATOR_READY && is_ready(world, share),
         .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
                                                                 : (struct address){0},
+        .is_behind = is_behind(share->registry),
         .ended = share->ended,
         .connections = share->status.counters.connections,
         .sent_bytes = share->status.counters.sent_bytes,
@@ -219,6 +226,14 @@ static void take_told(struct world_share *share, struct world_share_node *node,
     node->path = VRRP_RING_UNTESTED;
 }
 
+static bool is_current_served(const struct world_share *share)
+{
+    for (size_t at = 0; at < share->node_count; at++)
+        if (share->nodes[at].state == SHARE_SERVES && !share->nodes[at].told.is_behind)
+            return true;
+    return false;
+}
+
 static enum share_state judge_node(const struct world_share *share,
                                    const struct world_share_node *node, struct monotime now)
 {
@@ -226,6 +241,7 @@ static enum share_state judge_node(const struct world_share *share,
     const struct share_evidence evidence = {
         .has_address = node->told.address.family != 0,
         .says_serves = node->told.serves && node->node->settings.weight > 0,
+        .is_superseded = node->told.is_behind && is_current_served(share),
         .is_heard = node->node->reachable,
         .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
         .is_beginning = monotime_since(share->made, now) < BEGINNING_NS,
@@ -276,6 +292,21 @@ static bool may_begin(const struct world *world, const struct world_share *share
     return true;
 }
 
+static void count_failovers(struct world_share *share)
+{
+    const struct vrrp_status *status = &share->router->status;
+    const struct address *holder = status->state == VRRP_ACTIVE ? &status->source : &status->active;
+    bool is_missed = false;
+
+    if (holder->family == 0 || address_is_same(holder, &share->holder))
+        return;
+    for (size_t at = 0; at < share->node_count; at++)
+        is_missed |= share->nodes[at].node->is_missed;
+    if (is_missed && share->holder.family != 0)
+        share->failovers++;
+    share->holder = *holder;
+}
+
 static void judge_share(struct core *core, struct world_share *share, struct monotime now)
 {
     struct world *world = &core->world;
@@ -286,8 +317,14 @@ static void judge_share(struct core *core, struct world_share *share, struct mon
 
         take_told(share, node,
                   node->node->self ? &own : peers_news_share(&node->node->news, share->id), now);
-        set_state(world, share, node, judge_node(share, node, now), now);
+        if (!node->told.is_behind)
+            set_state(world, share, node, judge_node(share, node, now), now);
     }
+    for (size_t at = 0; at < share->node_count; at++) /* these depend on the others */
+        if (share->nodes[at].told.is_behind)
+            set_state(world, share, &share->nodes[at], judge_node(share, &share->nodes[at], now),
+                      now);
+    count_failovers(share);
     share->has_begun = share->has_begun || may_begin(world, share, now);
     if (!share->has_begun)
         judge_again(core, monotime_add(now, world->settings->cluster.heartbeat_ns));
@@ -307,6 +344,7 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
         if (!address_is_link_local(&params->addresses[at]))
             goal->addresses[goal->address_count++] = params->addresses[at];
     goal->is_early = !share->has_begun;
+    goal->failovers = share->failovers;
     goal->leaves = share->finishes;
     goal->node_count = (uint8_t)share->node_count;
     for (size_t at = 0; at < share->node_count; at++) {

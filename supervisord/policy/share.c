@@ -13,7 +13,7 @@ enum share_state share_judge(const struct share_evidence *evidence)
         return SHARE_UNREACHED;
     if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late)
         return SHARE_DOUBTED;
-    return evidence->says_serves ? SHARE_SERVES : SHARE_RESTS;
+    return evidence->says_serves && !evidence->is_superseded ? SHARE_SERVES : SHARE_RESTS;
 }
 
 struct monotime share_leave_end(const struct share_leave *leave)

@@ -18,18 +18,19 @@ enum share_state {
     SHARE_UNREACHED, /* it is heard, but no test packet comes back */
     SHARE_LOST,      /* neither frames nor test packets */
     SHARE_DOUBTED,   /* in the ring, as are all that follow; a frame or an answer is late */
-    SHARE_RESTS,     /* it says that it takes no new connections */
+    SHARE_RESTS,     /* it is well, and takes no new connections */
     SHARE_SERVES,
     SHARE_STATES,
 };
 
 /* Another node. */
 struct share_evidence {
-    bool has_address;  /* it has told one lately */
-    bool says_serves;  /* in its last news */
-    bool is_heard;     /* its frames */
-    bool is_late;      /* a frame or advert is missing, or its news are old */
-    bool is_beginning; /* this reghad: a node that is not tested yet may have connections */
+    bool has_address;   /* it has told one lately */
+    bool says_serves;   /* in its last news */
+    bool is_superseded; /* others serve with a newer bundle: clients are to meet one, not both */
+    bool is_heard;      /* its frames */
+    bool is_late;       /* a frame or advert is missing, or its news are old */
+    bool is_beginning;  /* this reghad: a node that is not tested yet may have connections */
     enum vrrp_ring_path path;
 };
 

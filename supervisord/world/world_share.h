@@ -33,6 +33,8 @@ struct world_share {
     bool has_begun;                    /* the other nodes were heard, or waited for */
     struct kernel_share_status status; /* by regha-net */
     uint32_t ended;                    /* by regha-vrrp */
+    struct address holder;             /* the Active router, when one was last known */
+    uint8_t failovers;                 /* changes of that while a node was missed */
     struct share_leave leave;
     bool finishes; /* this node leaves, and still has connections to finish */
     size_t node_count;

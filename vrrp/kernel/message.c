@@ -125,6 +125,7 @@ static const struct wire_field share_goal_fields[] = {
     WIRE_ARRAY(kernel_share_goal, addresses, address_count, wire_address_fields),
     WIRE_BOOL(kernel_share_goal, is_early),
     WIRE_BOOL(kernel_share_goal, leaves),
+    WIRE_INT(kernel_share_goal, failovers),
     WIRE_INT(kernel_share_goal, self),
     WIRE_ARRAY(kernel_share_goal, nodes, node_count, share_node_fields),
     WIRE_END,

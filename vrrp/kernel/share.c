@@ -298,18 +298,27 @@ static bool has_lost_previous(const struct kernel_share_goal *former,
 
 /* Goals. */
 
+/*
+ * After a failover all clients are challenged once: their acknowledgements went to the former holder,
+ * and the nodes that send to them would wait for ever longer retransmission timeouts.
+ */
 static struct port carry_port(struct kernel_share *share, const struct kernel_share_goal *goal,
                               struct monotime now)
 {
     for (size_t at = 0; at < share->count; at++) {
-        if (share->places[at].goal.id != goal->id)
+        const struct kernel_share_goal *former = &share->places[at].goal;
+        struct port port = share->ports[at];
+
+        if (former->id != goal->id)
             continue;
-        if (has_lost_previous(&share->places[at].goal, goal)) {
-            share->ports[at].challenges = CHALLENGE_ROUNDS;
-            (void)loop_timer_set(share->loop, &share->challenge,
-                                 monotime_add(now, CHALLENGE_FIRST_NS));
-        }
-        return share->ports[at];
+        if (has_lost_previous(former, goal))
+            port.challenges = CHALLENGE_ROUNDS;
+        else if (former->failovers != goal->failovers && port.challenges < CHALLENGE_ROUNDS)
+            port.challenges++;
+        else
+            return port;
+        (void)loop_timer_set(share->loop, &share->challenge, monotime_add(now, CHALLENGE_FIRST_NS));
+        return port;
     }
     return (struct port){.status.id = goal->id};
 }

@@ -49,7 +49,8 @@ struct kernel_share_goal {
     struct address addresses[KERNEL_SHARE_ADDRESSES]; /* of one family */
     bool
         is_early; /* not all nodes have been heard: rules stay as they are, only a status is wanted */
-    bool leaves; /* this node finishes its connections: count those with unsent data */
+    bool leaves;       /* this node finishes its connections: count those with unsent data */
+    uint8_t failovers; /* when it changes: packets to the former holder were lost */
     uint8_t self;
     uint8_t node_count;
     struct kernel_share_node nodes[KERNEL_SHARE_NODES]; /* in the order of the ring */

@@ -55,7 +55,8 @@ static void all_of_it_arrives(void **unused)
     for (uint32_t at = 0; at < PEERS_NEWS_SHARES; at++)
         news.shares[news.share_count++] =
             (struct peers_news_share){at, UINT64_MAX - at,      UINT64_C(1) << 40, 0xc0000000 + at,
-                                      7,  news.sources[at % 2], at % 3 == 0,       {0}};
+                                      7,  news.sources[at % 2], at % 3 == 0,       at == 1,
+                                      {0}};
     const size_t length = peers_news_encode(&news, bytes, sizeof(bytes));
     assert_true(peers_news_decode(bytes, length, &back));
     assert_memory_equal(&back, &news, sizeof(news));
