@@ -47,6 +47,7 @@ PARTS = {
     "addresses": "kernel/namespaces_test regha/regha-net hold_and_release leftovers foreign links guard",
     "by_hand": "kernel/by_hand_test regha",
     "breaker": "kernel/breaker_test regha/regha-net cut forwarded",
+    "share": "kernel/share_test regha/regha-net",
     "virtual_mac": "virtual_mac_test regha stops_clean removed_by_hand",
 }
 INIT = """#!/bin/busybox sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A port that every node serves, in both families: where connections go, and what becomes of them."""
 import collections
+import socket
 import time
 
 import scenario
@@ -11,6 +12,7 @@ from node import DAEMONS
 from scenario import require
 from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, wait_states
 
+IP_MTU_DISCOVER = 10  # 0: routers may cut its packets into fragments
 STRICT_NAT = """table inet strict {
     chain forward { type filter hook forward priority 0; ct state invalid drop; }
     chain nat { type nat hook postrouting priority 100; oifname eth0 masquerade; }
@@ -149,6 +151,12 @@ def small_mtu(cluster, _):
         require((end := pull.read(1_000_000)) is None, f"{pull.what} at {pull.node}: {end}")
     for name in ("n1", "n2", "n3"):
         require("mtu 1300" in cluster.node(name).run("ip", "route", "get", CLIENT).stdout, f"{name} was not told")
+    cluster.ip(cluster.client, f"route add {VIP} dev eth0 mtu lock 700")
+    for push in connect(far_client(cluster), each=1)[:len(ADDRESSES)]:
+        push.socket.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, 0)
+        push.socket.sendall(bytes(1200))
+        require(push.ask() == push.node, f"fragments do not reach {push.node}")
+    cluster.ip(cluster.client, f"route delete {VIP}")
 
 
 def power_off(cluster, node):
@@ -245,7 +253,7 @@ def nothing_left(cluster, _):
 
 
 PARTS = (("spread by weights", spread), ("all else is the holder's", others_stay), ("connections stay", stay),
-         ("no listener", no_listener), ("drained", drained), ("MTU of 1300", small_mtu), ("power-off", lost),
+         ("no listener", no_listener), ("drained", drained), ("MTU of 1300, fragments", small_mtu), ("power-off", lost),
          ("two holders", two_holders), ("a check of sources", source_check), ("virtual MAC", virtual_mac),
          ("nothing is left", nothing_left))
 

@@ -47,9 +47,9 @@ def wait_states(nodes, **others):
 
 
 class Sharing(Cluster):
-    def __init__(self, plain=False):
+    def __init__(self):
         super().__init__(storage=False)
-        self.plain, self.services = plain, {}
+        self.services = {}
 
     def _set_up(self):
         super()._set_up()
@@ -87,14 +87,14 @@ probes = ( {{ name = "here"; type = "file"; url = "file:///tmp/serves"; scope = 
 
     def equip(self, node):
         """Its network and its service, after it got power."""
-        device = "br0" if node.name == "n3" and not self.plain else "eth0"
+        device = "br0" if node.name == "n3" else "eth0"
         if device == "br0":
             self.ip(node, "link add br0 type bridge mcast_snooping 0", "address flush dev eth0",
                     "link set eth0 master br0", "link set br0 up", f"address add {node.address}/24 dev br0")
         self.ip(node, f"address add {ipv6_of(node.address)}/64 dev {device} nodad")
         node.run("sh", "-c", "sysctl -q net.ipv4.conf.all.rp_filter=1; echo 0 >/tmp/serves")
         home = node
-        if node.name == "n4" and not self.plain:
+        if node.name == "n4":
             home = self.behind(node, "box", 1)
             self.nft(node, MAPPING)
         self.serve(node, home)

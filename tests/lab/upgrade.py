@@ -5,9 +5,11 @@
 REGHA_FORMER=COMMIT upgrade.py: the former programs are built from that commit or tag, once. REGHA_BUILD, or build,
 has those to come.
 """
+import contextlib
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import sys
 
@@ -15,9 +17,10 @@ import scenario
 from breaker_harmless import settle
 from bundle_test import SECONDS, bundle, is_current, runs
 from cluster import DAEMONS, Cluster
-from lab import ROOT
+from lab import CLIENT, ROOT, VIP
 from machine import LabError, wait_for
 from scenario import require
+from sharing import wait_states
 
 COMING, FORMER = "/media/coming", "/media/former"  # a folder of the lab's, seen by every node
 CACHE = pathlib.Path("/var/cache/regha-lab")
@@ -98,6 +101,30 @@ def taken_back(cluster, _):
     return "the same with the former programs again"
 
 
+def shared_out(cluster, _):
+    """With the former programs of a time before shared ports: the file says active-active, and is not edited again."""
+    cluster.configure(registry_extra='mode = "active-active"; ')
+    for node in cluster.nodes:
+        node.ctl("reload")
+    new, old = cluster.nodes[:2], cluster.nodes[2:]
+    for node in new:
+        replace(cluster, node, COMING)
+    wait_states(new, n3="absent", n4="absent")
+    seen = []
+    for holder, wanted in ((old[0], old[:1]), (new[0], new)):
+        move(cluster, holder)
+        with cluster.client.inside_network(), contextlib.ExitStack() as held:
+            for _ in range(60):
+                held.enter_context(socket.create_connection((VIP, 5000), SECONDS))
+            have = [node for node in cluster.nodes if node.run("ss", "-Htn", "state", "established", "dst", CLIENT).stdout]
+        seen.append(f"held by {holder.name}: {[node.name for node in have]} serve")
+        require(have == wanted, seen[-1])
+    for node in old:
+        replace(cluster, node, COMING)
+    wait_states(cluster.nodes)
+    return f"n1 and n2 upgraded, {'; '.join(seen)}; then all four"
+
+
 class FormerCluster(Cluster):
     def _set_up(self):
         super()._set_up()
@@ -109,4 +136,5 @@ if __name__ == "__main__":
     if "REGHA_FORMER" not in os.environ:
         sys.exit(__doc__)
     scenario.main([("lab/upgrade", upgraded), ("lab/upgrade back", taken_back)],
+                  only_named=[("lab/shared after an upgrade", shared_out)],
                   make=lambda: FormerCluster(build=build(os.environ["REGHA_FORMER"])))

@@ -36,3 +36,6 @@ endif()
 add_test(NAME lab/kernel_by_hand COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/by_hand_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(lab/kernel_by_hand PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
+add_test(NAME lab/kernel_share COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py $<TARGET_FILE:regha-net> lapse)
+set_tests_properties(lab/kernel_share PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)

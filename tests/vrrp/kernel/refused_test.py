@@ -61,6 +61,21 @@ def test_egress():
     stop(net, client)
 
 
+def test_dup():
+    net = start("dup")
+    client, reghad = Client(), Client(stage.USERS["regha"])
+    client.want(goal("registry", [VIP]))
+    for here in (True, False, True):
+        reghad.shares.clear()
+        reghad.want(stage.share_goal(VIP, PORT, PEER, here))
+        check("that is told", reghad.until(lambda: reghad.shares == {4: stage.SHARE_NO_RULES}), reghad.shares)
+    with socket.create_server(("", PORT)):
+        check("the holder serves alone", client.settled("registry") and in_peer(
+            lambda: socket.create_connection((VIP, PORT), timeout=30)))
+    check("said once for each table", list(complaints().values()) == [1, 1], complaints())
+    stop(net, client, reghad)
+
+
 def test_destroy():
     def connect():
         try:

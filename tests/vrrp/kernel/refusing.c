@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * refusing - a kernel that lacks what REGHA_REFUSE names, for a program that has this before its libraries
- * (LD_PRELOAD): "egress", "destroy" or "pidfd". Everything else passes.
+ * (LD_PRELOAD): "egress", "dup", "destroy" or "pidfd". Everything else passes.
  *
  * The answers are those of a kernel without it: of one before 5.16, of one built without
- * CONFIG_INET_DIAG_DESTROY, and of one before 5.3.
+ * CONFIG_NFT_DUP_IPV4 or CONFIG_INET_DIAG_DESTROY, and of one before 5.3.
  */
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -68,6 +68,13 @@ ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
     ssize_t (*real)(int, const struct msghdr *, int);
 
     *(void **)&real = next("sendmsg");
+    for (size_t part = 0; is_refused("dup") && part < header->msg_iovlen; part++) {
+        char *name =
+            memmem(header->msg_iov[part].iov_base, header->msg_iov[part].iov_len, "dup", 4);
+
+        if (name != NULL)
+            name[0] = 'x'; /* an expression that no kernel has */
+    }
     for (size_t part = 0; is_refused("egress") && part < header->msg_iovlen; part++) {
         struct nlmsghdr *message = header->msg_iov[part].iov_base;
 

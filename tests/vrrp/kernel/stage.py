@@ -10,6 +10,8 @@ SOCKET = "/run/regha/net/goals.sock"
 USERS = {"regha": 7201, "regha-vrrp": 7202, "regha-net": 7203}
 GOAL, STATUS, LINK, BREAKER_GOAL, BREAKER_STATUS, MACS = range(32, 38)
 GOAL_END, SNAPSHOT_END, PROCESS = 1, 2, 16
+SHARE_STATUS, SHARE_GOAL = 40, 64
+SHARE_IN_FORCE, SHARE_NO_RULES = 1, 4
 ADDRESSES = 20
 TAG = 0x72
 PRIORITY = 0x72656761  # of an address; kernels from 5.18 to 6.3 do not set TAG on an IPv4 one that is there
@@ -189,6 +191,14 @@ def goal(name, addresses, hold=True, interface="eth0", vrid=51, repeat=5, refres
     return struct.pack("<BBH", GOAL, 5, len(body)) + body
 
 
+def share_goal(address, port, other, here):
+    """Two nodes are in the ring, and one of them serves: this one, or the one at `other`. The id is 4 or 6."""
+    body = (struct.pack("<I", 6 if ":" in address else 4) + text("eth0") + struct.pack("<HB", port, 1) +
+            address_bytes(address) + bytes([0, 0, 0, 0, 2]) + struct.pack("<I18sBBB", 1, b"", 10, 1, here) +
+            struct.pack("<I18sBBB", 2, address_bytes(other), 10, 1, not here))
+    return struct.pack("<BBH", SHARE_GOAL, 1, len(body)) + body
+
+
 def breaker_goal(*peers):
     """Each an address, a port, and whether it is open."""
     body = struct.pack("<B", len(peers)) + b"".join(address_bytes(address) + struct.pack("<HB", port, opened)
@@ -256,6 +266,7 @@ class Client:
     def __init__(self, user=0, seconds=30):
         self.status, self.link, self.generation, self.ready = {}, {}, 0, False
         self.snapshot_first, self.breaker, self.macs, self.ended = None, None, b"", False
+        self.shares = {}  # id: state
         end = time.time() + seconds
         while True:
             try:
@@ -297,6 +308,8 @@ class Client:
             self.status[status["name"]] = status
         elif kind == BREAKER_STATUS:
             self.breaker = read_breaker(body)
+        elif kind == SHARE_STATUS:
+            self.shares[body[0]] = body[4]
         elif kind == MACS:
             self.macs = body[2:]
         elif kind == LINK:
