@@ -15,10 +15,18 @@
 #define OBJECT        "regha/setup"
 #define HEADER_SHA256 "x-amz-content-sha256: "
 
-/* An index without manifests needs no blob, and is the smallest image. */
-#define IMAGE_PATH "v2/regha/any/manifests/latest"
-#define INDEX_TYPE "application/vnd.oci.image.index.v1+json"
-#define INDEX      "{\"schemaVersion\":2,\"mediaType\":\"" INDEX_TYPE "\",\"manifests\":[]}"
+/* The smallest image with a blob for probes that pull: no layers, an empty configuration. */
+#define CONFIG        "{}"
+#define CONFIG_DIGEST "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
+#define UPLOAD_PATH   "v2/regha/any/blobs/uploads/"
+#define BLOB_HEADER   "Content-Type: application/octet-stream"
+#define IMAGE_TYPE    "application/vnd.oci.image.manifest.v1+json"
+#define IMAGE_PATH    "v2/regha/any/manifests/latest"
+#define INDEX_TYPE    "application/vnd.oci.image.index.v1+json"
+#define IMAGE                                                                                      \
+    "{\"schemaVersion\":2,\"mediaType\":\"" IMAGE_TYPE "\",\"layers\":[],\"config\":{\"size\":2,"  \
+    "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" CONFIG_DIGEST       \
+    "\"}}"
 #define ACCEPT                                                                                     \
     "Accept: " INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                         \
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \
@@ -35,7 +43,23 @@ struct reply {
     long status;
     size_t used_bytes;
     char body[4096];
+    char upload[1024]; /* the path in Location, with the digest that ends the upload; "": none */
 };
+
+/* Only the path counts: its host is http.host, which may have no address yet. */
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct reply *reply = owner;
+    char line[896];
+
+    snprintf(line, sizeof(line), "%.*s", (int)(size * count), bytes);
+    line[strcspn(line, "\r\n")] = '\0';
+    const char *path = strstr(line, UPLOAD_PATH);
+    if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
+        snprintf(reply->upload, sizeof(reply->upload), "%s%cdigest=" CONFIG_DIGEST, path,
+                 strchr(path, '?') ? '&' : '?');
+    return size * count;
+}
 
 static size_t receive(const char *bytes, size_t size, size_t count, void *owner)
 {
@@ -69,7 +93,7 @@ static void sign(CURL *easy, const struct setup_answers *answers)
 
 static void choose(CURL *easy, const struct request *request)
 {
-    if (strcmp(request->method, "PUT") == 0) {
+    if (strcmp(request->method, "PUT") == 0 || request->body) {
         const char *body = request->body ? request->body : "";
         curl_easy_setopt(easy, CURLOPT_POST, 1L);
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(body));
@@ -83,12 +107,13 @@ static void choose(CURL *easy, const struct request *request)
     curl_easy_setopt(easy, CURLOPT_TIMEOUT, PATIENCE_S);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
 }
 
 static int ask(const struct request *request, struct reply *ret_reply, struct err *err)
 {
     const char *endpoint = request->answers->endpoint;
-    char url[512], detail[CURL_ERROR_SIZE] = "";
+    char url[1536], detail[CURL_ERROR_SIZE] = "";
     CURL *easy = curl_easy_init();
     struct curl_slist *headers = headers_of(request);
 
@@ -105,6 +130,7 @@ static int ask(const struct request *request, struct reply *ret_reply, struct er
         }
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
         curl_easy_setopt(easy, CURLOPT_WRITEDATA, ret_reply);
+        curl_easy_setopt(easy, CURLOPT_HEADERDATA, ret_reply);
         curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
         curl_easy_setopt(easy, CURLOPT_URL, url);
         code = curl_easy_perform(easy);
@@ -216,30 +242,43 @@ int setup_store_write(const struct setup_answers *answers, struct err *err)
 }
 
 /* The status of the answer of the registry at `url`; 0: none came. */
-static long ask_registry(const char *url, struct request request)
+static long ask_registry(const char *url, struct request request, struct reply *ret_reply)
 {
     struct setup_answers answers = {.node_count = 0};
-    struct reply reply;
     struct err unused;
 
     request.answers = &answers;
     snprintf(answers.endpoint, sizeof(answers.endpoint), "%s", url);
-    return ask(&request, &reply, &unused) == 0 ? reply.status : 0;
+    return ask(&request, ret_reply, &unused) == 0 ? ret_reply->status : 0;
 }
 
 bool setup_store_answers(const char *url)
 {
-    return ask_registry(url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT}) >
-           0;
+    struct reply reply;
+
+    return ask_registry(url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT},
+                        &reply) > 0;
+}
+
+static bool push_config(const char *url)
+{
+    struct reply begun = {.status = 0}, ended;
+    const struct request begin = {
+        .method = "POST", .path = UPLOAD_PATH, .body = "", .header = BLOB_HEADER};
+    const struct request end = {
+        .method = "PUT", .path = begun.upload, .body = CONFIG, .header = BLOB_HEADER};
+
+    return ask_registry(url, begin, &begun) == 202 && ask_registry(url, end, &ended) == 201;
 }
 
 int setup_store_push(const char *url)
 {
     const struct request read = {.method = "GET", .path = IMAGE_PATH, .header = ACCEPT};
     const struct request write = {
-        .method = "PUT", .path = IMAGE_PATH, .body = INDEX, .header = "Content-Type: " INDEX_TYPE};
+        .method = "PUT", .path = IMAGE_PATH, .body = IMAGE, .header = "Content-Type: " IMAGE_TYPE};
+    struct reply reply;
 
-    if (ask_registry(url, read) == 200)
+    if (ask_registry(url, read, &reply) == 200)
         return 0;
-    return ask_registry(url, write) == 201 ? 1 : -EACCES;
+    return push_config(url) && ask_registry(url, write, &reply) == 201 ? 1 : -EACCES;
 }

@@ -144,9 +144,9 @@ def first_pull(stage, words):
     for path, mode in zip(FILES, (0o644, 0o600, 0o640)):
         assert (stage.folder / path.lstrip("/")).stat().st_mode & 0o777 == mode, path
     assert not list((stage.folder / "disk/registry").rglob("setup*")), "the test object is still there"
-    probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.index.v1+json",
+    probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.manifest.v1+json",
                                f"http://{REGISTRY}/v2/regha/any/manifests/latest").stdout
-    assert '"manifests":[]' in probed, f"the probe finds no image: {probed}"
+    assert '"config":' in probed, f"the probe finds no image: {probed}"
     image = images.make(stage.folder, "first", [300_000])
     images.push(stage.machine, image, REGISTRY)
     images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
