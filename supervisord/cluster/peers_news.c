@@ -25,6 +25,7 @@ enum tag {
     TAG_SOURCES = 9,   /* family 1 and the address, one after the other */
     TAG_CLOCK = 10,    /* seconds 4 */
     TAG_SHARE = 11,    /* id 4, serves 1, behind 1, family 1, address, ended 4, three counters 8 */
+    TAG_OBSTACLE = 12, /* hash 4 of a probe before it, obstacle 1 */
 };
 
 #define DIGEST_RAW_BYTES (PEERS_NEWS_DIGEST_BYTES / 2)
@@ -214,6 +215,17 @@ static void add_share(struct writer *writer, const struct peers_news_share *shar
     add(writer, TAG_SHARE, &item);
 }
 
+static void add_obstacle(struct writer *writer, const struct peers_news_probe *probe)
+{
+    uint8_t bytes[5];
+    struct item item = {.to = bytes, .size_bytes = sizeof(bytes)};
+
+    item_put_number(&item, probe->name_hash, 4);
+    item_put_number(&item, probe->obstacle, 1);
+    if (probe->obstacle != PROBE_OBSTACLE_NONE)
+        add(writer, TAG_OBSTACLE, &item);
+}
+
 size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t size_bytes)
 {
     struct writer writer = {.bytes = bytes, .size_bytes = size_bytes};
@@ -235,6 +247,8 @@ size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t s
     add_settings(&writer, news);
     add_sources(&writer, news);
     add_clock(&writer, news);
+    for (size_t at = 0; at < news->probe_count; at++)
+        add_obstacle(&writer, &news->probes[at]);
     return writer.used_bytes;
 }
 
@@ -283,6 +297,17 @@ static void take_probe(struct item *item, struct peers_news *news)
     probe->health = (uint8_t)item_get_number(item, 1);
     probe->success_age_ns = item_get_age(item);
     probe->failure_age_ns = item_get_age(item);
+}
+
+static void take_obstacle(struct item *item, struct peers_news *news)
+{
+    const uint32_t hash = item_get_number(item, 4);
+    size_t at = 0;
+
+    while (at < news->probe_count && news->probes[at].name_hash != hash)
+        at++;
+    if (at < news->probe_count)
+        news->probes[at].obstacle = (uint8_t)item_get_number(item, 1);
 }
 
 /* All or none. */
@@ -340,6 +365,8 @@ static void take(uint8_t tag, struct item *item, struct peers_news *news)
         take_sources(item, news);
     else if (tag == TAG_SHARE)
         take_share(item, news);
+    else if (tag == TAG_OBSTACLE)
+        take_obstacle(item, news);
     else if (tag == TAG_CLOCK)
         news->wall_s = item_get_number(item, 4);
 }

@@ -50,6 +50,7 @@ struct peers_news_probe {
     uint8_t health;         /* enum probe_health */
     int64_t success_age_ns; /* since the last success began; PEERS_NEWS_NEVER */
     int64_t failure_age_ns; /* since the first failure after that began */
+    uint8_t obstacle;       /* enum probe_obstacle, or one of a later version */
 };
 
 struct peers_news_router {

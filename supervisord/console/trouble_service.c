@@ -245,14 +245,18 @@ static bool obstacle(struct trouble_report *report, const struct world_registry 
                      const struct probe_state *own, enum world_clients seen)
 {
     const bool is_down = seen == WORLD_CLIENTS_NONE;
+    const char *cause = own && own->obstacle != PROBE_OBSTACLE_NONE ? own->text : NULL;
+    const struct world_node *other =
+        cause ? NULL : world_clients_obstacle(report->world, registry, report->now, &cause);
     char look[128];
 
-    if (!own || own->obstacle == PROBE_OBSTACLE_NONE)
+    if (!cause)
         return false;
-    snprintf(look, sizeof(look), "reghactl show probes %s", registry->settings.clients);
+    snprintf(look, sizeof(look), "reghactl show probes %s%s%s", registry->settings.clients,
+             other ? " on " : "", other ? other->settings.name : "");
     trouble_report_add(report, is_down ? TROUBLE_DOWN : TROUBLE_DEGRADED, look,
                        "pulls from registry %s %s at its virtual address: %s",
-                       registry->settings.params.name, is_down ? "fail" : "may fail", own->text);
+                       registry->settings.params.name, is_down ? "fail" : "may fail", cause);
     return true;
 }
 
@@ -269,7 +273,7 @@ static void clients(struct trouble_report *report, const struct world_registry *
 
     if (obstacle(report, registry, own, seen) && seen == WORLD_CLIENTS_NONE)
         return;
-    if (seen != WORLD_CLIENTS_NONE && seen != WORLD_CLIENTS_SOME)
+    if (names[0] == '\0')
         return;
     snprintf(look, sizeof(look), "reghactl show probes %s%s", registry->settings.clients,
              is_ours ? "" : " on these nodes");

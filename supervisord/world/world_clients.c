@@ -18,7 +18,7 @@ enum world_clients world_clients_judge(const struct world *world,
                                        char ret_names[NAMES_BYTES])
 {
     char names[NAMES_BYTES] = "";
-    size_t served = 0, refused = 0;
+    size_t served = 0, refused = 0, obstructed = 0;
 
     for (size_t at = 0; at < world->node_count && registry->settings.clients[0] != '\0'; at++) {
         const struct world_node *node = world->nodes[at];
@@ -28,6 +28,7 @@ enum world_clients world_clients_judge(const struct world *world,
                 : NULL;
 
         served += asked && asked->health == PROBE_UP;
+        obstructed += asked && asked->obstacle != PROBE_OBSTACLE_NONE;
         refused += asked && asked->health == PROBE_DOWN;
         if (asked && asked->health == PROBE_DOWN)
             add_name(names, node->settings.name);
@@ -36,7 +37,31 @@ enum world_clients world_clients_judge(const struct world *world,
         memcpy(ret_names, names, sizeof(names));
     if (served == 0)
         return refused == 0 ? WORLD_CLIENTS_UNKNOWN : WORLD_CLIENTS_NONE;
-    return refused == 0 ? WORLD_CLIENTS_SERVED : WORLD_CLIENTS_SOME;
+    return refused + obstructed == 0 ? WORLD_CLIENTS_SERVED : WORLD_CLIENTS_SOME;
+}
+
+const struct world_node *world_clients_obstacle(const struct world *world,
+                                                const struct world_registry *registry,
+                                                struct monotime now, const char **ret_words)
+{
+    static const char *const words[PROBE_OBSTACLES] = {
+        [PROBE_OBSTACLE_BLOB] = "a manifest is read, but not its blob",
+        [PROBE_OBSTACLE_REDIRECT] = "blobs are redirected to a server that does not hand them out",
+        [PROBE_OBSTACLE_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
+        [PROBE_OBSTACLE_NAME] = "its certificate lacks the name or address that clients use",
+    };
+
+    for (size_t at = 0; at < world->node_count; at++) {
+        const struct world_node *node = world->nodes[at];
+        const struct peers_news_probe *asked =
+            peers_news_probe(&node->news, registry->settings.clients);
+
+        if (!asked || asked->obstacle == PROBE_OBSTACLE_NONE || !world_node_is_fresh(node, now))
+            continue;
+        *ret_words = asked->obstacle < PROBE_OBSTACLES ? words[asked->obstacle] : "see its probe";
+        return node;
+    }
+    return NULL;
 }
 
 const struct world_registry *world_clients_asked_by(const struct world *world, const char *probe)

@@ -14,7 +14,7 @@
 enum world_clients {
     WORLD_CLIENTS_UNKNOWN, /* nobody asks, or nobody has a result */
     WORLD_CLIENTS_SERVED,
-    WORLD_CLIENTS_SOME, /* some nodes are answered, some are not */
+    WORLD_CLIENTS_SOME, /* some nodes are answered, some are not, or meet an obstacle */
     WORLD_CLIENTS_NONE,
 };
 
@@ -22,6 +22,11 @@ enum world_clients {
 enum world_clients world_clients_judge(const struct world *world,
                                        const struct world_registry *registry, struct monotime now,
                                        char ret_names[128]);
+
+/* The first node whose pulls meet an obstacle, and that in words; NULL: none. */
+const struct world_node *world_clients_obstacle(const struct world *world,
+                                                const struct world_registry *registry,
+                                                struct monotime now, const char **ret_words);
 
 /* The registry that this probe asks for as clients do; NULL: it is another probe. */
 const struct world_registry *world_clients_asked_by(const struct world *world, const char *probe);

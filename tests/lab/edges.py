@@ -165,6 +165,18 @@ def clock_set(pair):
     return f"it ended after {time.monotonic() - begun:.1f} s"
 
 
+def other_name(pair):
+    """The holder learns from the other node that its certificate is not for http.host."""
+    both = pair.shared / "both.pem"
+    both.write_text(pair.client.run("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a", "-addext",
+                                    "subjectAltName=DNS:other.example", "-keyout", "-").stdout)
+    pair.write(PATH, "version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: ':5000', host: 'https://registry.example:5000', "
+               "tls: {certificate: /media/both.pem, key: /media/both.pem}}\n", 0o640, "docker-registry")
+    holder = pair.begin(extra=REGISTRY)
+    wait_said(pair.nodes[1], "show health", "no subjectAltName for registry.example")
+    return wait_said(holder, "show health", "degraded: pulls from registry registry may fail")
+
+
 def script_of_root(pair):
     pair.write("/etc/regha/check", "#!/bin/sh\n", 0o700)
     pair.configure(extra='probes = ( { name = "check"; type = "exec"; url = "exec:///etc/regha/check"; } );')
@@ -173,4 +185,4 @@ def script_of_root(pair):
 
 if __name__ == "__main__":
     main("edges", (full_run, first_bundle, large_file, idle_prompts, long_dump, history, damaged_words, readonly_bundles,
-                   many_keys, many_addresses, clock_set, script_of_root))
+                   many_keys, many_addresses, clock_set, other_name, script_of_root))

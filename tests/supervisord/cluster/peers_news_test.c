@@ -36,7 +36,7 @@ static struct peers_news full(size_t nodes)
     }
     for (size_t at = 0; at < PEERS_NEWS_PROBES; at++)
         news.probes[news.probe_count++] = (struct peers_news_probe){
-            (uint32_t)(0xf0000000 + at), 2, PEERS_NEWS_NEVER, (int64_t)at * MS};
+            (uint32_t)(0xf0000000 + at), 2, PEERS_NEWS_NEVER, (int64_t)at * MS, 0};
     for (size_t vrid = 1; vrid < PEERS_NEWS_VRIDS; vrid++) {
         news.routers[vrid].flags = vrid % 2 || nodes == 1 ? PEERS_NEWS_ELIGIBLE : PEERS_NEWS_FORCED;
         news.routers[vrid].successor_hash = (uint32_t)(0xd0000000 + vrid % nodes);
@@ -57,6 +57,7 @@ static void all_of_it_arrives(void **unused)
             (struct peers_news_share){at, UINT64_MAX - at,      UINT64_C(1) << 40, 0xc0000000 + at,
                                       7,  news.sources[at % 2], at % 3 == 0,       at == 1,
                                       {0}};
+    news.probes[1].obstacle = 2;
     const size_t length = peers_news_encode(&news, bytes, sizeof(bytes));
     assert_true(peers_news_decode(bytes, length, &back));
     assert_memory_equal(&back, &news, sizeof(news));

@@ -157,7 +157,7 @@ static void move_clients(void)
     node->news_at = fixture.now;
     node->news.probe_count = 1;
     node->news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("registry-vip"), PROBE_DOWN, 0, 0};
+        (struct peers_news_probe){peers_news_hash("registry-vip"), PROBE_DOWN, 0, 0, 0};
 }
 
 MOVE(exits, REGISTRY.status.exits[REGISTRY_CAUSE_PORT_TAKEN]++)

@@ -318,7 +318,7 @@ static void test_storage_is_unreadable(void **state)
     other->news_at = fixture.now;
     other->news.probe_count = 1;
     other->news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("minio-read"), PROBE_UP, 0, -1};
+        (struct peers_news_probe){peers_news_hash("minio-read"), PROBE_UP, 0, -1, 0};
     expect_trouble(1, "probe minio-read (minio, shared) is down");
     other->news.probes[0].health = PROBE_DOWN;
     expect_trouble(
@@ -372,7 +372,7 @@ static void test_clients_are_not_served(void **state)
             peer->news_at = fixture.now;
             peer->news.probe_count = 1;
             peer->news.probes[0] = (struct peers_news_probe){peers_news_hash("registry-vip"),
-                                                             (uint8_t)rows[at].seen[node], 0, 0};
+                                                             (uint8_t)rows[at].seen[node], 0, 0, 0};
         }
         expect_trouble(rows[at].want, rows[at].line);
     }
@@ -392,6 +392,15 @@ static void test_obstacle_of_pulls(void **state)
     expect_trouble(1, "pulls may fail: probe minio-read: the cause");
     memcpy(fixture.registries[0].settings.clients, own->params.name, PROBE_NAME_BYTES);
     expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
+    own->obstacle = PROBE_OBSTACLE_NONE;
+    fixture.peers[0].news_at = fixture.now;
+    fixture.peers[0].news.probe_count = 1;
+    fixture.peers[0].news.probes[0] = (struct peers_news_probe){
+        peers_news_hash(own->params.name), PROBE_UP, 0, -1, PROBE_OBSTACLE_REDIRECT};
+    expect_trouble(1, "may fail at its virtual address: blobs are redirected to a server");
+    fixture.peers[0].news.probes[0].health = PROBE_DOWN;
+    fixture.peers[0].news.probes[0].obstacle = UINT8_MAX;
+    expect_trouble(2, "registry fail at its virtual address: see its probe");
 }
 
 /* Each way in which an interface cannot carry adverts has its words; and nobody holds the address. */

@@ -248,7 +248,7 @@ static void test_disabled(void **unused)
     other->news_at = fixture.now;
     other->news.probe_count = 1;
     other->news.probes[0] = (struct peers_news_probe){peers_news_hash(behind->params.name),
-                                                      PROBE_UP, 0, PEERS_NEWS_NEVER};
+                                                      PROBE_UP, 0, PEERS_NEWS_NEVER, 0};
     other->proves_since[0] = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* what failed with it recovers */

@@ -416,7 +416,7 @@ static void who_reads_contradicts_what_depends_on_it(void **unused)
     probe_set_applicable(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
     news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("store"), PROBE_UP, 0, PEERS_NEWS_NEVER};
+        (struct peers_news_probe){peers_news_hash("store"), PROBE_UP, 0, PEERS_NEWS_NEVER, 0};
     state.blob_bytes = (uint16_t)peers_news_encode(&news, state.blob, sizeof(state.blob));
     peers_take(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].proves_since[0].ns, 0);
