@@ -10,6 +10,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/sealed.h"
+#include "base/texts.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundle_ask.h"
@@ -25,6 +26,33 @@
 
 /* One look at an agreement. */
 
+static bool has_file(const struct bundle *bundle, const char *path)
+{
+    for (size_t at = 0; at < bundle->count; at++)
+        if (bundle_is_file(bundle->items[at].kind) && strcmp(bundle->items[at].name, path) == 0)
+            return true;
+    return false;
+}
+
+/* The launcher learns which files a configuration names only after it has captured that alone. */
+static bool lacks_file(const struct agreement *agreement)
+{
+    const struct settings_registry *settings = &agreement->registry->settings;
+    const struct facts_entry *entry =
+        facts_find(agreement->bundles->facts, settings->params.config);
+    const struct blob *files = agreement->files;
+    struct bundle bundle;
+
+    if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
+        return false;
+    for (size_t at = 0; at < entry->facts.files_bytes; at += strlen(entry->facts.files + at) + 1)
+        if (!has_file(&bundle, entry->facts.files + at) &&
+            !texts_have(settings->local_files, settings->local_files_bytes,
+                        entry->facts.files + at))
+            return true;
+    return false;
+}
+
 static struct bundle_step_evidence gather(const struct agreement *agreement, struct monotime now)
 {
     const struct bundles *bundles = agreement->bundles;
@@ -36,7 +64,7 @@ static struct bundle_step_evidence gather(const struct agreement *agreement, str
             monotime_reached(monotime_add(bundles->world->started, settings->bundle_wait_ns), now),
         .is_alone = bundles->obstacle != NULL,
         .has_vote = agreement_blob(agreement, agreement->state.wanted.acknowledged.digest) != NULL,
-        .publishes = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE,
+        .publishes = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE && !lacks_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
         .has_mistake = registry->facts_error[0] != '\0',
         .is_wanted = registry->wanted,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/certificate.h"
+#include "base/texts.h"
 
 #define DAY_S (24 * 3600)
 
@@ -21,6 +22,14 @@ static void warn_of_end(struct derive *derive, const struct settings_registry *r
                     (long long)(left_s / DAY_S));
 }
 
+static void warn_of_size(struct derive *derive, const struct settings_registry *registry,
+                         const char *path)
+{
+    if (!texts_have(registry->local_files, registry->local_files_bytes, path))
+        derive_warn(derive, registry->params.config,
+                    "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
+}
+
 /* A folder may stand where the registry makes a file, as in Debian's sample configuration. */
 static void look_at(struct derive *derive, const struct settings_registry *registry,
                     const char *path)
@@ -33,6 +42,8 @@ static void look_at(struct derive *derive, const struct settings_registry *regis
     else if (result == -ENOENT)
         derive_warn(derive, registry->params.config, "%s, which %s names, does not exist", path,
                     registry->params.config);
+    else if (result == -EFBIG)
+        warn_of_size(derive, registry, path);
     else if (result != -ENOSYS && result != -EISDIR)
         derive_warn(derive, registry->params.config,
                     "%s cannot be read by the user %s, as which the registry runs", path,
