@@ -90,5 +90,6 @@ void bundle_show_update(struct agreement *agreement)
         shown->strangers += agreement->bundles->peers[at].is_stranger;
     shown->trial = state->wanted.trial;
     shown->trial.state = (uint8_t)bundle_trial_state(&state->wanted);
+    shown->is_unwritable = agreement->disk_words[0] != '\0';
     show_trouble(agreement, shown->trouble, sizeof(shown->trouble));
 }

@@ -136,7 +136,8 @@ static int write_file(int folder, const char *name, const void *bytes, size_t le
 {
     const char *rest = bytes;
 
-    (void)unlinkat(folder, FRESH, 0);
+    if (unlinkat(folder, FRESH, 0) < 0 && errno != ENOENT)
+        return -errno;
     CLEANUP(cleanup_close)
     int fd = openat(folder, FRESH, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)

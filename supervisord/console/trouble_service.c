@@ -316,6 +316,10 @@ static void registry(struct trouble_report *report, const struct world_registry 
     snprintf(look, sizeof(look), "reghactl show registries; journalctl -t regha-registry-%s", name);
     set_registry(report, name);
     trial(report, registry);
+    if (registry->bundle.is_unwritable)
+        trouble_report_add(report, TROUBLE_DEGRADED, "reghactl show bundle",
+                           "this node cannot vote on the configuration of registry %s: %s", name,
+                           registry->bundle.trouble);
     if (registry->known && registry->status.readonly)
         trouble_report_add(report, TROUBLE_DEGRADED, "reghactl show history",
                            "registry %s is read-only: pushes are refused", name);

@@ -52,8 +52,9 @@ struct world_bundle {
     char other_node[32];            /* one of them */
     uint64_t undecided;             /* a generation that may be current; 0: none */
     size_t heard, nodes;
-    size_t strangers;  /* nodes with another list of nodes: they are not heard */
-    char trouble[160]; /* with the disk, no agreement, or what a pause holds up; "": none */
+    size_t strangers;   /* nodes with another list of nodes: they are not heard */
+    bool is_unwritable; /* its folder; `trouble` says why */
+    char trouble[160];  /* with the disk, no agreement, or what a pause holds up; "": none */
     struct bundle_order_trial trial; /* of the current generation */
     struct world_bundle_attempt attempt;
     uint64_t offers[WORLD_BUNDLE_OFFERS];
