@@ -101,6 +101,24 @@ static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const stru
     return conflict;
 }
 
+/*
+ * The virtual addresses, and behind them the source of adverts once one of them was claimed: the
+ * other host may be a clone, whose IPv4 adverts the kernel drops for their source.
+ */
+static size_t watched_count(const struct vrrp_router *router)
+{
+    const struct vrrp_params *params = &router->params;
+
+    return (size_t)params->address_count +
+           (router->conflicts.has_met && params->source.family == AF_INET);
+}
+
+static const struct address *watched_at(const struct vrrp_router *router, size_t at)
+{
+    return at < router->params.address_count ? &router->params.addresses[at]
+                                             : &router->params.source;
+}
+
 static void take_claims(const struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                         const struct claims *claims, struct monotime now)
 {
@@ -108,8 +126,8 @@ static void take_claims(const struct vrrp_conflicts *conflicts, struct vrrp_rout
         vrrp_view_link(&router->shared->view, router->params.interface);
     const struct vrrp_conflict_standing standing = standing_of(router);
 
-    for (size_t at = 0; link && at < router->params.address_count; at++) {
-        const struct address *address = &router->params.addresses[at];
+    for (size_t at = 0; link && at < watched_count(router); at++) {
+        const struct address *address = watched_at(router, at);
 
         for (size_t of = find_claim(claims, address);
              of < claims->count && address_is_same(&claims->all[of].address, address); of++) {
@@ -174,6 +192,8 @@ static void attend_conflict(struct vrrp_conflicts *conflicts, struct vrrp_router
 
     if (vrrp_conflict_judge(conflict, &standing, now)) {
         log_conflict(conflicts, router, conflict, now);
+        conflicts->is_outdated |= !router->conflicts.has_met;
+        router->conflicts.has_met = true;
         if (conflict->held)
             defend(router, &conflict->neighbour.address);
         router->status_dirty = router->shared->pending = true;
@@ -181,6 +201,9 @@ static void attend_conflict(struct vrrp_conflicts *conflicts, struct vrrp_router
     if (conflict->count > 0 && standing.watched && conflicts->questions > 0 &&
         monotime_reached(conflict->probe_at, now)) {
         ask(conflicts, router, &conflict->neighbour.address);
+        if (conflicts->questions > 0 && router->params.source.family == AF_INET &&
+            !address_is_same(&conflict->neighbour.address, &router->params.source))
+            ask(conflicts, router, &router->params.source);
         conflict->probe_at = MONOTIME_NEVER;
     }
 }
@@ -219,13 +242,12 @@ static void select_addresses(struct vrrp_conflicts *conflicts, struct monotime n
 
     for (const struct vrrp_router *router = conflicts->routers->first; router;
          router = router->next)
-        size += router->params.address_count;
+        size += watched_count(router);
     const struct address **addresses = calloc(size, sizeof(*addresses));
     for (const struct vrrp_router *router = conflicts->routers->first; addresses && router;
          router = router->next)
-        for (size_t at = 0; router->conflicts.standing.watched && at < router->params.address_count;
-             at++)
-            addresses[count++] = &router->params.addresses[at];
+        for (size_t at = 0; router->conflicts.standing.watched && at < watched_count(router); at++)
+            addresses[count++] = watched_at(router, at);
     conflicts->is_outdated =
         !addresses || vrrp_neighbours_select(&conflicts->neighbours, addresses, count) < 0;
     conflicts->is_selected = count > 0;

@@ -104,6 +104,16 @@ static void rivals(struct trouble_report *report, const struct world_router *rou
     }
 }
 
+static void twin(struct trouble_report *report, const struct world_router *router)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (world_rival_stays(router, &router->status.source, report->now))
+        trouble_report_add(report, TROUBLE_DOWN, "reghactl show events, for the other MAC address",
+                           "this node's address %s is used by two machines: was one cloned?",
+                           address_format_host(&router->status.source, address));
+}
+
 /* The guard is renewed shortly after a change of goal, interface or ruleset. */
 static void guard(struct trouble_report *report, const struct world_router *router)
 {
@@ -242,6 +252,7 @@ void trouble_router_report(struct trouble_report *report, const struct world_rou
             name, status->priority);
     for (size_t at = 0; at < report->world->node_count; at++)
         other_active(report, router, report->world->nodes[at]);
+    twin(report, router);
     rivals(report, router);
     kernel(report, router);
     guard(report, router);

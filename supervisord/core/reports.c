@@ -122,7 +122,7 @@ static struct world_conflict *find_conflict(struct world_router *router,
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
-    for (size_t at = 0; at < KERNEL_ADDRESSES; at++) {
+    for (size_t at = 0; at < WORLD_CONFLICTS; at++) {
         struct world_conflict *conflict = &router->conflicts[at];
 
         if (address_is_same(&conflict->rival.address, &rival->address))

@@ -38,7 +38,7 @@ struct world_node *world_find_node(const struct world *world, const char *name)
 static const struct world_conflict *find_conflict(const struct world_router *router,
                                                   const struct address *address)
 {
-    for (size_t at = 0; at < KERNEL_ADDRESSES; at++)
+    for (size_t at = 0; at < WORLD_CONFLICTS; at++)
         if (router->conflicts[at].rival.count > 0 &&
             address_is_same(&router->conflicts[at].rival.address, address))
             return &router->conflicts[at];

@@ -15,6 +15,8 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
+#define WORLD_CONFLICTS (KERNEL_ADDRESSES + 1) /* the source of adverts, too */
+
 /* The last goal to the launcher for the hooks of a virtual router or registry. */
 struct world_hooks {
     struct turn turn;
@@ -34,10 +36,10 @@ struct world_router {
     struct kernel_link link; /* its interface, by regha-net; no name: not reported yet */
     bool kernel_known;
     struct kernel_status kernel;
-    struct world_conflict conflicts[KERNEL_ADDRESSES]; /* of the kernel's addresses, in any order */
-    bool eligible;                                     /* the role's judgement */
-    enum role_cause cause;                             /* of it */
-    char why[128];                                     /* why not, in words; "" if eligible */
+    struct world_conflict conflicts[WORLD_CONFLICTS]; /* in any order */
+    bool eligible;                                    /* the role's judgement */
+    enum role_cause cause;                            /* of it */
+    char why[128];                                    /* why not, in words; "" if eligible */
     struct registry_hook_status hook; /* what came of its hooks; no name: nothing yet */
     struct handover handover;         /* from here, the last one */
     struct probe_set *reads;          /* through its address, while it is handed over; NULL: none */
