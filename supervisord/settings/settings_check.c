@@ -114,6 +114,19 @@ static const struct address *address_before(const struct settings *settings, siz
     return NULL;
 }
 
+/* Notes it, by FNV-1a. False: it is new for certain, and needs no search among thousands. */
+static bool may_be_seen(struct settings_check *check, const struct address *address)
+{
+    uint32_t hash = UINT32_C(2166136261);
+
+    for (size_t at = 0; at < address_bytes(address); at++)
+        hash = (hash ^ address->bytes[at]) * UINT32_C(16777619);
+    uint8_t *const byte = &check->seen[hash / 8 % sizeof(check->seen)];
+    const uint8_t before = *byte;
+    *byte |= (uint8_t)(1u << hash % 8);
+    return *byte == before;
+}
+
 static void check_addresses(struct settings_check *check, size_t router_at)
 {
     const struct vrrp_params *params = &check->settings->routers[router_at].params;
@@ -121,7 +134,8 @@ static void check_addresses(struct settings_check *check, size_t router_at)
     for (size_t at = 0; at < params->address_count; at++) {
         const struct address *address = &params->addresses[at];
         const struct address *own = node_address(check->settings, address);
-        const struct address *before = address_before(check->settings, router_at, at);
+        const struct address *before =
+            may_be_seen(check, address) ? address_before(check->settings, router_at, at) : NULL;
         check_host(check, address);
         if (own)
             settings_check_find(check, SETTINGS_FAULT_NODE_ADDRESS, address, own);

@@ -33,6 +33,7 @@ struct settings_check {
     struct settings_finding *findings;
     size_t room;
     size_t count;
+    uint8_t seen[1 << 15]; /* a bit for the hash of each virtual address so far */
 };
 
 static inline void settings_check_find(struct settings_check *check, enum settings_fault fault,
