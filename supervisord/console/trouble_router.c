@@ -148,6 +148,20 @@ static const struct {
      "had another interval or other addresses, which version 2 forbids"},
 };
 
+/* Only an Active advertises. A keepalived sends no frames, so nothing else shows the second holder. */
+static void misfit(struct trouble_report *report, const struct world_router *router)
+{
+    const int64_t lasts_ns =
+        TROUBLE_REPORT_SETTLE_NS + 3 * router->settings.params.advert_interval_ns;
+
+    if (router->status.state == VRRP_ACTIVE && router->misfit_at.ns != 0 &&
+        monotime_since(router->misfit_at, report->now) < lasts_ns)
+        trouble_report_add(report, TROUBLE_DEGRADED, "reghactl show errors; regha-migrate(7)",
+                           "virtual router %s is Active here and on a router whose adverts are "
+                           "refused: both may hold its addresses",
+                           router->status.name);
+}
+
 static void discards(struct trouble_report *report, const struct world_router *router)
 {
     const uint64_t *discarded = router->counters.discarded;
@@ -253,6 +267,7 @@ void trouble_router_report(struct trouble_report *report, const struct world_rou
     for (size_t at = 0; at < report->world->node_count; at++)
         other_active(report, router, report->world->nodes[at]);
     twin(report, router);
+    misfit(report, router);
     rivals(report, router);
     kernel(report, router);
     guard(report, router);

@@ -195,7 +195,7 @@ void reports_take_vrrp(void *owner, struct channel_message *state, struct monoti
         struct world_router *router =
             world_find_router(&core->world, counters->name, counters->family);
         if (router)
-            router->counters = *counters;
+            world_count(router, counters, now);
     }
 }
 

@@ -105,3 +105,20 @@ const char *world_role(const struct world *world)
         return "active";
     return backup > 0 ? "backup" : "initialize";
 }
+
+static uint64_t misfits(const struct vrrp_counters *counters)
+{
+    const uint64_t *discarded = counters->discarded;
+
+    return discarded[VRRP_DROP_AUTHENTICATION] + discarded[VRRP_DROP_VERSION_MISMATCH] +
+           discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESSES];
+}
+
+void world_count(struct world_router *router, const struct vrrp_counters *counters,
+                 struct monotime now)
+{
+    /* The first counters that reghad hears may be of any age. */
+    if (router->counters.name[0] != '\0' && misfits(counters) > misfits(&router->counters))
+        router->misfit_at = now;
+    router->counters = *counters;
+}

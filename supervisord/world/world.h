@@ -153,4 +153,8 @@ const char *world_result_name(enum world_result result);      /* "done", "denied
 /* One word for the whole node: "active", "backup", "mixed", "initialize", for status lines. */
 const char *world_role(const struct world *world);
 
+/* Take in the counters of regha-vrrp. */
+void world_count(struct world_router *router, const struct vrrp_counters *counters,
+                 struct monotime now);
+
 #endif

@@ -32,6 +32,7 @@ struct world_router {
     bool known; /* regha-vrrp has reported it */
     struct vrrp_status status;
     struct vrrp_counters counters;
+    struct monotime misfit_at; /* an advert of a router with other settings was refused; 0: never */
     uint64_t transitions[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
     struct kernel_link link; /* its interface, by regha-net; no name: not reported yet */
     bool kernel_known;
