@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -22,6 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
 #include "base/process.h"
 #include "base/system.h"
 #include "probes/asker.h"
@@ -49,6 +51,55 @@ struct file {
     char detail[64];
 };
 
+/* A line of mountinfo, proc(5): "ID ... - TYPE SOURCE ro,...", with the superblock's options last. */
+static bool says_readonly(const char *line, uint64_t mount_id)
+{
+    const char *at = strtoull(line, NULL, 10) == mount_id ? strstr(line, " - ") : NULL;
+
+    for (int word = 0; word < 3 && at != NULL; word++)
+        at = strchr(at + 1, ' ');
+    return at != NULL && strncmp(at, " ro", 3) == 0;
+}
+
+/* The file system itself, and not only this mount of it. */
+static bool is_superblock_readonly(uint64_t mount_id)
+{
+    CLEANUP(cleanup_close)
+    int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+    char bytes[4096], line[4096]; /* of a longer line the beginning */
+    size_t used = 0;
+    ssize_t length;
+
+    while (fd >= 0 && (length = read(fd, bytes, sizeof(bytes))) > 0) {
+        for (ssize_t at = 0; at < length; at++) {
+            if (used < sizeof(line))
+                line[used++] = bytes[at];
+            if (bytes[at] != '\n')
+                continue;
+            line[used - 1] = '\0';
+            used = 0;
+            if (says_readonly(line, mount_id))
+                return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * In the unit of reghad (ProtectSystem=strict) each mount from the root down is read-only, though
+ * the registry can write there. Then only the file system's own state counts.
+ */
+static bool is_readonly(const struct statx *status, const struct statvfs *system)
+{
+    struct statvfs root;
+
+    if (!(system->f_flag & ST_RDONLY))
+        return false;
+    if (statvfs("/", &root) == 0 && !(root.f_flag & ST_RDONLY))
+        return true;
+    return (status->stx_mask & STATX_MNT_ID) && is_superblock_readonly(status->stx_mnt_id);
+}
+
 /*
  * Asks the file's server, not the cache. Whether the path is a mount point is known since Linux
  * 5.8.
@@ -60,7 +111,7 @@ static void look(const char *path, struct probe_file_facts *ret_facts)
     struct statvfs system;
 
     *ret_facts = (struct probe_file_facts){0};
-    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME, &status) < 0) {
+    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME | STATX_MNT_ID, &status) < 0) {
         ret_facts->error = errno;
         return;
     }
@@ -68,7 +119,7 @@ static void look(const char *path, struct probe_file_facts *ret_facts)
         /* As for who is not root; some file systems count no files. */
         ret_facts->is_full = system.f_bavail * system.f_frsize < ROOM_BYTES ||
                              (system.f_files > 0 && system.f_favail == 0);
-        ret_facts->is_readonly = (system.f_flag & ST_RDONLY) != 0;
+        ret_facts->is_readonly = is_readonly(&status, &system);
     }
     clock_gettime(CLOCK_REALTIME, &now); /* a file's times are of this clock */
     ret_facts->is_mount =

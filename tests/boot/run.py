@@ -4,6 +4,7 @@
 
 usage: run.py [CASE...]   Needs root; the build is in $REGHA_BUILD, by default build/ of this tree.
 """
+import json
 import os
 import pathlib
 import re
@@ -148,6 +149,15 @@ def all_start(machine):
     machine.notes.append(f"the registry answers through {VIP} after {time.monotonic() - begun:.2f} s")
     wait_for("its line in systemctl status", lambda: machine.show("reghad", "StatusText") ==
              "active, 1 of 1 registries running")
+
+
+def the_folder_takes_pushes(machine):
+    """It is read-only in the sandbox of reghad, which looks at it, but not for the registry."""
+    def verdict():
+        rows = json.loads(machine.run("reghactl", "-j", "show", "probes"))
+        return next((row for row in rows if row["name"] == "folder" and row["health"] in ("up", "down")), None)
+    folder = wait_for("a verdict on the folder", verdict, every=0.1)
+    expect(folder["health"] == "up", folder["last_result"])
 
 
 def the_key_may_be_roots(machine):
@@ -518,8 +528,8 @@ def power_off_gives_the_address_away(machine):
     machine.notes.append(f"the address was gone after {gone:.2f} s, the machine after {time.monotonic() - begun:.2f} s")
 
 
-CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start, the_key_may_be_roots,
-         secrets_of_probes_reach_reghad, each_runs_confined,
+CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start, the_folder_takes_pushes,
+         the_key_may_be_roots, secrets_of_probes_reach_reghad, each_runs_confined,
          the_registry_is_no_root, the_journal_has_fields, only_its_registries, kill_9_of_reghad,
          kill_9_of_regha_vrrp, kill_9_of_regha_net, kill_9_of_regha_launcher, kill_9_of_the_registry,
          kill_9_of_launcher_and_registry, kill_9_of_all_four_at_once,

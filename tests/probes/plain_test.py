@@ -178,6 +178,22 @@ def hanging_file_system(folder):
     return device
 
 
+def check_readonly(stage):
+    """The mounts are those of this test's own namespace."""
+    store = stage.folder / "store"
+    store.mkdir()
+    shell(f"mount -t tmpfs none {store} && mount -o remount,bind,ro {store}")
+    probe = f"name=store type=file url=file://{store} room=true {FAST}"
+    printer = Printer(stage.program, probe)
+    printer.wait("store", "a read-only mount", health="down", text="read-only")
+    printer.stop()
+    printer = Printer("unshare", "--mount", "sh", "-c", 'mount -o remount,bind,ro / && exec "$@"', "sh", stage.program, probe)
+    printer.wait("store", "a sandbox in which all mounts are", health="up", text="with room")
+    shell(f"mount -o remount,ro {store}")
+    printer.wait("store", "a read-only file system, seen from there", health="down", text="read-only")
+    return printer.stop()
+
+
 def check_files(stage):
     plain, mount, stuck = (stage.folder / name for name in ("plain", "mount", "stuck"))
     mount.mkdir()
@@ -242,10 +258,11 @@ def inside(program):
         printer, files = check_redis(stage)
         if len(os.listdir(f"/proc/{printer.process.pid}/fd")) > files:
             raise Failed("descriptors are left open")
-        results = [printer.stop(), check_redis_tls(stage), check_ping(stage).stop(), *check_files(stage)]
+        results = [printer.stop(), check_redis_tls(stage), check_ping(stage).stop(), *check_files(stage),
+                   check_readonly(stage)]
         print(f"  loops: {max(result[1] for result in results):.1f} ms the worst callback", flush=True)
     finally:
-        for name in ("mount", "stuck"):  # what is mounted there goes with this namespace
+        for name in ("mount", "stuck", "store"):  # what is mounted there goes with this namespace
             subprocess.run(["umount", "-l", str(stage.folder / name)], check=False, stderr=subprocess.DEVNULL)
         stage.clean()
 

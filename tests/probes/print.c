@@ -115,7 +115,9 @@ static int set_key(struct probe_params *params, const char *key, const char *val
         return duration_parse(value, &params->timeout_ns);
     if (strcmp(key, "max_age") == 0)
         return duration_parse(value, &params->file.max_age_ns);
-    if (strcmp(key, "mount") == 0)
+    if (strcmp(key, "room") == 0)
+        params->file.room = strcmp(value, "true") == 0;
+    else if (strcmp(key, "mount") == 0)
         params->file.mount = strcmp(value, "true") == 0;
     else if (strcmp(key, "pull") == 0)
         params->pull = strcmp(value, "true") == 0;
