@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The control socket for real: a server in a child, clients that behave and clients that do not. */
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -8,6 +7,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -32,13 +32,21 @@ static char folder[] = "/tmp/regha-control-XXXXXX";
 static char path[64], other_path[64];
 static struct control *control;
 
-static const struct session_limits limits = {
-    .line_ns = 300 * NS_PER_MS,
-    .prompt_ns = 600 * NS_PER_MS,
-    .write_ns = 300 * NS_PER_MS,
+/* Only a test that waits to be cut has limits that a busy machine could reach. */
+static const struct session_limits patient = {
+    .line_ns = 60 * NS_PER_S,
+    .prompt_ns = 60 * NS_PER_S,
+    .write_ns = 60 * NS_PER_S,
+    .poll_ns = 10 * NS_PER_MS,
+};
+static const struct session_limits hasty = {
+    .line_ns = NS_PER_S,
+    .prompt_ns = 2 * NS_PER_S,
+    .write_ns = NS_PER_S,
     .poll_ns = 10 * NS_PER_MS,
 };
 
+static _Atomic unsigned *checks; /* that the server has run; in memory shared with it */
 static struct core core;
 static struct command_desk desk = {.core = &core};
 
@@ -57,6 +65,7 @@ int __wrap_core_reload(struct core *of, struct monotime now, struct err *err)
 int __wrap_core_check(struct core *of, FILE *out)
 {
     (void)of;
+    ++*checks;
     for (int i = 0; i < 100000; i++)
         fprintf(out, "line %d\n\n", i);
     return 0;
@@ -72,9 +81,9 @@ int __wrap_core_operator_restart(struct core *of, const char *name, struct err *
     return 0;
 }
 
-static int serve(int ready_fd)
+static int serve(int ready_fd, const struct session_limits *limits)
 {
-    struct control_params params = {&desk, path, &limits};
+    struct control_params params = {&desk, path, limits};
     struct loop *loop = NULL;
     struct err err;
 
@@ -92,21 +101,32 @@ static int serve(int ready_fd)
 
 static pid_t server;
 
-static int start_server(void **state)
+static int start_server(const struct session_limits *limits)
 {
     int ready[2];
     char byte;
 
-    (void)state;
     assert_int_equal(pipe2(ready, O_CLOEXEC), 0);
     server = fork();
     assert_true(server >= 0);
     if (server == 0)
-        _exit(serve(ready[1]));
+        _exit(serve(ready[1], limits));
     close(ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
     close(ready[0]);
     return 0;
+}
+
+static int start_patient(void **state)
+{
+    (void)state;
+    return start_server(&patient);
+}
+
+static int start_hasty(void **state)
+{
+    (void)state;
+    return start_server(&hasty);
 }
 
 static int stop_server(void **state)
@@ -169,9 +189,13 @@ static void mask_time(char *text)
     static const char before[] = "ready after ";
     char *digits = strstr(text, before);
 
-    for (digits = digits ? digits + strlen(before) : NULL;
-         digits && isdigit((unsigned char)*digits); digits++)
-        *digits = 'N';
+    if (!digits)
+        return;
+    digits += strlen(before);
+    const char *rest = digits + strspn(digits, "0123456789");
+    if (rest > digits)
+        *digits++ = 'N';
+    memmove(digits, rest, strlen(rest) + 1);
 }
 
 static void expect(const char *line, const char *want)
@@ -212,7 +236,7 @@ static void test_protocol(void **state)
         "prompt\nhelp x\nhelp y; help z\nquit\n",
         "> no command begins so; try: help\n\n> no command begins so; try: help\n\nno command begins so; try: help\n\n> ");
     expect("set exit-status on; registry registry restart; nagios x\n",
-           "registry registry runs again as process 4242, ready after NN ms\n# rc=0\n\n"
+           "registry registry runs again as process 4242, ready after N ms\n# rc=0\n\n"
            "usage: nagios\n# rc=2\n\n");
 }
 
@@ -386,6 +410,7 @@ static void test_long_line(void **state)
     for (size_t used = 0; used + sizeof(command) < sizeof(line); used += sizeof(command) - 1)
         memcpy(line + used, command, sizeof(command) - 1);
     line[strlen(line) - 1] = '\n';
+    *checks = 0;
     say(fd, line, strlen(line));
     const pid_t reader = fork();
     if (reader == 0) {
@@ -395,7 +420,8 @@ static void test_long_line(void **state)
     }
     wait.fd = connected();
     say(wait.fd, "show vips\n", 10);
-    assert_int_equal(poll(&wait, 1, 1000), 1);
+    assert_int_equal(poll(&wait, 1, PATIENCE_MS), 1);
+    assert_in_range(*checks, 0, 50); /* of 339 */
     close(wait.fd);
     kill(reader, SIGKILL);
     waitpid(reader, &status, 0);
@@ -513,6 +539,8 @@ static int make_folder(void **state)
     char there[64];
 
     (void)state;
+    checks = mmap(NULL, sizeof(*checks), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(checks != MAP_FAILED);
     assert_non_null(mkdtemp(folder));
     snprintf(there, sizeof(there), "%s/there", folder);
     snprintf(path, sizeof(path), "%s/control.sock", folder);
@@ -535,14 +563,15 @@ static int remove_folder(void **state)
     return rmdir(folder);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, start_server, stop_server)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start_patient, stop_server)
+#define CUTS(name) cmocka_unit_test_setup_teardown(name, start_hasty, stop_server)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_protocol),    TEST(test_half_closed),     TEST(test_bad_lines),
-        TEST(test_slow_sender), TEST(test_does_not_read),   TEST(test_long_answer),
-        TEST(test_leaves),      TEST(test_crowd),           TEST(test_root_has_a_place),
+        CUTS(test_slow_sender), CUTS(test_does_not_read),   TEST(test_long_answer),
+        TEST(test_leaves),      CUTS(test_crowd),           TEST(test_root_has_a_place),
         TEST(test_long_line),   TEST(test_second_daemon),   TEST(test_mode),
         TEST(test_moves),       cmocka_unit_test(test_who), TEST(test_stranger),
     };
