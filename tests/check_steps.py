@@ -68,6 +68,13 @@ def compile_tree(folder, compiler, options):
 CTEST_LINE = re.compile(r"Test +#\d+: (\S+) \.+\s*(\S.*?)\s+([\d.]+) sec")
 
 
+def said_by(name, output):
+    """ctest prints the output of a failed test between its result and the next line of its own."""
+    found = re.search(rf"Test +#\d+: {re.escape(name)} [^\n]*\n(.*?)(?=^ +Start +\d+: |^ *\d+/\d+ Test |^\d+% tests|\Z)",
+                      output, re.M | re.S)
+    return found[1] if found else ""
+
+
 def unit_tests(summary, folder, label, *selection, jobs=JOBS):
     with summary.timed(f"ctest {label}"):
         status, output = run(["ctest", "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
@@ -82,7 +89,8 @@ def unit_tests(summary, folder, label, *selection, jobs=JOBS):
             summary.skip(f"{label} {name}", result.strip("* "))
         else:
             summary.fail(f"{label} {name}", result.strip("* "))
-    if status or not found:
+            summary.say(last(said_by(name, output), 80))
+    if (status or not found) and len(summary.failures) == failed_before:
         summary.say(last(output, 60))
     if not found:
         summary.fail(label, "no test was found")
