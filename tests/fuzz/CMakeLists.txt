@@ -31,7 +31,7 @@ endfunction()
 # That a mistake of one byte is found at all, in time.
 add_test(NAME fuzz/planted COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/planted_test.py
   ${CMAKE_BINARY_DIR})
-set_tests_properties(fuzz/planted PROPERTIES TIMEOUT 300)
+set_tests_properties(fuzz/planted PROPERTIES TIMEOUT 1200)
 
 regha_fuzz(probe_plain probes_pure)
 regha_fuzz(probe_request probes_pure)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """An off-by-one that somebody plants in the decoder of packets, compiled as this build compiles it, is found by its
-fuzz target within a minute. With the folder of the build."""
+fuzz target within a minute of computing. With the folder of the build."""
 import json
 import pathlib
 import shlex
@@ -50,7 +50,7 @@ def fuzz(program, folder, seconds):
     found = folder / "found"
     found.mkdir(exist_ok=True)
     seeds = ROOT / "tests/fuzz/corpus/vrrp_packet"
-    return subprocess.run([program, "-seed=1", f"-max_total_time={seconds}", f"-artifact_prefix={folder}/", found, seeds],
+    return subprocess.run(["prlimit", f"--cpu={seconds}", program, "-seed=1", f"-artifact_prefix={folder}/", found, seeds],
                           stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
 
 
