@@ -200,6 +200,7 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
     };
 
     goals->ring.loop = loop;
+    goals->ring.peers = goals->peers;
     goals->ring.tell = tell_ring;
     goals->ring.owner = goals;
     vrrp_ring_init(&goals->ring);

@@ -16,6 +16,7 @@
 /* A flood must not keep the deadlines from running. */
 #define PACKETS_MAX  32
 #define LOOPBACK     1 /* its index in every network namespace */
+#define SETTLE_NS    (2 * NS_PER_S)
 #define LOG_EVERY_NS (60 * NS_PER_S)
 
 static struct address test_source(uint8_t family)
@@ -72,6 +73,26 @@ static void end_connection(struct vrrp_ring *ring, struct vrrp_ring_port *port,
                  answer.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed);
 }
 
+/*
+ * A node that has just come back, as when a partition heals, is not in the ring yet, and one that has just
+ * left may route packets back. Then a segment may have missed its node; its client sends it again. Adverts
+ * are heard before frames, which wait for ARP.
+ */
+static bool is_settled(const struct vrrp_peers *peers, struct monotime now)
+{
+    for (size_t at = 0; at < vrrp_peers_count(peers); at++) {
+        const struct vrrp_peers_node *node = &peers->nodes[at];
+        const struct monotime advert = node->peer.liveness.advert;
+
+        if (node->view.reachable || node->peer.leaving
+                ? monotime_since(node->since, now) < SETTLE_NS
+                : node->since.ns != 0 && advert.ns > node->since.ns &&
+                      monotime_since(advert, now) < SETTLE_NS)
+            return false;
+    }
+    return true;
+}
+
 static void take(struct vrrp_ring *ring, const struct segment *segment, struct monotime now)
 {
     const struct address test = test_source(segment->from.family);
@@ -81,7 +102,7 @@ static void take(struct vrrp_ring *ring, const struct segment *segment, struct m
             continue;
         if (address_is_same(&segment->from, &test))
             take_answer(ring, &ring->ports[at], segment);
-        else
+        else if (is_settled(ring->peers, now))
             end_connection(ring, &ring->ports[at], segment, now);
     }
 }
@@ -164,7 +185,7 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
     const struct kernel_share_goal *goal = &port->goal;
     const struct segment test = {
         .from = test_source(goal->addresses[0].family),
-        .to = goal->addresses[0],
+        .to = goal->addresses[ring->ticks % goal->address_count], /* it may lack a new one */
         .from_port = KERNEL_SHARE_TEST_ASKS,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self].id,

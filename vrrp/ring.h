@@ -21,6 +21,7 @@
 #include "base/raw.h"
 #include "vrrp/message.h"
 #include "vrrp/orphan.h"
+#include "vrrp/peers.h"
 
 struct vrrp_ring_port {
     struct kernel_share_goal goal;
@@ -31,6 +32,7 @@ struct vrrp_ring_port {
 struct vrrp_ring {
     /* Set by the owner. */
     struct loop *loop;
+    const struct vrrp_peers *peers;
     void (*tell)(void *owner, const struct vrrp_ring_state *state);
     void *owner;
 

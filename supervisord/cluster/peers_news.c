@@ -24,8 +24,9 @@ enum tag {
     TAG_SETTINGS = 8,  /* hash 4 */
     TAG_SOURCES = 9,   /* family 1 and the address, one after the other */
     TAG_CLOCK = 10,    /* seconds 4 */
-    TAG_SHARE = 11,    /* id 4, serves 1, behind 1, family 1, address, ended 4, three counters 8 */
+    TAG_SHARE = 11,    /* id 4, serves 1, reserve 1, family 1, address, hash 4, counters 4+3*8 */
     TAG_OBSTACLE = 12, /* hash 4 of a probe before it, obstacle 1 */
+    TAG_AWAITS = 13,   /* nothing: it cannot tell of its shared ports yet */
 };
 
 #define DIGEST_RAW_BYTES (PEERS_NEWS_DIGEST_BYTES / 2)
@@ -206,8 +207,9 @@ static void add_share(struct writer *writer, const struct peers_news_share *shar
 
     item_put_number(&item, share->id, 4);
     item_put_number(&item, share->serves, 1);
-    item_put_number(&item, share->is_behind, 1);
+    item_put_number(&item, share->is_reserve, 1);
     item_put_address(&item, &share->address);
+    item_put_number(&item, share->addresses_hash, 4);
     item_put_number(&item, share->ended, 4);
     item_put_number(&item, share->connections, 8);
     item_put_number(&item, share->sent_bytes, 8);
@@ -240,6 +242,8 @@ size_t peers_news_encode(const struct peers_news *news, uint8_t *bytes, size_t s
     add_successors(&writer, news);
     for (size_t at = 0; at < news->registry_count; at++)
         add_registry(&writer, &news->registries[at]);
+    if (news->awaits_shares)
+        add(&writer, TAG_AWAITS, &(struct item){.to = bytes});
     for (size_t at = 0; at < news->share_count; at++)
         add_share(&writer, &news->shares[at]);
     for (size_t at = 0; at < news->probe_count; at++)
@@ -333,8 +337,9 @@ static void take_share(struct item *item, struct peers_news *news)
         return;
     struct peers_news_share share = {.id = item_get_number(item, 4)};
     share.serves = item_get_number(item, 1) != 0;
-    share.is_behind = item_get_number(item, 1) != 0;
+    share.is_reserve = item_get_number(item, 1) != 0;
     share.address = item_get_address(item, (uint8_t)item_get_number(item, 1));
+    share.addresses_hash = item_get_number(item, 4);
     share.ended = item_get_number(item, 4);
     share.connections = item_get_long(item);
     share.sent_bytes = item_get_long(item);
@@ -363,6 +368,8 @@ static void take(uint8_t tag, struct item *item, struct peers_news *news)
         news->settings_hash = item_get_number(item, 4);
     else if (tag == TAG_SOURCES)
         take_sources(item, news);
+    else if (tag == TAG_AWAITS)
+        news->awaits_shares = true;
     else if (tag == TAG_SHARE)
         take_share(item, news);
     else if (tag == TAG_OBSTACLE)

@@ -65,8 +65,8 @@ struct peers_news_share {
     uint32_t ended;         /* connections that no node had */
     struct address address; /* its own, on the link of the virtual router */
     bool serves;
-    bool is_behind; /* its registry waits for its turn to run the current bundle */
-    uint8_t spare[4];
+    bool is_reserve;         /* only if no other does: it is degraded, or runs the former bundle */
+    uint32_t addresses_hash; /* of the virtual ones */
 };
 
 struct peers_news {
@@ -74,9 +74,10 @@ struct peers_news {
     char version[PEERS_NEWS_VERSION_BYTES];
     uint8_t mode; /* enum operator_mode */
     bool is_paused;
-    uint32_t settings_hash;                     /* of the text of its configuration; 0: unknown */
-    uint32_t wall_s;                            /* its clock, since 1970; 0: not told */
-    size_t source_count;                        /* 0: not told, or they are more */
+    bool awaits_shares;     /* it has just started, and cannot tell of its shared ports yet */
+    uint32_t settings_hash; /* of the text of its configuration; 0: unknown */
+    uint32_t wall_s;        /* its clock, since 1970; 0: not told */
+    size_t source_count;    /* 0: not told, or they are more */
     struct address sources[PEERS_NEWS_SOURCES]; /* all that its adverts come from */
     size_t registry_count;
     struct peers_news_registry registries[PEERS_NEWS_REGISTRIES];

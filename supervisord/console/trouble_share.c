@@ -46,6 +46,13 @@ void trouble_share_report(struct trouble_report *report, const struct world_shar
                            "%s is not shared out here, so this node serves it only while it is "
                            "Active, and alone: %s",
                            port, lack);
+    if (!monotime_reached(share->deaf.until, report->now))
+        trouble_report_add(
+            report, TROUBLE_NOTE,
+            "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
+            "this node takes no connections of %s for a while: the last %llu that it "
+            "was handed got no answer",
+            port, (unsigned long long)share->status.unanswered);
     for (size_t at = 0; at < share->node_count && !lack; at++)
         report_node(report, &share->nodes[at], port);
 }

@@ -154,13 +154,18 @@ static void collect_routers(const struct world *world, struct peers_news *news)
     }
 }
 
-static void collect_shares(const struct world *world, struct peers_news *news)
+static void collect_shares(const struct core *core, struct peers_news *news)
 {
+    const struct world *world = &core->world;
+
+    news->awaits_shares = !core->has_shared;
     for (size_t at = 0; at < world->share_count; at++) {
         const struct peers_news_share *told = &world->shares[at].nodes[world->settings->self].told;
 
         if (told->address.family != 0)
             news->shares[news->share_count++] = *told;
+        else if (world->shares[at].status.state == KERNEL_SHARE_WAITS)
+            news->awaits_shares = true;
     }
 }
 
@@ -177,7 +182,7 @@ static void collect_news(const struct core *core, struct peers_news *news, struc
     collect_probes(core->world.probes, news, now);
     sources_collect(&core->world, news);
     collect_routers(&core->world, news);
-    collect_shares(&core->world, news);
+    collect_shares(core, news);
 }
 
 /* Since when the probe of this name fails here; if it is disabled, a probe that depends on it. */

@@ -1,22 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/shares.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "supervisord/world/journal.h"
-#include "supervisord/world/world_ready.h"
-
-/* A node that has not told of a port by then is older, or has another configuration. */
-#define BEGIN_NS (3 * NS_PER_S)
-/* And the first test packets have come back. */
-#define BEGINNING_NS (2 * BEGIN_NS)
-/* The news of a reghad that starts lack its ports. */
-#define FORGET_NS (30 * NS_PER_S)
-/* A restart of regha-net takes less. */
-#define NET_AWAY_NS (3 * NS_PER_S)
-/* Each client's keepalive has come by then. */
-#define LOSS_NS (60 * NS_PER_S)
+#include "base/log.h"
+#include "supervisord/core/share_nodes.h"
+#include "supervisord/world/world_lead.h"
 
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEERS_NEWS_SHARES == KERNEL_SHARES,
                "each is sent, and told of");
@@ -25,13 +14,11 @@ _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each addres
 
 /* Objects. */
 
-static uint32_t id_of(const struct settings_share *settings)
+/* Not by the name of the virtual router, which a reload may change on one node after the other. */
+static uint32_t id_of(const struct world_router *router, const struct settings_share *settings)
 {
-    char name[2 * SETTINGS_NAME_BYTES];
-
-    snprintf(name, sizeof(name), "%s %d %u", settings->router, settings->family == AF_INET6 ? 6 : 4,
-             settings->port);
-    return peers_news_hash(name);
+    return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
+           (uint32_t)world_lead_number(router) << 16 | settings->port;
 }
 
 static struct world_share *find_share(struct world *world, uint32_t id)
@@ -50,14 +37,20 @@ static struct world_share_node *find_node(struct world_share *share, uint32_t id
     return NULL;
 }
 
-static void make_share(struct world *world, const struct settings_share *settings,
+/* A port that a reload adds has no rules yet that could be harmed. */
+static void make_share(struct core *core, const struct settings_share *settings,
                        struct world_share *share, struct monotime now)
 {
-    struct world_share *former = find_share(world, id_of(settings));
+    struct world *world = &core->world;
+    struct world_router *router = world_find_router(world, settings->router, settings->family);
+    struct world_share *former = router ? find_share(world, id_of(router, settings)) : NULL;
 
-    *share = former ? *former : (struct world_share){.id = id_of(settings), .made = now};
+    *share = former ? *former
+                    : (struct world_share){.made = now, .begun.ns = core->has_shared ? now.ns : 0};
+    share->id = router ? id_of(router, settings) : 0;
     share->settings = *settings;
-    share->router = world_find_router(world, settings->router, settings->family);
+    share->router = router;
+    share->deaf = (struct share_deaf){.counted = share->status.unanswered};
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t at = 0; at < world->node_count; at++) {
@@ -80,7 +73,7 @@ void shares_apply(struct core *core, struct monotime now)
     size_t count = 0;
 
     for (size_t at = 0; at < settings->share_count && takes_part; at++) {
-        make_share(world, &settings->shares[at], &shares[count], now);
+        make_share(core, &settings->shares[at], &shares[count], now);
         count += shares[count].router != NULL;
     }
     core->are_shares_sent &= count == world->share_count;
@@ -106,6 +99,12 @@ void shares_take_status(struct core *core, const struct kernel_share_status *sta
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
     share->status = *status;
+    if (!share_deaf_hear(&share->deaf, status->unanswered, now))
+        return;
+    core->is_dirty = true;
+    log_warning("connections to a shared port are not answered, a firewall may drop them",
+                "vrouter=%s port=%u rest_seconds=%lld", share->settings.router,
+                share->settings.port, (long long)(share->deaf.rest_ns / NS_PER_S));
 }
 
 /* A regha-vrrp that has just started knows less than its predecessor did. */
@@ -155,181 +154,6 @@ void shares_judge_leave(struct core *core, struct monotime now)
     }
 }
 
-/* A probe that people have disabled counts for nothing. */
-static bool is_ready(const struct world *world, const struct world_share *share)
-{
-    const struct world_registry *registry = share->registry;
-    const struct probe_state *probe = registry
-                                          ? world_ready_probe(world, registry)
-                                          : probe_set_find(world->probes, share->settings.probe);
-
-    if (!registry)
-        return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
-    return registry->wanted && world_ready_is_alive(registry) &&
-           world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
-}
-
-static bool is_behind(const struct world_registry *registry)
-{
-    return registry && registry->bundle.digest[0] != '\0' &&
-           strcmp(registry->bundle.digest, registry->status.digest) != 0;
-}
-
-static struct peers_news_share describe_self(const struct world *world,
-                                             const struct world_share *share, struct monotime now)
-{
-    const struct world_process *net = &world->processes[WORLD_NET];
-
-    return (struct peers_news_share){
-        .id = share->id,
-        .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
-                  (net->connected || monotime_since(net->changed, now) < NET_AWAY_NS) &&
-                  world->operator.mode == OPERATOR_READY && is_ready(world, share),
-        .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
-                                                                : (struct address){0},
-        .is_behind = is_behind(share->registry),
-        .ended = share->ended,
-        .connections = share->status.counters.connections,
-        .sent_bytes = share->status.counters.sent_bytes,
-        .received_bytes = share->status.counters.received_bytes,
-    };
-}
-
-/* Each node. */
-
-/* Ended connections are put down to the node that was lost last. */
-static void count_ended(struct world_share *share, uint32_t count, struct monotime now)
-{
-    struct world_share_node *last = &share->nodes[0];
-
-    for (size_t at = 1; at < share->node_count; at++)
-        if (share->nodes[at].lost.ns > last->lost.ns)
-            last = &share->nodes[at];
-    if (last->lost.ns != 0 && monotime_since(last->lost, now) < LOSS_NS)
-        last->lost_connections += count;
-}
-
-static void take_told(struct world_share *share, struct world_share_node *node,
-                      const struct peers_news_share *told, struct monotime now)
-{
-    if (told && told->address.family == share->settings.family) {
-        if (told->ended > node->told.ended && node->told_at.ns != 0)
-            count_ended(share, told->ended - node->told.ended, now);
-        node->told = *told;
-        node->told_at = now;
-        return;
-    }
-    node->told.serves = false;
-    if (!node->node->self && monotime_since(node->told_at, now) < FORGET_NS)
-        return;
-    node->told.address = (struct address){0};
-    node->path = VRRP_RING_UNTESTED;
-}
-
-static bool is_current_served(const struct world_share *share)
-{
-    for (size_t at = 0; at < share->node_count; at++)
-        if (share->nodes[at].state == SHARE_SERVES && !share->nodes[at].told.is_behind)
-            return true;
-    return false;
-}
-
-static enum share_state judge_node(const struct world_share *share,
-                                   const struct world_share_node *node, struct monotime now)
-{
-    const bool is_self = node->node->self;
-    const struct share_evidence evidence = {
-        .has_address = node->told.address.family != 0,
-        .says_serves = node->told.serves && node->node->settings.weight > 0,
-        .is_superseded = node->told.is_behind && is_current_served(share),
-        .is_heard = node->node->reachable,
-        .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
-        .is_beginning = monotime_since(share->made, now) < BEGINNING_NS,
-        .path = is_self ? VRRP_RING_ANSWERS : node->path,
-    };
-
-    return share_judge(&evidence);
-}
-
-/* Steps into and out of the ring are told; those within it come with each late frame. */
-static void set_state(struct world *world, const struct world_share *share,
-                      struct world_share_node *node, enum share_state state, struct monotime now)
-{
-    const bool is_in = share_is_in_ring(state), was_in = share_is_in_ring(node->state);
-    const struct journal_entry entry = {
-        WORLD_EVENT_SHARE, is_in || node->node->leaving ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
-        node->node->settings.name, share_state_name(node->state), share_state_name(state)};
-
-    if (state == node->state)
-        return;
-    node->state = state;
-    node->since = now;
-    if (is_in != was_in)
-        journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", share->settings.port,
-                    share->settings.router, share->settings.family == AF_INET6 ? 6 : 4,
-                    is_in ? "it takes part" : "it takes no part, its connections are ended");
-    if (is_in || !was_in)
-        return;
-    node->lost = now;
-    node->lost_connections = 0;
-}
-
-/* Nodes that are up are heard within three heartbeats. */
-static bool may_begin(const struct world *world, const struct world_share *share,
-                      struct monotime now)
-{
-    const int64_t age_ns = monotime_since(share->made, now);
-    const bool are_heard = world->processes[WORLD_VRRP].connected &&
-                           age_ns >= 3 * world->settings->cluster.heartbeat_ns;
-
-    for (size_t at = 0; at < share->node_count && age_ns < BEGIN_NS; at++) {
-        const struct world_node *node = share->nodes[at].node;
-
-        if (share->nodes[at].told_at.ns == 0 && !node->settings.witness &&
-            (node->reachable || !are_heard))
-            return false;
-    }
-    return true;
-}
-
-static void count_failovers(struct world_share *share)
-{
-    const struct vrrp_status *status = &share->router->status;
-    const struct address *holder = status->state == VRRP_ACTIVE ? &status->source : &status->active;
-    bool is_missed = false;
-
-    if (holder->family == 0 || address_is_same(holder, &share->holder))
-        return;
-    for (size_t at = 0; at < share->node_count; at++)
-        is_missed |= share->nodes[at].node->is_missed;
-    if (is_missed && share->holder.family != 0)
-        share->failovers++;
-    share->holder = *holder;
-}
-
-static void judge_share(struct core *core, struct world_share *share, struct monotime now)
-{
-    struct world *world = &core->world;
-    const struct peers_news_share own = describe_self(world, share, now);
-
-    for (size_t at = 0; at < share->node_count; at++) {
-        struct world_share_node *node = &share->nodes[at];
-
-        take_told(share, node,
-                  node->node->self ? &own : peers_news_share(&node->node->news, share->id), now);
-        if (!node->told.is_behind)
-            set_state(world, share, node, judge_node(share, node, now), now);
-    }
-    for (size_t at = 0; at < share->node_count; at++) /* these depend on the others */
-        if (share->nodes[at].told.is_behind)
-            set_state(world, share, &share->nodes[at], judge_node(share, &share->nodes[at], now),
-                      now);
-    count_failovers(share);
-    share->has_begun = share->has_begun || may_begin(world, share, now);
-    if (!share->has_begun)
-        judge_again(core, monotime_add(now, world->settings->cluster.heartbeat_ns));
-}
-
 /* Goals. */
 
 static void make_goal(const struct world_share *share, struct kernel_share_goal *goal)
@@ -343,7 +167,7 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
     for (size_t at = 0; at < params->address_count; at++)
         if (!address_is_link_local(&params->addresses[at]))
             goal->addresses[goal->address_count++] = params->addresses[at];
-    goal->is_early = !share->has_begun;
+    goal->is_early = share->begun.ns == 0;
     goal->failovers = share->failovers;
     goal->leaves = share->finishes;
     goal->node_count = (uint8_t)share->node_count;
@@ -397,7 +221,9 @@ void shares_steer(struct core *core, struct monotime now)
     for (size_t at = 0; at < core->world.share_count; at++) {
         struct world_share *share = &core->world.shares[at];
 
-        judge_share(core, share, now);
+        share_nodes_judge(&core->world, share, now);
+        if (share->begun.ns == 0)
+            judge_again(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
         make_goal(share, &goal);
         core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
         memcpy(&share->sent, &goal, sizeof(goal));

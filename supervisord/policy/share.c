@@ -11,9 +11,10 @@ enum share_state share_judge(const struct share_evidence *evidence)
         return SHARE_LOST;
     if (evidence->path == VRRP_RING_BROKEN)
         return SHARE_UNREACHED;
-    if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late)
+    if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late ||
+        evidence->has_returned)
         return SHARE_DOUBTED;
-    return evidence->says_serves && !evidence->is_superseded ? SHARE_SERVES : SHARE_RESTS;
+    return evidence->says_serves && !evidence->is_passed_over ? SHARE_SERVES : SHARE_RESTS;
 }
 
 struct monotime share_leave_end(const struct share_leave *leave)
@@ -24,6 +25,21 @@ struct monotime share_leave_end(const struct share_leave *leave)
         return leave->since;
     return monotime_earlier(monotime_add(last, SHARE_QUIET_NS),
                             monotime_add(leave->since, leave->limit_ns));
+}
+
+bool share_deaf_hear(struct share_deaf *deaf, uint64_t unanswered, struct monotime now)
+{
+    if (unanswered < deaf->counted)
+        *deaf = (struct share_deaf){.counted = 0};
+    if (!monotime_reached(deaf->until, now))
+        deaf->counted = unanswered;
+    if (unanswered - deaf->counted < SHARE_DEAF_SYNS)
+        return false;
+    if (deaf->rest_ns < SHARE_DEAF_MAX_NS)
+        deaf->rest_ns = deaf->rest_ns == 0 ? SHARE_DEAF_NS : 2 * deaf->rest_ns;
+    deaf->until = monotime_add(now, deaf->rest_ns);
+    deaf->counted = unanswered;
+    return true;
 }
 
 const char *share_state_name(enum share_state state)

@@ -25,12 +25,13 @@ enum share_state {
 
 /* Another node. */
 struct share_evidence {
-    bool has_address;   /* it has told one lately */
-    bool says_serves;   /* in its last news */
-    bool is_superseded; /* others serve with a newer bundle: clients are to meet one, not both */
-    bool is_heard;      /* its frames */
-    bool is_late;       /* a frame or advert is missing, or its news are old */
-    bool is_beginning;  /* this reghad: a node that is not tested yet may have connections */
+    bool has_address;    /* it has told one lately */
+    bool says_serves;    /* in its last news */
+    bool is_passed_over; /* it has other addresses; or it is a reserve, and a better node serves */
+    bool is_heard;       /* its frames */
+    bool is_late;        /* a frame or advert is missing, or its news are old */
+    bool has_returned;   /* a moment ago: its own ring may still be empty */
+    bool is_beginning;   /* this reghad: a node that is not tested yet may have connections */
     enum vrrp_ring_path path;
 };
 
@@ -55,6 +56,23 @@ struct share_leave {
 
 /* Until when its service runs on for the connections that it has; 0: it does not leave. */
 struct monotime share_leave_end(const struct share_leave *leave);
+
+/*
+ * This node, while its own firewall may drop the connections that it is handed; test packets do not come
+ * that far. It takes none for a while, and for twice as long if the next ones fare no better.
+ */
+struct share_deaf {
+    uint64_t counted; /* unanswered SYNs that have been judged */
+    struct monotime until;
+    int64_t rest_ns;
+};
+
+#define SHARE_DEAF_SYNS   3 /* one client sends so many in three seconds */
+#define SHARE_DEAF_NS     (60 * NS_PER_S)
+#define SHARE_DEAF_MAX_NS (64 * SHARE_DEAF_NS)
+
+/* `unanswered`: SYNs since the last one that was answered. Returns whether a rest begins. */
+bool share_deaf_hear(struct share_deaf *deaf, uint64_t unanswered, struct monotime now);
 
 const char *share_state_name(enum share_state state);
 

@@ -20,6 +20,7 @@ struct world_share_node {
     enum vrrp_ring_path path;
     enum share_state state;
     struct monotime since;     /* of that state */
+    struct monotime returned;  /* when it last came back into the ring; 0: never */
     struct monotime lost;      /* when it last left the ring; 0: never */
     uint32_t lost_connections; /* that all nodes ended in the minute after that */
 };
@@ -30,12 +31,13 @@ struct world_share {
     struct world_router *router;
     struct world_registry *registry; /* NULL: a probe says whether this node serves */
     struct monotime made;
-    bool has_begun;                    /* the other nodes were heard, or waited for */
+    struct monotime begun;             /* the other nodes were heard, or waited for; 0: not yet */
     struct kernel_share_status status; /* by regha-net */
     uint32_t ended;                    /* by regha-vrrp */
     struct address holder;             /* the Active router, when one was last known */
     uint8_t failovers;                 /* changes of that while a node was missed */
     struct share_leave leave;
+    struct share_deaf deaf;
     bool finishes; /* this node leaves, and still has connections to finish */
     size_t node_count;
     struct world_share_node nodes[SETTINGS_NODES_MAX]; /* in the order of the settings */

@@ -23,8 +23,9 @@ class Registry:
 
     @property
     def keys(self):
-        """What regha.conf says of it beyond its configuration file."""
-        return "" if self.is_debian else f'command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); '
+        """What regha.conf says of it beyond its configuration file; REGHA_LAB_MODE=active-active runs it everywhere."""
+        mode = f'mode = "{os.environ["REGHA_LAB_MODE"]}"; ' if "REGHA_LAB_MODE" in os.environ else ""
+        return mode if self.is_debian else f'{mode}command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); '
 
 
 def configuration(endpoint="http://127.0.0.1:9000"):

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A port that every node serves, in both families: where connections go, and what becomes of them."""
 import collections
+import concurrent.futures
 import socket
 import time
 
@@ -48,6 +49,10 @@ def tables(node):
     return node.run("nft", "list", "tables").stdout.count("regha_share")
 
 
+def moves(cluster):
+    return sum(node.metric("regha_vrrp_transitions_total") for node in cluster.nodes)
+
+
 def spread(cluster, _):
     even = [wait_spread(cluster, lambda seen: all(seen[name] > 30 for name in ADDRESSES), address)
             for address in (VIP, VIP6)]
@@ -63,22 +68,23 @@ def spread(cluster, _):
 
 def others_stay(cluster, _):
     """Other ports are the holder's, for the nodes, too; and no other node answers ARP or solicitations."""
-    holder = cluster.node("n1")
-    cluster.move_to(holder)
-    for machine in (cluster.client, *cluster.nodes):
-        for address in (VIP, VIP6):
-            found = Connection(machine, address, OTHER_PORT).node
-            require(found == cluster.wait_primary().name, f"another port, asked from {machine.name}, is {found}'s")
+    cluster.move_to(cluster.node("n1"))
+    before = moves(cluster)
     cluster.nft(cluster.switch, f"""table bridge count {{ chain in {{ type filter hook prerouting priority 0
         iifname != n1 arp saddr ip {VIP} counter
         iifname != n1 ip6 saddr {VIP6} meta l4proto ipv6-icmp counter; }}; }}\n""")
-    moves = holder.metric("regha_vrrp_transitions_total")
     for machine in (cluster.client, *cluster.nodes):
         cluster.ip(machine, "neigh flush all")
     connect(cluster.client)
+    found = {Connection(machine, address, OTHER_PORT).node for machine in (cluster.client, *cluster.nodes)
+             for address in (VIP, VIP6)}
     counted = cluster.switch.run("nft", "list table bridge count").stdout
-    require(counted.count("packets 0 ") == 2 or holder.metric("regha_vrrp_transitions_total") > moves,
-            f"other nodes speak in the name of the address: {counted}")
+    cluster.switch.run("nft", "delete table bridge count")
+    if moves(cluster) != before:  # this machine stood still
+        return others_stay(cluster, _)
+    require(found == {"n1"}, f"another port is answered by {found}")
+    require(counted.count("packets 0 ") == 2, f"other nodes speak in the name of the address: {counted}")
+    return None
 
 
 def stay(cluster, _):
@@ -110,6 +116,21 @@ def stay(cluster, _):
             wait_states(cluster.nodes)
             talk.goes_on(f"kill -9 of {daemon} on all nodes")
     return f"{len(connections)} connections, each asked {talk.rounds} times"
+
+
+def flooded(cluster, _):
+    """A switch that has forgotten where the nodes are shows each frame to all of them, also to the bridge of n3."""
+    def is_quiet():
+        cluster.move_to(cluster.node("n1"))
+        at_switch(cluster, f"iifname n3 ip saddr {CLIENT} ip ttl < 180 counter")
+        require(set(count(cluster, times=40)) <= set(ADDRESSES), "connections were cut")
+        return "packets 0 " in cluster.switch.run("nft", "list table bridge partition").stdout
+
+    cluster.ip(cluster.switch, "link set br0 type bridge ageing_time 0")
+    try:
+        wait_for("n3 to pass on nothing that is for others", is_quiet, 30, every=0.5)
+    finally:
+        cluster.ip(cluster.switch, "link set br0 type bridge ageing_time 30000")
 
 
 def no_listener(cluster, _):
@@ -217,6 +238,35 @@ def two_holders(cluster, _):
     return f"{asked} connections, all answered; {handed} were handed on"
 
 
+def healed(cluster, _):
+    """n1 is cut off for long, holds the address alone, and wins it back with an empty ring."""
+    cluster.partition("n1")
+    wait_states(cluster.nodes[1:], n1="lost")
+    wait_for("n1 to test seldom", lambda: all(row["state"] == "lost" and row["state_seconds"] > 5 for row in
+             cluster.node("n1").ctl_json("show", "shares") if row["node"] != "n1"), 60, every=0.3)
+    with Talk(connect(cluster.client, ["n2", "n3", "n4"])) as talk:
+        cluster.heal()
+        wait_states(cluster.nodes)
+        talk.goes_on("the end of a partition")
+
+
+def firewall(cluster, _):
+    """As ufw's does, on a Backup; and one that lets nothing through to the container."""
+    cluster.move_to(cluster.node("n1"))
+    closed = {"n2": "input priority 0; fib daddr type != local", "n4": "forward priority 0;"}
+    for name, rule in closed.items():
+        cluster.nft(cluster.node(name), f"table inet wall {{ chain in {{ type filter hook {rule} tcp dport 7000 drop; }}; }}\n")
+    with concurrent.futures.ThreadPoolExecutor(100) as pool:
+        seen = set(pool.map(lambda address: Connection(cluster.client, address).node, [VIP, VIP6] * 50))
+    require(seen <= {"n1", "n3"}, f"answered by {seen}")
+    for node in map(cluster.node, closed):
+        wait_for("health to say why", lambda: "got no answer" in node.ctl("show", "health", check=False).stdout or
+                 not count(cluster, times=5), 30)
+        node.run("nft", "delete table inet wall")
+    wait_for("all to serve", lambda: reload(cluster) or set(count(cluster)) == set(ADDRESSES), 30)
+    wait_states(cluster.nodes)
+
+
 def source_check(cluster, _):
     """As a cloud's port does: n2 may send from its own addresses only."""
     holder = cluster.node("n1")
@@ -253,8 +303,10 @@ def nothing_left(cluster, _):
 
 
 PARTS = (("spread by weights", spread), ("all else is the holder's", others_stay), ("connections stay", stay),
+         ("a flooding switch", flooded),
          ("no listener", no_listener), ("drained", drained), ("MTU of 1300, fragments", small_mtu), ("power-off", lost),
-         ("two holders", two_holders), ("a check of sources", source_check), ("virtual MAC", virtual_mac),
+         ("two holders", two_holders), ("a partition heals", healed), ("a firewall", firewall),
+         ("a check of sources", source_check), ("virtual MAC", virtual_mac),
          ("nothing is left", nothing_left))
 
 if __name__ == "__main__":

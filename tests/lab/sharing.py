@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster without storage that shares one port out in both families, and connections that say where they ended up.
 
-n3 has its address on a bridge, and n4's service is behind a port mapping, as a container's is.
+n2 answers with SYN cookies, n3 has its address on a bridge, and
+n4's service is behind a port mapping, as a container's is.
 """
 import contextlib
 import socket
@@ -93,6 +94,7 @@ probes = ( {{ name = "here"; type = "file"; url = "file:///tmp/serves"; scope = 
                     "link set eth0 master br0", "link set br0 up", f"address add {node.address}/24 dev br0")
         self.ip(node, f"address add {ipv6_of(node.address)}/64 dev {device} nodad")
         node.run("sh", "-c", "sysctl -q net.ipv4.conf.all.rp_filter=1; echo 0 >/tmp/serves")
+        node.run("sysctl", "-q", f"net.ipv4.tcp_syncookies={2 if node.name == 'n2' else 1}")
         home = node
         if node.name == "n4":
             home = self.behind(node, "box", 1)

@@ -136,6 +136,7 @@ static const struct wire_field share_status_fields[] = {
     WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATES - 1),
     ADDRESS(kernel_share_status, address),
     WIRE_INT(kernel_share_status, unsent),
+    WIRE_INT(kernel_share_status, unanswered),
     WIRE_INT(kernel_share_status, counters.connections),
     WIRE_INT(kernel_share_status, counters.sent_bytes),
     WIRE_INT(kernel_share_status, counters.received_bytes),

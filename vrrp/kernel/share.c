@@ -27,6 +27,7 @@ static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
 struct port {
     struct kernel_share_status status;
     struct kernel_share_counters read; /* the kernel's, the last time */
+    uint64_t offered, answered;        /* the same */
     int routes_error;
     unsigned challenges; /* rounds still to come */
 };
@@ -84,6 +85,8 @@ static void locate(const struct kernel_state *state, struct kernel_share_place *
     const struct kernel_link_entry *link = kernel_link_find(&state->links, place->goal.interface);
 
     place->index = link != NULL ? link->link.index : 0;
+    if (link != NULL)
+        memcpy(place->mac, link->link.mac, sizeof(place->mac));
     place->own = find_own(state, place->index, &place->goal);
 }
 
@@ -115,17 +118,23 @@ static void put_routes(struct kernel_share *share, const struct kernel_share_goa
 }
 
 /* One copy is whole while the other one changes. */
-static void put_tables(struct kernel_share *share, bool renews, struct monotime now)
+static void put_tables(struct kernel_share *share, bool is_early, struct monotime now)
 {
+    const bool renews = monotime_reached(share->renew, now);
+
     for (size_t at = 0; at < FAMILIES; at++) {
         struct copies *copies = &share->tables[at];
 
         copies->owned.rules.place_count = copies->plain.rules.place_count = share->count;
-        kernel_share_table_put(&copies->owned, now);
-        kernel_share_table_put(&copies->plain, now);
+        if (!is_early) {
+            kernel_share_table_put(&copies->owned, now);
+            kernel_share_table_put(&copies->plain, now);
+        }
         if (renews)
-            kernel_share_table_renew(&copies->plain, now);
+            kernel_share_table_renew(&copies->plain);
     }
+    if (renews)
+        share->renew = monotime_add(now, RENEW_NS);
 }
 
 /* Reports. */
@@ -158,6 +167,13 @@ static void read_counters(const struct kernel_share_table *table, struct port *p
         add_up(counter.bytes, &port->read.sent_bytes, &sum->sent_bytes);
     if (read_counter(table, "received", port->status.id, &counter))
         add_up(counter.bytes, &port->read.received_bytes, &sum->received_bytes);
+    if (read_counter(table, "offered", port->status.id, &counter))
+        add_up(counter.packets, &port->offered, &port->status.unanswered);
+    if (read_counter(table, "answered", port->status.id, &counter) &&
+        counter.packets != port->answered) {
+        port->answered = counter.packets;
+        port->status.unanswered = 0;
+    }
 }
 
 static void handle_socket(void *owner, const struct kernel_socket *socket)
@@ -203,7 +219,6 @@ static void report(struct kernel_share *share, size_t at, bool is_early)
 
 static void work(struct kernel_share *share, struct monotime now)
 {
-    const bool renews = monotime_reached(share->renew, now);
     bool is_early = false;
 
     for (size_t at = 0; at < share->count; at++) {
@@ -215,10 +230,7 @@ static void work(struct kernel_share *share, struct monotime now)
             place->own = (struct address){0};
         is_early |= place->goal.is_early;
     }
-    if (!is_early)
-        put_tables(share, renews, now);
-    if (renews && !is_early)
-        share->renew = monotime_add(now, RENEW_NS);
+    put_tables(share, is_early, now);
     count_unsent(share);
     share->params.state->shared.count = 0;
     for (size_t at = 0; at < share->count; at++)

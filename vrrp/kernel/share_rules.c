@@ -200,32 +200,58 @@ static void write_keep(const struct writer *writer)
 }
 
 /*
+ * Connections that come by another interface, as from containers, are served here or left to the routes.
+ * On the holder one that is not known may have begun on the former holder.
+ */
+static void write_inner(const struct writer *writer)
+{
+    put(writer,
+        "chain stray_$id {\n"
+        " tcp flags & syn == 0 ct state != established fib daddr type local $ttl set %d goto next_$id\n"
+        "}\n"
+        "chain inner_$id {\n"
+        " iiftype loopback accept\n",
+        TTL_LAST + writer->place->goal.node_count);
+    if (serves_here(writer))
+        put(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n", TTL_LAST);
+    put(writer,
+        " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
+        " socket wildcard 1 goto stray_$id\n"
+        " $socket $ttl set %d accept\n"
+        " goto stray_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT);
+}
+
+/*
  * Port mappings of containers apply to local addresses only, which a virtual one is not on a Backup. So a
  * SYN bears the node's own address while it passes NAT, and gets the virtual one back if no rule took it;
  * connection tracking has seen the virtual one before.
  *
  * Any other packet is this node's if it is tracked, as behind a port mapping or with a SYN cookie, or has
- * a socket that is no listener. One in TIME-WAIT may be of a former connection: then it is invalid.
- *
- * Packets that come by another interface, as from containers, are served here or left to the routes.
+ * a socket that is no listener. A former connection from the same port is tracked for two more minutes,
+ * and may have a socket in TIME-WAIT; for that one the packet is invalid.
  */
 static void write_own(const struct writer *writer)
 {
-    put(writer, "chain listen_$id {\n $socket $ttl set %d accept\n goto next_$id\n}\n", TTL_KEPT);
+    put(writer,
+        "chain listen_$id {\n"
+        " iif $link $socket counter name offered_$id\n"
+        " $socket $ttl set %d accept\n"
+        " goto next_$id\n"
+        "}\n",
+        TTL_KEPT);
     put(writer, "chain begin_$id {\n%s}\n",
         serves_here(writer) ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
                             : " goto next_$id\n");
-    put(writer, "chain inner_$id {\n iiftype loopback accept\n");
-    if (serves_here(writer))
-        put(writer, " $syn $ttl set %d goto begin_$id\n", TTL_LAST);
-    put(writer, " socket wildcard 1 accept\n $socket $ttl set %d\n}\n", TTL_KEPT);
     put(writer,
         "chain own_$id {\n"
         " $ttl %d accept\n"
         " $ttl != %d-%d goto inner_$id\n"
         " fib saddr type local goto next_$id\n"
         " $syn goto begin_$id\n"
-        " ct state established goto keep_$id\n"
+        " ct state established ct expiration > 2m1s goto keep_$id\n"
+        " ct state established ct status dnat goto keep_$id\n"
         " socket wildcard 0 goto keep_$id\n"
         " socket wildcard 1 goto next_$id\n"
         " ct state != invalid $socket goto keep_$id\n"
@@ -236,26 +262,37 @@ static void write_own(const struct writer *writer)
 
 static void write_port(const struct writer *writer)
 {
-    put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n");
+    put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
+                "counter offered_$id { }\ncounter answered_$id { }\n");
     write_spread(writer);
     write_test(writer);
     write_error(writer);
     write_arrive(writer);
     write_next(writer);
     write_keep(writer);
+    write_inner(writer);
     write_own(writer);
 }
 
 /* The rules of one port in each base chain. */
 
+/* With br_netfilter a bridge shows these hooks the frames that it floods or passes for other hosts. */
+static void write_foreign(const struct writer *writer)
+{
+    put(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
+                " ether daddr != 00:00:5e:00:01:00-00:00:5e:00:02:ff accept\n");
+}
+
 static void hook_arrive(const struct writer *writer)
 {
+    write_foreign(writer);
     put(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
                 " $ip daddr $virtual $error goto error_$id\n");
 }
 
 static void hook_own(const struct writer *writer)
 {
+    write_foreign(writer);
     put(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
 }
 
@@ -263,7 +300,9 @@ static void hook_unmapped(const struct writer *writer)
 {
     put(writer,
         " $ip daddr $own tcp dport $port ct status & dnat == 0 ct original $ip daddr $virtual"
-        " $ip daddr set ct original $ip daddr goto listen_$id\n");
+        " $ip daddr set ct original $ip daddr goto listen_$id\n"
+        " $syn iif $link ct status dnat ct original $ip daddr $virtual ct original proto-dst $port"
+        " counter name offered_$id\n");
 }
 
 static void hook_ask(const struct writer *writer)
@@ -323,7 +362,7 @@ static void hook_answer(const struct writer *writer)
     put(writer,
         " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link meta mark set 0x%x\n"
         " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
-        " counter name connections_$id\n",
+        " counter name connections_$id oif $link counter name answered_$id\n",
         KERNEL_SHARE_MARK_ANSWER);
 }
 
@@ -387,6 +426,7 @@ static void write_head(const struct writer *writer)
         put(writer, "flags owner\nset addresses { type $type; }\n");
     else
         put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
+    write_flows(writer, "begun", 5); /* a SYN cookie leaves no socket */
     write_flows(writer, "copied", 1);
     write_flows(writer, KERNEL_SHARE_RULES_SENDERS, 2);
     write_flows(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* idle ones send keepalives */

@@ -151,13 +151,11 @@ static size_t list_addresses(const struct kernel_share_rules *rules,
     return count;
 }
 
-void kernel_share_table_renew(struct kernel_share_table *table, struct monotime now)
+void kernel_share_table_renew(struct kernel_share_table *table)
 {
     static const char *const sets[] = {KERNEL_SHARE_RULES_ADDRESSES};
     struct kernel_nft_element elements[KERNEL_SHARES * KERNEL_SHARE_ADDRESSES];
 
-    if (table->text == NULL || table->rules.is_owned)
-        return;
     const struct kernel_nft_elements change = {
         .family = table->rules.family,
         .table = kernel_share_rules_name(false),
@@ -166,8 +164,7 @@ void kernel_share_table_renew(struct kernel_share_table *table, struct monotime 
         .elements = elements,
         .element_count = list_addresses(&table->rules, elements),
     };
-    if (kernel_nft_elements_put(table->queries, &change) == 0)
-        return;
-    forget(table);
-    kernel_share_table_put(table, now);
+    if (change.element_count > 0 && is_there(table) &&
+        kernel_nft_elements_put(table->queries, &change) < 0)
+        forget(table);
 }

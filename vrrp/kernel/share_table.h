@@ -31,8 +31,8 @@ struct kernel_share_table {
 /* Make the table what `rules` say now; without anything to share it is removed, whoever made it. */
 void kernel_share_table_put(struct kernel_share_table *table, struct monotime now);
 
-/* The rules apply on. */
-void kernel_share_table_renew(struct kernel_share_table *table, struct monotime now);
+/* The rules apply on, also those of a former regha-net. After a failure the next put() makes them anew. */
+void kernel_share_table_renew(struct kernel_share_table *table);
 
 /* Only an owned table goes with this. */
 void kernel_share_table_close(struct kernel_share_table *table);

@@ -55,6 +55,9 @@ static void write_word(FILE *file, const struct kernel_share_place *place, const
         fprintf(file, "%u", place->goal.port);
     else if (strcmp(name, "link") == 0)
         fprintf(file, "%u", place->index);
+    else if (strcmp(name, "mac") == 0)
+        for (size_t at = 0; at < KERNEL_MAC_BYTES; at++)
+            fprintf(file, "%s%02x", at > 0 ? ":" : "", place->mac[at]);
     else if (strcmp(name, "own") == 0)
         write_address(file, &place->own);
     else if (strcmp(name, "virtual") == 0)

@@ -53,11 +53,12 @@ static void all_of_it_arrives(void **unused)
 
     (void)unused;
     for (uint32_t at = 0; at < PEERS_NEWS_SHARES; at++)
-        news.shares[news.share_count++] =
-            (struct peers_news_share){at, UINT64_MAX - at,      UINT64_C(1) << 40, 0xc0000000 + at,
-                                      7,  news.sources[at % 2], at % 3 == 0,       at == 1,
-                                      {0}};
+        news.shares[news.share_count++] = (struct peers_news_share){
+            at,        UINT64_MAX - at,      UINT64_C(1) << 40, 0xc0000000 + at,
+            7,         news.sources[at % 2], at % 3 == 0,       at == 1,
+            0xabcdef01};
     news.probes[1].obstacle = 2;
+    news.awaits_shares = true;
     const size_t length = peers_news_encode(&news, bytes, sizeof(bytes));
     assert_true(peers_news_decode(bytes, length, &back));
     assert_memory_equal(&back, &news, sizeof(news));

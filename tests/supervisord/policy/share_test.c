@@ -29,8 +29,11 @@ static void test_states(void **state)
          {.has_address = true, .is_heard = true, .path = VRRP_RING_ANSWERS},
          SHARE_RESTS},
         {"it runs the former bundle",
-         {HEARD, .is_superseded = true, .path = VRRP_RING_ANSWERS},
+         {HEARD, .is_passed_over = true, .path = VRRP_RING_ANSWERS},
          SHARE_RESTS},
+        {"a partition has just healed",
+         {HEARD, .has_returned = true, .path = VRRP_RING_ANSWERS},
+         SHARE_DOUBTED},
         {"one frame is missed", {HEARD, .is_late = true, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
         {"its regha has crashed", {TOLD, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
         {"a full link loses test packets", {HEARD, .path = VRRP_RING_LATE}, SHARE_DOUBTED},
@@ -59,9 +62,27 @@ static void test_leave(void **state)
     assert_int_equal(share_leave_end(&leave).ns, 160 * NS_PER_S);
 }
 
+static void test_deaf(void **state)
+{
+    struct share_deaf deaf = {.counted = 0};
+    const struct monotime first = {NS_PER_S}, second = monotime_add(first, SHARE_DEAF_NS);
+
+    (void)state;
+    assert_false(share_deaf_hear(&deaf, 2, first));
+    assert_true(share_deaf_hear(&deaf, 3, first));
+    assert_false(share_deaf_hear(&deaf, 9, first)); /* these were under way */
+    assert_int_equal(deaf.until.ns, second.ns);
+    assert_false(share_deaf_hear(&deaf, 9, second));
+    assert_true(share_deaf_hear(&deaf, 12, second));
+    assert_int_equal(deaf.until.ns, second.ns + 2 * SHARE_DEAF_NS);
+    assert_false(share_deaf_hear(&deaf, 0, second)); /* one was answered */
+    assert_int_equal(deaf.until.ns, 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_states), cmocka_unit_test(test_leave)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_states), cmocka_unit_test(test_leave),
+                                       cmocka_unit_test(test_deaf)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
