@@ -49,7 +49,8 @@ def wrong_secret(cluster, _):
     meter.wait_good(kernel.now_ns(), 10, count=10)
     took = failed_s(meter, since)
     meter.stop()
-    require(0 < took < FAILS_S, f"pulls failed for {took:.1f} s")
+    is_everywhere = "active-active" in cluster.registry.keys  # then the other nodes serve meanwhile
+    require((took > 0 or is_everywhere) and took < FAILS_S, f"pulls failed for {took:.1f} s")
     require(cluster.holders() == [primary], "the address moved")
     for node in cluster.nodes:
         health = node.ctl("show", "health", check=False).stdout
