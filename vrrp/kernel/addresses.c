@@ -253,6 +253,7 @@ static struct monotime converge(struct kernel_addresses *addresses)
 {
     struct kernel_change changes[CHANGES];
     struct monotime next = MONOTIME_NEVER;
+    addresses->state.reconcile.is_unchanged = !addresses->dirty;
     const size_t count =
         kernel_reconcile_diff(&addresses->state.reconcile, addresses->now, changes, CHANGES, &next);
 
@@ -311,6 +312,7 @@ static void work(struct kernel_addresses *addresses, struct monotime now)
         next = now;
     if (addresses->dirty)
         kernel_report_changes(&addresses->report, &addresses->state, false, now);
+    addresses->state.reconcile.are_wants_met &= !addresses->dirty;
     addresses->dirty = false;
     /* -ENOMEM: the next event works. */
     (void)loop_timer_set(addresses->loop, &addresses->work_timer, next);

@@ -96,6 +96,7 @@ struct kernel_observed_entry *kernel_observed_put(struct kernel_observed *observ
     struct kernel_observed_entry new = *entry;
     new.order = old != NULL ? old->order : observed->next_order++;
     new.mark = old != NULL ? old->mark : 0;
+    new.want = old != NULL ? old->want : 0;
     if (old == NULL)
         return insert(observed, &new);
     *old = new;

@@ -250,6 +250,20 @@ static void reconcile_entry(const struct kernel_reconcile *reconcile,
         wait_for(output, reconcile->strays_not_before);
 }
 
+static void reconcile_wants(struct kernel_reconcile *reconcile, struct output *output)
+{
+    reconcile->round = (reconcile->round + 1) % (UINT32_MAX / NOTES);
+    for (uint32_t at = 0; at < reconcile->want_count; at++)
+        if (reconcile->wants[at].hold)
+            reconcile_held(reconcile, at, output);
+    prefer_routes(reconcile, output);
+    for (uint32_t at = 0; at < reconcile->want_count; at++)
+        if (!reconcile->wants[at].hold)
+            reconcile_gone(reconcile, at, output);
+    reconcile->are_wants_met =
+        !output->orphaned && output->count == 0 && output->next.ns == MONOTIME_NEVER.ns;
+}
+
 size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime now,
                              struct kernel_change *changes, size_t max, struct monotime *ret_next)
 {
@@ -258,14 +272,9 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
     struct output output = {reconcile, changes,        0,       orphaned ? 0 : max,
                             now,       MONOTIME_NEVER, orphaned};
 
-    reconcile->round = (reconcile->round + 1) % (UINT32_MAX / NOTES);
-    for (uint32_t at = 0; at < reconcile->want_count; at++)
-        if (reconcile->wants[at].hold)
-            reconcile_held(reconcile, at, &output);
-    prefer_routes(reconcile, &output);
-    for (uint32_t at = 0; at < reconcile->want_count; at++)
-        if (!reconcile->wants[at].hold)
-            reconcile_gone(reconcile, at, &output);
+    if (orphaned || !reconcile->is_unchanged || !reconcile->are_wants_met)
+        reconcile_wants(reconcile, &output);
+    reconcile->is_unchanged = false;
     for (size_t at = 0; at < reconcile->observed->size; at++)
         if (reconcile->observed->entries[at].index != 0 && reconcile->observed->entries[at].tagged)
             reconcile_entry(reconcile, &reconcile->observed->entries[at], &output);

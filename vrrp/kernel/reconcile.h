@@ -77,6 +77,10 @@ struct kernel_reconcile {
     struct monotime act_until; /* put off by each sign of life of regha-vrrp */
     struct monotime strays_not_before;
     uint32_t round; /* of the last comparison */
+    /* With both, no want is looked up: thousands do not fit the cache, and renewals are frequent. */
+    bool
+        are_wants_met; /* in the last comparison; the caller clears it after other news than renewals */
+    bool is_unchanged; /* set by the caller for one call: no such news are pending */
 };
 
 /* The effect of a change. */

@@ -174,6 +174,32 @@ static void renewed_each_second(void **state)
     assert_in_range(renewals, 9, 11);
 }
 
+static unsigned step_unchanged(struct story *story, struct monotime now)
+{
+    story->reconcile.is_unchanged = true;
+    return step(story, now);
+}
+
+static void rest_needs_no_comparison(void **state)
+{
+    struct story story;
+
+    (void)state;
+    begin(&story, true);
+    assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
+    assert_int_equal(step_unchanged(&story, NOW), KERNEL_CHANGE_ADD);
+    put(&story.observed, TAGGED, NOW);
+    assert_int_equal(step(&story, NOW), NOTHING);
+    const uint32_t round = story.reconcile.round;
+    assert_int_equal(step_unchanged(&story, story.next), KERNEL_CHANGE_RENEW);
+    assert_int_equal(story.reconcile.round, round);
+    kernel_observed_find(&story.observed, LINK, &vip)->want = 7;
+    put(&story.observed, TAGGED, NOW); /* the event of a renewal */
+    assert_int_equal(kernel_observed_find(&story.observed, LINK, &vip)->want, 7);
+    kernel_observed_remove(&story.observed, LINK, &vip);
+    assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
+}
+
 static void renewal_that_fails_is_near(void **state)
 {
     struct story story;
@@ -394,6 +420,7 @@ int main(void)
         cmocka_unit_test(no_interface_is_an_error),
         cmocka_unit_test(leftovers_and_ours_are_told_apart),
         cmocka_unit_test(renewed_each_second),
+        cmocka_unit_test(rest_needs_no_comparison),
         cmocka_unit_test(renewal_that_fails_is_near),
         cmocka_unit_test(lifetime_follows_the_guard),
         cmocka_unit_test(orphans_are_kept_for_a_while),
