@@ -5,6 +5,7 @@ From keepalived to regha and back, node by node as regha-migrate(7) says, under 
 
 Three nodes with Debian's keepalived; regha.conf is what reghad --import prints of their three files. At most
 one takeover a step. No storage: a small web server stands for what is behind the address.
+`--only pair` does the same with two nodes.
 """
 import contextlib
 import signal
@@ -71,10 +72,10 @@ IN_A_ROW = {"v3": 5}  # adverts of one router, after which nothing more is to co
 UNFILTERED = "while sleep 0.1; do nft flush table ip keepalived 2>/dev/null; done"
 
 
-def keepalived_conf(kind, name):
+def keepalived_conf(kind, name, names):
     words = {"globals": "", "before": "", "more": "", **KINDS[kind]}
     if kind == "unicast":
-        peers = "".join(f"        {ADDRESSES[other]}\n" for other in NAMES if other != name)
+        peers = "".join(f"        {ADDRESSES[other]}\n" for other in names if other != name)
         words["more"] = f"    unicast_src_ip {ADDRESSES[name]}\n    unicast_peer {{\n{peers}    }}\n"
     return CONFIGURATION.format(name=name, priority=PRIORITIES[name], vip=VIP, **words)
 
@@ -93,10 +94,10 @@ vrrp_instance stray {{
 
 
 class Migration(Cluster):
-    """Three nodes without storage, each with a web server on port 5000."""
+    """Nodes without storage, each with a web server on port 5000."""
 
-    def __init__(self):
-        super().__init__(storage=False, nodes=NAMES)
+    def __init__(self, names=NAMES):
+        super().__init__(storage=False, nodes=names)
         self.running = {}
 
     def _set_up(self):
@@ -135,7 +136,7 @@ def configure(cluster, kind):
     """keepalived.conf of each node, and what --import makes of them."""
     words = []
     for node in cluster.nodes:
-        text = keepalived_conf(kind, node.name)
+        text = keepalived_conf(kind, node.name, [each.name for each in cluster.nodes])
         cluster.write(PATH, text, nodes=[node])
         cluster.write("/etc/keepalived/here", "#!/bin/sh\nexit 0\n", 0o755, nodes=[node])
         (cluster.shared / f"{node.name}.conf").write_text(text)
@@ -332,6 +333,9 @@ def of_kind(kind):
 
 
 if __name__ == "__main__":
+    if "pair" in (scenario.arguments().only or ""):
+        scenario.main([(f"lab/migration pair {kind}", of_kind(kind)) for kind in KINDS],
+                      make=lambda: Migration(NAMES[:2]), regha=False)
     # Version 2 with a password is what nearly every keepalived.conf has.
     scenario.main([("lab/migration v2 with a password", of_kind("v2"))],
                   only_named=[("lab/migration v3 at 500 ms", of_kind("v3")), ("lab/migration strict", of_kind("strict")),
