@@ -116,6 +116,9 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
         drop = router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_VRID;
     }
     if (drop == VRRP_ACCEPTED) {
+        /* A frame may say that the sender took over while we stood still: no answer before. */
+        if (shared->read_frames && vrrp_router_state(router) == VRRP_ACTIVE)
+            shared->read_frames(shared->peers, now);
         if (shared->heard)
             shared->heard(shared->peers, &advert, now);
         vrrp_group_hear(router, &advert, now);

@@ -4,6 +4,7 @@
 #include "vrrp/timers.h"
 
 #define YIELD_PARTS 4 /* a quarter of an interval is the most that the kernel may take */
+#define SAME_PARTS  4 /* two nodes agree on the time of an advert within a quarter of an interval */
 
 static const struct address NOBODY;
 
@@ -109,7 +110,7 @@ static unsigned advertise_on_grid(struct vrrp_fsm *fsm, struct monotime now)
     fsm->deadline = monotime_add(fsm->deadline, interval_ns);
     if (monotime_reached(fsm->deadline, now))
         fsm->deadline = monotime_add(now, interval_ns);
-    fsm->last_sent = now;
+    fsm->last_sent = fsm->last_on_grid = now;
     return VRRP_SEND_ADVERT;
 }
 
@@ -155,6 +156,7 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
     case VRRP_EVENT_TIMER:
     case VRRP_EVENT_ADVERT:
     case VRRP_EVENT_RELEASED:
+    case VRRP_EVENT_REPLACED:
         return 0;
     }
     return 0;
@@ -291,6 +293,7 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
+    case VRRP_EVENT_REPLACED:
         return 0;
     case VRRP_EVENT_SHUTDOWN:
         stop(fsm, event->reason, now);
@@ -407,6 +410,18 @@ static bool has_overslept(const struct vrrp_fsm *fsm, struct monotime now)
            vrrp_params_patience_ns(fsm->conditions.advert_interval_ns);
 }
 
+/*
+ * The peer yields to any advert that it had not heard yet, and then nobody would hold the addresses.
+ * One beside the grid may be too near to the one before it to be told from that.
+ */
+static bool may_leave_to_peer(const struct vrrp_fsm *fsm, struct monotime followed)
+{
+    const int64_t same_ns = fsm->conditions.advert_interval_ns / SAME_PARTS;
+
+    return !fsm->conditions.preempt && !vrrp_conditions_is_owner(&fsm->conditions) &&
+           fsm->last_sent.ns == fsm->last_on_grid.ns && followed.ns >= fsm->last_sent.ns - same_ns;
+}
+
 /* Listen for as long as an Active is silent between two adverts, and send nothing before. */
 static unsigned wake_up(struct vrrp_fsm *fsm, const struct vrrp_event *event, struct monotime now)
 {
@@ -438,6 +453,8 @@ static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *
         return change_in_active(fsm, &event->conditions, now);
     case VRRP_EVENT_RELEASED:
         return fsm->yielding ? resign(fsm, now) : 0;
+    case VRRP_EVENT_REPLACED:
+        return may_leave_to_peer(fsm, event->followed) ? wake_up(fsm, event, now) : 0;
     }
     return 0;
 }

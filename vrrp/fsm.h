@@ -23,7 +23,7 @@
  * - Standing still. A process that was stopped for longer than peers wait, or a suspended machine,
  *   may have been replaced: it gives up the addresses and listens before it sends anything. A
  *   Backup that was stopped waits for another interval, because adverts may have been lost in a
- *   full queue.
+ *   full queue. Where the clock stood still, too, only a peer can tell (vrrp/standstill).
  * - Two Actives. When a partition heals both have announced the addresses, and clients believe
  *   whoever did so last. The one that loses sends its own advert twice: at once, and when its
  *   addresses are gone. Its rank is lower, so no router changes its state, but the winner answers
@@ -44,6 +44,7 @@ enum vrrp_event_kind {
     VRRP_EVENT_ADVERT,
     VRRP_EVENT_CONDITIONS,
     VRRP_EVENT_RELEASED, /* the kernel has removed the addresses */
+    VRRP_EVENT_REPLACED, /* our clock stood still, and a peer is Active */
 };
 
 struct vrrp_event {
@@ -52,6 +53,7 @@ struct vrrp_event {
     enum vrrp_reason reason;           /* of SHUTDOWN */
     struct vrrp_advert advert;         /* of ADVERT */
     struct vrrp_conditions conditions; /* of CONDITIONS */
+    struct monotime followed;          /* of REPLACED: our last advert that the peer had heard */
 };
 
 /* Work for the caller in the order of the bits; RFC 9568 section 6.4.2: the advert first. */
@@ -85,8 +87,9 @@ struct vrrp_fsm {
     bool conceding;              /* Backup again, while the kernel removes the addresses */
     struct vrrp_answers answers; /* to other routers that are Active */
     struct monotime last_sent;
-    struct monotime last_heard; /* of the Active that is or was followed; 0: never */
-    struct address active;      /* the Active that is followed; family 0: none was heard */
+    struct monotime last_on_grid; /* the last advert of the Adver_Timer */
+    struct monotime last_heard;   /* of the Active that is or was followed; 0: never */
+    struct address active;        /* the Active that is followed; family 0: none was heard */
     uint8_t active_priority;
     uint64_t asserted;             /* adverts of lesser routers that were answered */
     uint64_t resignations_ignored; /* of routers that are not the followed Active */

@@ -78,7 +78,8 @@ static void carry_out(struct vrrp_group *group, unsigned actions, const struct v
     set_timer(group);
 }
 
-static void handle(struct vrrp_group *group, const struct vrrp_event *event, struct monotime now)
+void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
+                       struct monotime now)
 {
     const struct vrrp_fsm before = group->election.fsm;
 
@@ -99,7 +100,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
         monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns / LATE_FRACTION)
         for (struct vrrp_router *router = first(group); router; router = next(router))
             router->counters.adverts_late++;
-    handle(group, &event, now);
+    vrrp_group_handle(group, &event, now);
 }
 
 static void log_gap(struct vrrp_router *router, struct monotime now)
@@ -174,14 +175,12 @@ void vrrp_group_peer_resigned(struct vrrp_group *group, struct monotime now)
 
 static void change(struct vrrp_group *group, struct monotime now)
 {
-    const struct vrrp_event event = {
-        .kind = VRRP_EVENT_CONDITIONS,
-        .conditions = conditions_of(group),
-    };
+    const struct vrrp_event event = {.kind = VRRP_EVENT_CONDITIONS,
+                                     .conditions = conditions_of(group)};
 
     if (vrrp_conditions_are_same(&event.conditions, &group->election.fsm.conditions))
         return;
-    handle(group, &event, now);
+    vrrp_group_handle(group, &event, now);
     note_status(group);
 }
 
@@ -446,7 +445,7 @@ static void start(struct vrrp_group *group, struct monotime now)
     for (struct vrrp_router *router = first(group); router; router = next(router))
         if (router->readiness == VRRP_ROUTER_READY)
             join(router, now);
-    handle(group, &event, now);
+    vrrp_group_handle(group, &event, now);
 }
 
 /* The group hands over, or has lost to another Active: tell the state machine once regha-net has
@@ -460,7 +459,7 @@ static void release(struct vrrp_group *group, struct monotime now)
     for (const struct vrrp_router *router = first(group); router; router = next(router))
         if (router->member.joined && !vrrp_router_is_released(router))
             return;
-    handle(group, &event, now);
+    vrrp_group_handle(group, &event, now);
 }
 
 bool vrrp_group_consider(struct vrrp_group *group, struct monotime now)
@@ -496,5 +495,5 @@ void vrrp_group_stop(struct vrrp_group *group, enum vrrp_reason reason, struct m
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_SHUTDOWN, .reason = reason};
 
-    handle(group, &event, now);
+    vrrp_group_handle(group, &event, now);
 }

@@ -62,6 +62,10 @@ void vrrp_group_change(struct vrrp_router *router, struct vrrp_group *to, struct
  */
 bool vrrp_group_consider(struct vrrp_group *group, struct monotime now);
 
+/* Give the election an event that is no advert, and carry out what follows. */
+void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
+                       struct monotime now);
+
 /* An advert for `router` that passed every check. */
 void vrrp_group_hear(struct vrrp_router *router, const struct vrrp_advert *advert,
                      struct monotime now);

@@ -78,9 +78,10 @@ static const struct wire_field status_fields[] = {
     WIRE_INT(vrrp_status, down_interval_ns),
     WIRE_BOOL(vrrp_status, gap),
     ADDRESS(vrrp_status, source),
+    WIRE_INT(vrrp_status, stood_still_ns),
     WIRE_END,
 };
-LAYOUT(status, VRRP_MESSAGE_STATUS, 3, status_fields);
+LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
 
 static const struct wire_field transition_fields[] = {
     WIRE_TEXT(vrrp_transition, name),

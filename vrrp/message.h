@@ -85,7 +85,8 @@ struct vrrp_status {
     int64_t advert_interval_ns; /* in force: ours, or learnt */
     int64_t down_interval_ns;
     bool gap; /* no Active is heard, while another virtual router of the group has one */
-    struct address source; /* of our adverts; family 0: there is nothing to send from */
+    struct address source;  /* of our adverts; family 0: there is nothing to send from */
+    int64_t stood_still_ns; /* when this node last noticed that it had; 0: never */
 };
 
 struct vrrp_transition {
@@ -162,9 +163,8 @@ struct vrrp_peer_state {
     uint64_t incarnation; /* of its regha-vrrp; 0: not known */
     uint64_t received;    /* that counted */
     uint64_t rejected[VRRP_FRAME_DROPS];
-    struct address
-        outsider;        /* our own: the last that has our key, and is no node; family 0: none */
-    int64_t outsider_ns; /* CLOCK_MONOTONIC */
+    struct address outsider; /* our own: the last with our key that is no node; family 0: none */
+    int64_t outsider_ns;     /* CLOCK_MONOTONIC */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS];
     uint16_t blob_bytes;

@@ -29,6 +29,10 @@ static const struct wire_field frame_fields[] = {
     WIRE_INT(vrrp_peer_frame, next_us),
     WIRE_ARRAY(vrrp_peer_frame, routers, router_count, router_fields),
     WIRE_BLOCK(vrrp_peer_frame, blob, blob_bytes),
+    WIRE_INT(vrrp_peer_frame, times.clock_ns),
+    WIRE_INT(vrrp_peer_frame, times.returned_ns),
+    WIRE_INT(vrrp_peer_frame, times.kept_ns),
+    WIRE_INT(vrrp_peer_frame, times.followed_ns),
     WIRE_GROWS,
 };
 

@@ -13,10 +13,12 @@
 
 #include "vrrp/liveness.h"
 #include "vrrp/message.h"
+#include "vrrp/standstill.h"
 
 /* Encoded, all of it used. */
 #define VRRP_PEER_FRAME_BYTES                                                                      \
-    (WIRE_HEADER_BYTES + 5 * 8 + 2 + 4 + 1 + 4 * VRRP_PEER_ROUTERS + 2 + VRRP_PEER_BLOB_BYTES)
+    (WIRE_HEADER_BYTES + 5 * 8 + 2 + 4 + 1 + 4 * VRRP_PEER_ROUTERS + 2 + VRRP_PEER_BLOB_BYTES +    \
+     4 * 8)
 #define VRRP_PEER_FRAME_MOST 2048 /* a later version may say so much */
 
 struct vrrp_peer_frame {
@@ -32,6 +34,7 @@ struct vrrp_peer_frame {
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS];
     uint16_t blob_bytes;
     uint8_t blob[VRRP_PEER_BLOB_BYTES];
+    struct vrrp_standstill_times times;
 };
 
 extern const struct wire_layout vrrp_peer_frame_layout;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/peer_routers.h"
 
+#define SAME_STANDSTILL_NS (1 * NS_PER_S) /* each node tells of it, in several frames */
+
 static void put_those(const struct vrrp_routers *routers, bool resigned,
                       struct vrrp_peer_frame *frame)
 {
@@ -89,4 +91,45 @@ void vrrp_peer_routers_resign(const struct vrrp_routers *routers,
 
     if (router && former->priority == router->fsm->active_priority)
         vrrp_group_peer_resigned(router->group, now);
+}
+
+struct monotime vrrp_peer_routers_followed(const struct vrrp_routers *routers)
+{
+    struct monotime last = {0};
+
+    for (const struct vrrp_router *router = routers->first; router; router = router->next)
+        if (vrrp_router_state(router) == VRRP_ACTIVE && router->fsm->last_heard.ns > last.ns)
+            last = router->fsm->last_heard;
+    return last;
+}
+
+void vrrp_peer_routers_replace(const struct vrrp_routers *routers,
+                               const struct vrrp_peer_frame *frame, struct monotime now)
+{
+    const struct vrrp_event event = {
+        .kind = VRRP_EVENT_REPLACED,
+        .followed = {frame->times.followed_ns},
+    };
+
+    for (size_t at = 0; at < frame->router_count; at++) {
+        const struct vrrp_peer_router *listed = &frame->routers[at];
+        const struct vrrp_router *router = find_ours(routers, listed);
+
+        /* A degraded peer would be relieved at once. */
+        if (router && find_only(frame, listed) && listed->state == VRRP_ACTIVE &&
+            listed->priority > VRRP_PRIORITY_DEGRADED_MAX)
+            vrrp_group_handle(router->group, &event, now);
+    }
+}
+
+void vrrp_peer_routers_note_standstill(struct vrrp_routers *routers, const char *node,
+                                       int64_t lost_ns, struct monotime now)
+{
+    if (monotime_since(routers->shared.stood_still, now) < SAME_STANDSTILL_NS)
+        return;
+    routers->shared.stood_still = now;
+    log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
+                (long long)(lost_ns / NS_PER_MS), node);
+    for (struct vrrp_router *router = routers->first; router; router = router->next)
+        vrrp_router_note_status(router);
 }

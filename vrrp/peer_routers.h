@@ -35,4 +35,15 @@ const struct vrrp_peer_router *vrrp_peer_routers_resigned(const struct vrrp_peer
 void vrrp_peer_routers_resign(const struct vrrp_routers *routers,
                               const struct vrrp_peer_router *former, struct monotime now);
 
+/* The last advert of any router that this node has taken over from; 0: there is none. */
+struct monotime vrrp_peer_routers_followed(const struct vrrp_routers *routers);
+
+/* `frame` shows that our clock stood still: tell the routers of which its sender is Active. */
+void vrrp_peer_routers_replace(const struct vrrp_routers *routers,
+                               const struct vrrp_peer_frame *frame, struct monotime now);
+
+/* Log and report that our clock has lost so much against that of `node`. */
+void vrrp_peer_routers_note_standstill(struct vrrp_routers *routers, const char *node,
+                                       int64_t lost_ns, struct monotime now);
+
 #endif

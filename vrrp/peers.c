@@ -33,7 +33,8 @@ static void mark(struct vrrp_peers *peers, size_t at)
 
 /* Sending. */
 
-static void send_frame(struct vrrp_peers *peers, size_t at, struct vrrp_peer_frame *frame)
+static void send_frame(struct vrrp_peers *peers, size_t at, struct vrrp_peer_frame *frame,
+                       struct monotime now)
 {
     const struct vrrp_cluster_goal *goal = &peers->goal;
     const struct vrrp_seal_route route = {
@@ -47,6 +48,8 @@ static void send_frame(struct vrrp_peers *peers, size_t at, struct vrrp_peer_fra
     frame->counter = ++peers->counter;
     frame->leaving = peers->leaving;
     vrrp_peer_routers_put(peers->routers, frame);
+    frame->times = vrrp_standstill_tell(&peers->nodes[at].standstill, frame->to,
+                                        vrrp_peer_routers_followed(peers->routers), now);
     frame->blob_bytes = goal->blob_bytes;
     memcpy(frame->blob, goal->blob, goal->blob_bytes);
     const int length = wire_encode(&vrrp_peer_frame_layout, frame, plain, sizeof(plain));
@@ -68,7 +71,7 @@ static void send_to_all(struct vrrp_peers *peers, struct monotime now)
         if (at == peers->goal.self)
             continue;
         vrrp_peer_frame_address(&peers->nodes[at].peer, &self, &frame);
-        send_frame(peers, at, &frame);
+        send_frame(peers, at, &frame, now);
     }
 }
 
@@ -195,7 +198,7 @@ static void reply(struct vrrp_peers *peers, size_t at, const struct vrrp_peer_fr
         return;
     node->next_reply = monotime_add(now, REPLY_EVERY_NS);
     vrrp_peer_frame_reply(&node->peer, &self, asked, &frame);
-    send_frame(peers, at, &frame);
+    send_frame(peers, at, &frame, now);
 }
 
 void vrrp_peers_hear(struct vrrp_peers *peers, size_t at, const struct vrrp_peer_frame *frame,
@@ -211,6 +214,11 @@ void vrrp_peers_hear(struct vrrp_peers *peers, size_t at, const struct vrrp_peer
         reply(peers, at, frame, now);
     if (drop != VRRP_FRAME_ACCEPTED)
         return;
+    const struct monotime got = monotime_now(); /* the frame may be younger than `now` */
+    const int64_t lost_ns = vrrp_standstill_lost_ns(&frame->times, got);
+    if (lost_ns > node->lost_ns)
+        node->lost_ns = lost_ns;
+    vrrp_standstill_hear(&node->standstill, frame->from, frame->times.clock_ns, got);
     if (frame->from == node->last.from)
         hear_resignations(peers, at, frame, now);
     if (is_news(frame, &node->last))
@@ -265,24 +273,45 @@ static void open_frame(struct vrrp_peers *peers, const uint8_t *bytes, size_t le
         reject(peers, at, drop, source, now);
 }
 
-static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+/* Many frames have waited, and the last one says whether the node is Active still. */
+static void check_standstill(struct vrrp_peers *peers, struct monotime now)
 {
-    struct vrrp_peers *peers = io->owner;
+    for (size_t at = 0; at < peers->goal.node_count; at++) {
+        struct vrrp_peers_node *node = &peers->nodes[at];
+
+        if (node->lost_ns == 0)
+            continue;
+        vrrp_peer_routers_note_standstill(peers->routers, peers->goal.nodes[at].name, node->lost_ns,
+                                          now);
+        vrrp_peer_routers_replace(peers->routers, &node->last, now);
+        node->lost_ns = 0;
+    }
+}
+
+static void read_frames(void *owner, struct monotime now)
+{
+    struct vrrp_peers *peers = owner;
     uint8_t bytes[SEALED_MOST + 1];
     struct sockaddr_storage from;
 
-    (void)events;
     for (int count = 0; count < DATAGRAMS_MAX && peers->io.fd >= 0; count++) {
         socklen_t from_bytes = sizeof(from);
-        const ssize_t length = recvfrom(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT,
+        const ssize_t length = recvfrom(peers->io.fd, bytes, sizeof(bytes), MSG_DONTWAIT,
                                         (struct sockaddr *)&from, &from_bytes);
         if (length < 0 && errno == EAGAIN)
-            return;
+            break;
         if (length < 0)
             continue; /* the error of an earlier frame: no process listens at its port */
         const struct address source = address_from_socket(&from);
         open_frame(peers, bytes, (size_t)length, &source, now);
     }
+    check_standstill(peers, now);
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    (void)events;
+    read_frames(io->owner, now);
 }
 
 /* Life. */
@@ -359,6 +388,7 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
     loop_timer_init(&peers->frames, "peer frames", handle_frames, peers);
     loop_timer_init(&peers->liveness, "peer liveness", handle_liveness, peers);
     routers->shared.heard = handle_advert;
+    routers->shared.read_frames = read_frames;
     routers->shared.peers = peers;
     return 0;
 }

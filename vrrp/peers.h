@@ -30,6 +30,8 @@ struct vrrp_peers_node {
     struct monotime since;          /* the last change of `view.reachable` */
     struct vrrp_peer_frame last;    /* accepted */
     struct monotime next_reply;     /* repeated old frames get few answers */
+    struct vrrp_standstill standstill;
+    int64_t lost_ns; /* by our clock, as the frames show that are being read */
     struct log_limit rejected;
     bool dirty; /* to be reported to reghad */
 };

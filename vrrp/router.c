@@ -142,6 +142,8 @@ void vrrp_router_note_move(struct vrrp_router *router, enum vrrp_state from,
     memcpy(transition->name, router->params.name, sizeof(transition->name));
     if (from == VRRP_ACTIVE)
         vrrp_state_file_note_end(&router->state_file);
+    if (reason == VRRP_REASON_OVERSLEPT)
+        router->shared->stood_still = now;
     router->resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
     router->shared->resigned |= router->resigned;
     vrrp_router_note_status(router);
@@ -468,6 +470,7 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
         .down_interval_ns = vrrp_fsm_active_down_ns(fsm),
         .gap = router->gap && state == VRRP_BACKUP && fsm->active.family != 0,
         .source = router->params.source,
+        .stood_still_ns = router->shared->stood_still.ns,
     };
     memcpy(ret_status->name, router->params.name, sizeof(ret_status->name));
     memcpy(ret_status->interface, router->params.interface, sizeof(ret_status->interface));

@@ -50,7 +50,10 @@ struct vrrp_shared {
     void *rx;
     /* An advert was accepted. NULL: no peers are watched. */
     void (*heard)(void *peers, const struct vrrp_advert *advert, struct monotime now);
+    /* Read the peer frames that wait. NULL: as above. */
+    void (*read_frames)(void *peers, struct monotime now);
     void *peers;
+    struct monotime stood_still; /* when a standstill was last noticed; 0: never */
 };
 
 /* In order: a group is as ready as the least ready of its routers. */

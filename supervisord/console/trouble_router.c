@@ -5,6 +5,8 @@
 
 /* A host with our address is reported for this long after it was last seen. */
 #define RIVAL_NS (90 * NS_PER_S)
+/* And a standstill for this long. */
+#define STANDSTILL_NS (600 * NS_PER_S)
 
 static void list_missing(const struct kernel_status *kernel, char *text, size_t size_bytes)
 {
@@ -112,6 +114,18 @@ static void twin(struct trouble_report *report, const struct world_router *route
         trouble_report_add(report, TROUBLE_DOWN, "reghactl show events, for the other MAC address",
                            "this node's address %s is used by two machines: was one cloned?",
                            address_format_host(&router->status.source, address));
+}
+
+static void standstill(struct trouble_report *report, const struct vrrp_status *status)
+{
+    const int64_t ago_ns = monotime_since((struct monotime){status->stood_still_ns}, report->now);
+    char ago[WORDS_SPAN_BYTES];
+
+    if (status->stood_still_ns != 0 && ago_ns < STANDSTILL_NS)
+        trouble_report_add(report, TROUBLE_NOTE,
+                           "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
+                           "virtual router %s stood still %s ago: was this machine paused?",
+                           status->name, words_span(ago_ns, ago));
 }
 
 /* The guard is renewed shortly after a change of goal, interface or ruleset. */
@@ -267,6 +281,7 @@ void trouble_router_report(struct trouble_report *report, const struct world_rou
     for (size_t at = 0; at < report->world->node_count; at++)
         other_active(report, router, report->world->nodes[at]);
     twin(report, router);
+    standstill(report, status);
     misfit(report, router);
     rivals(report, router);
     kernel(report, router);

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Hosts whose interfaces, firewalls and neighbours are not as they should be, seen from outside the programs."""
 import select
+import signal
 import socket
+import subprocess
 import time
 
 import packets
@@ -12,6 +14,38 @@ from pair import SECONDS, ip, main, shown, wait_router, wait_said
 from scenario import require
 
 ARP = 0x0806
+# The monotonic clock of regha-vrrp, without as many milliseconds as /media/lost has bytes.
+GUEST_CLOCK = """\
+#define _GNU_SOURCE
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+static void shift(struct timespec *time, int sign)
+{
+    struct stat lost;
+    if (strcmp(program_invocation_short_name, "regha-vrrp") != 0 || stat("/media/lost", &lost) < 0)
+        return;
+    const long long ns = time->tv_sec * 1000000000LL + time->tv_nsec + sign * lost.st_size * 1000000LL;
+    *time = (struct timespec){ns / 1000000000, ns % 1000000000};
+}
+int clock_gettime(clockid_t clock, struct timespec *time)
+{
+    const int result = (int)syscall(SYS_clock_gettime, clock, time);
+    if (clock == CLOCK_MONOTONIC)
+        shift(time, -1);
+    return result;
+}
+int timerfd_settime(int fd, int flags, const struct itimerspec *when, struct itimerspec *old)
+{
+    struct itimerspec real = *when;
+    if (real.it_value.tv_sec != 0)
+        shift(&real.it_value, 1);
+    return (int)syscall(SYS_timerfd_settime, fd, flags, &real, old);
+}
+"""
 
 
 def own_macvlan(pair):
@@ -126,6 +160,58 @@ def age_of_state(pair):
     require(age_s <= time.monotonic() - begun, f"the state is {age_s:.0f} s old, older than regha")
 
 
+def begin_with_guest(pair):
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", pair.shared / "clock.so"], input=GUEST_CLOCK, text=True, check=True)
+    (pair.shared / "lost").touch()
+    pair.write("/etc/ld.so.preload", "/media/clock.so\n", nodes=pair.nodes[:1])
+    guest = pair.begin(keys="preempt = false;")
+    wait_lasting(pair.nodes[1], 3)
+    return guest, pair.nodes[1]
+
+
+def wait_lasting(node, seconds):
+    """The state in which it has been for so long."""
+    return wait_for(f"a state of {node.name} that lasts", lambda: next(
+        (row["state"] for row in shown(node, "routers") if row["state_seconds"] >= seconds), None), SECONDS, every=0.2)
+
+
+def pause_until_replaced(pair, guest, other):
+    guest.kill("regha-vrrp", signal.SIGSTOP)
+    begun = time.monotonic()
+    wait_router(other, state="active")
+    wait_lasting(other, 0.5)
+    (pair.shared / "lost").write_bytes(bytes(int(1000 * (time.monotonic() - begun))))
+    guest.kill("regha-vrrp", signal.SIGCONT)
+
+
+def require_named(guest, other):
+    said = wait_said(guest, "show health", "stood still")
+    require("this machine stood still" in guest.log_text(), "the journal does not name the standstill")
+    require("this machine stood still" not in other.log_text(), "the other node takes the standstill for its own")
+    return said
+
+
+def paused_guest(pair):
+    """The holder has the higher priority, and its clock stands still with it. Packets wait for it."""
+    guest, other = begin_with_guest(pair)
+    pause_until_replaced(pair, guest, other)
+    require(wait_lasting(other, 5) == "active" and pair.holders() == [other], "the guest took the address back")
+    return require_named(guest, other)
+
+
+def deaf_guest(pair):
+    """No packet reaches it before it has advertised, and the higher priority wins."""
+    guest, other = begin_with_guest(pair)
+    guest.run("nft", "add table ip deaf; add chain ip deaf input { type filter hook input priority 0; policy drop; }; "
+              "add chain ip deaf output { type filter hook output priority 0; }; add rule ip deaf output ip protocol udp drop")
+    pause_until_replaced(pair, guest, other)
+    wait_router(other, state="backup")
+    guest.run("nft", "delete table ip deaf")
+    said = require_named(guest, other)
+    require("overslept" not in guest.log_text() and pair.wait_primary() is guest, "both gave the address up")
+    return said
+
+
 def advertise(pair, *priorities):
     """From the second node, on which no regha runs."""
     source = ADDRESSES["n2"]
@@ -174,4 +260,5 @@ def early_resignation(pair):
 
 if __name__ == "__main__":
     main("hosts", (own_macvlan, late_network, renamed, nobody_holds, announcements, why_not, alternative_name, clone,
-                   other_password, dropped_mac, age_of_state, resignation_answered, loser_answered, early_resignation))
+                   other_password, dropped_mac, age_of_state, resignation_answered, loser_answered, early_resignation,
+                   paused_guest, deaf_guest))

@@ -69,6 +69,8 @@ FAULTS = {
     "hosts/a virtual MAC is dropped": lab("hosts", "dropped_mac"),
     "hosts/a state that never changed": lab("hosts", "age_of_state"),
     "hosts/virtual machines": manual("VIRTUAL MACHINES"),
+    "hosts/a guest that does not notice its pause": lab("hosts", "paused_guest"),
+    "hosts/a guest that advertises before it hears": lab("hosts", "deaf_guest"),
     "hosts/priority 0 behind another advert": lab("hosts", "resignation_answered"),
     "hosts/priority 0 just after a start": lab("hosts", "early_resignation"),
     "hosts/a loser's last advert": lab("hosts", "loser_answered"),
@@ -107,7 +109,6 @@ FAULTS = {
     "import/health with two holders": lab("hosts", "other_password"),
 }
 OPEN = {
-    "hosts/a guest that does not notice its pause": "with the higher priority it takes the address back, as the manual says",
     "edges/rest with 5,100 addresses": "grows faster than the addresses in both builds; see tests/bench/address_scale.py",
 }
 

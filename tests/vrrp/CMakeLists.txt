@@ -24,6 +24,7 @@ regha_test(vrrp/peer_frame vrrp_pure vrrp_message)
 regha_test(vrrp/peer_seeds vrrp_pure vrrp_message)
 regha_test(vrrp/timers_frames vrrp_pure)
 regha_test(vrrp/liveness vrrp_pure)
+regha_test(vrrp/standstill vrrp_pure)
 regha_test(vrrp/seal vrrp)
 regha_test(vrrp/goals vrrp)
 # Real programs in network namespaces; needs root.

@@ -689,6 +689,38 @@ static void test_overslept(void **state)
     assert_int_equal(fsm.state, VRRP_ACTIVE);
 }
 
+/* Our clock stood still, too, and a peer's frame says that it is Active. */
+static void test_replaced(void **state)
+{
+    static const struct {
+        const char *rule;
+        int64_t followed_ns;
+        bool preempts, answered, leaves;
+    } cases[] = {
+        {"it had heard our last advert", -SECOND / 100, false, false, true},
+        {"we have advertised since", -SECOND, false, false, false},
+        {"we have answered its advert", 0, false, true, false},
+        {"we would preempt it", 0, true, false, false},
+    };
+
+    (void)state;
+    for (size_t at = 0; at < sizeof(cases) / sizeof(cases[0]); at++) {
+        struct vrrp_fsm fsm = fsm_in(VRRP_ACTIVE, cases[at].preempts ? USUAL : STICKY);
+        const struct vrrp_event event = {.kind = VRRP_EVENT_REPLACED,
+                                         .followed = after(cases[at].followed_ns)};
+
+        print_message("%s\n", cases[at].rule);
+        assert_int_equal(timer(&fsm, now), VRRP_SEND_ADVERT);
+        if (cases[at].answered)
+            assert_true(advert(&fsm, peer, 50, after(1)) & VRRP_SEND_ADVERT);
+        assert_int_equal(vrrp_fsm_handle(&fsm, &event, after(2)),
+                         cases[at].leaves ? VRRP_REMOVE_ADDRESSES : 0);
+        /* If the peer is not heard after all, we hold the addresses. */
+        (void)timer(&fsm, after(2 + SECOND + SKEW));
+        assert_int_equal(fsm.state, VRRP_ACTIVE);
+    }
+}
+
 /* Its advert is in the queue that is read before any timer: no quarrel with it. */
 static void test_overslept_and_relieved(void **state)
 {
@@ -903,6 +935,7 @@ int main(void)
         cmocka_unit_test(test_rival_that_hears_nothing),
         cmocka_unit_test(test_resignation_of_an_active_not_heard_yet),
         cmocka_unit_test(test_overslept),
+        cmocka_unit_test(test_replaced),
         cmocka_unit_test(test_overslept_and_relieved),
         cmocka_unit_test(test_overslept_and_changed),
         cmocka_unit_test(test_backup_that_stood_still),

@@ -174,7 +174,7 @@ static void test_versions(void **state)
         uint8_t version;
         int bytes; /* of a message of zeros with one entry in each array, with its header */
     } rows[] = {
-        {&vrrp_message_goal, 5, 156},      {&vrrp_message_status, 3, 77},
+        {&vrrp_message_goal, 5, 156},      {&vrrp_message_status, 4, 85},
         {&vrrp_message_transition, 1, 27}, {&vrrp_message_counters, 2, 264},
         {&vrrp_message_strays, 2, 174},    {&vrrp_message_cluster, 2, 89},
         {&vrrp_message_peer, 3, 155},

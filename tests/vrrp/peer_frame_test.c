@@ -290,6 +290,10 @@ static const struct wire_field newer_fields[] = {
     WIRE_INT(other_frame, known.next_us),
     WIRE_ARRAY(other_frame, known.routers, known.router_count, wire_address_fields), /* none */
     WIRE_BLOCK(other_frame, known.blob, known.blob_bytes),
+    WIRE_INT(other_frame, known.times.clock_ns),
+    WIRE_INT(other_frame, known.times.returned_ns),
+    WIRE_INT(other_frame, known.times.kept_ns),
+    WIRE_INT(other_frame, known.times.followed_ns),
     WIRE_INT(other_frame, votes),
     WIRE_END,
 };
