@@ -75,7 +75,12 @@ struct row {
 #define ADVERT_OF(sender_, priority_, greater)                                                     \
     {                                                                                              \
         .kind = VRRP_EVENT_ADVERT,                                                                 \
-        .advert = {sender_, priority_, 2 * SECOND, greater, {1000 * SECOND}, true},                \
+        .advert = {.sender = sender_,                                                              \
+                   .priority = priority_,                                                          \
+                   .advert_interval_ns = 2 * SECOND,                                               \
+                   .sender_is_greater = greater,                                                   \
+                   .heard = {1000 * SECOND},                                                       \
+                   .sender_is_listed = true},                                                      \
     }
 #define ADVERT(priority_, greater) ADVERT_OF(PEER, priority_, greater)
 #define TIMER                                                                                      \
@@ -364,7 +369,11 @@ static unsigned advert(struct vrrp_fsm *fsm, struct address sender, uint8_t prio
 {
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_ADVERT,
-        .advert = {sender, priority, SECOND, false, at, true},
+        .advert = {.sender = sender,
+                   .priority = priority,
+                   .advert_interval_ns = SECOND,
+                   .heard = at,
+                   .sender_is_listed = true},
     };
 
     return vrrp_fsm_handle(fsm, &event, at);
