@@ -109,7 +109,7 @@ FAULTS = {
     "import/health with two holders": lab("hosts", "other_password"),
 }
 OPEN = {
-    "edges/rest with 5,100 addresses": "grows faster than the addresses in both builds; see tests/bench/address_scale.py",
+    "edges/rest with 5,100 addresses": "the kernel walks all addresses of the interface at each renewal; see tests/bench/address_scale.py",
 }
 
 
