@@ -11,6 +11,7 @@ import engines
 import kernel
 import scenario
 from bundle_test import bundle
+from lab import say
 from load import Load
 from machine import wait_for
 from meter import PATIENT_MS
@@ -96,12 +97,12 @@ def life(cluster, _):
     return f"{len(pullers.pulls)} pulls, none cut"
 
 
-def pull_all(clients, image, meanwhile=lambda: None):
+def pull_all(clients, image, meanwhile=lambda processes: None):
     """{name: seconds}"""
     for client in clients:
         require(client.forget(), f"{client.name} keeps its images")
     begun, running, taken = time.monotonic(), {client: client.pull(image) for client in clients}, {}
-    meanwhile()
+    meanwhile(running.values())
 
     def have_ended():
         for client, process in running.items():
@@ -121,14 +122,22 @@ def power_off(cluster, clients, image, pullers, victim):
     """Returns what the engines took, and the longest gap in the pulls of the other nodes."""
     others, its = [], []
 
-    def cut():
-        wait_for("each engine to receive its layer", lambda: all(receives(client, victim) for client in clients), 30)
+    def cut(processes):
+        def is_late():
+            return any(process.poll() is not None for process in processes)
+        wait_for("each engine to receive its layer", lambda: is_late() or all(receives(each, victim) for each in clients), 120)
+        if is_late():
+            return
         others.extend(pull for node in cluster.nodes if node is not victim for pull in pullers.at(node))
         its.extend(pullers.at(victim))
         for pull in others:
             pull.gap_s = 0
         victim.power_off()
-    taken = pull_all(clients, image, cut)
+    for _ in range(5):  # an engine is served elsewhere if a frame of the victim is late just then
+        taken = pull_all(clients, image, cut)
+        if victim.init is None:
+            break
+    require(victim.init is None, f"the engines never received from {victim.name} all at once")
     pullers.wait_ended(others + its)
     require(all(pull.end == "ok" for pull in others), f"pulls of other nodes: {others}")
     require(all(pull.end in ("ok", "FIN") for pull in its), f"pulls of {victim.name}: {its}")
@@ -153,6 +162,7 @@ def under_engines(count):
                     if len(calm) < 3:
                         calm.append(pull_all(clients, stock[0]))
                     runs.append(power_off(cluster, clients, stock[0], pullers, victim))
+                say(f"{kind}: {runs[-1]}")
                 cluster.revive(victim)
                 wait_states(cluster.nodes)
             told.append(f"{kind}: longest gap in the pulls of other nodes {spread([1000 * gap for _, gap in runs])}")
