@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdarg.h>
+#include <stdlib.h>
 
 #define LINE_BYTES 768
 
@@ -43,8 +44,7 @@ static const char *find_word(const char *name, uint8_t family)
     for (size_t at = 0; at < sizeof(words) / sizeof(words[0]); at++)
         if (strcmp(words[at].name, name) == 0)
             return family == AF_INET6 && words[at].ipv6 ? words[at].ipv6 : words[at].ipv4;
-    assert(!"a word of the table");
-    return "";
+    abort(); /* a mistake in our own rules */
 }
 
 static void write_word(FILE *file, const struct kernel_share_place *place, const char *name)
