@@ -61,8 +61,8 @@ class Engine(Machine):
     def connections_at(self, node):
         return node.run("ss", "-HtniO", "state", "established", "dst", self.address).stdout.splitlines()
 
-    def aim_at(self, node):
-        """From now on its connections come from ports that the hash gives to this node, while that serves."""
+    def _ports_at(self, node):
+        """None if the node did not serve all the while."""
         with self.inside_network():
             sockets = {port: socket.socket() for port in PORTS}
         for port, each in sockets.items():
@@ -76,6 +76,11 @@ class Engine(Machine):
         there = {int(line.split()[3].rpartition(":")[2]) for line in self.connections_at(node)}
         for each in sockets.values():
             each.close()
+        return there if len(there) > len(PORTS) // 6 else None
+
+    def aim_at(self, node):
+        """From now on its connections come from ports that the hash gives to this node, while that serves."""
+        there = wait_for(f"ports that lead to {node.name}", lambda: self._ports_at(node), 60, every=0.5)
         others = ",".join(str(port) for port in PORTS if port not in there)
         self.run("sysctl", "-q", f"net.ipv4.ip_local_port_range={PORTS[0]} {PORTS[-1]}",
                  f"net.ipv4.ip_local_reserved_ports={others}")

@@ -151,7 +151,7 @@ def under_engines(count):
             cluster.layers = cluster.stock({f"layer{at}": [8 * MB] for at in range(8)})
         clients, stock, told = cluster.clients, cluster.layers, []
         for kind, step in (("the holder", 0), ("another node", 1)):
-            runs, calm = [], []
+            runs, calm, calm_gaps = [], [], []
             for _ in range(repeat):
                 victim = cluster.nodes[cluster.nodes.index(cluster.wait_primary()) - step]
                 cluster.limit_links()
@@ -161,11 +161,13 @@ def under_engines(count):
                     wait_for("the pulls to flow", lambda: len(pullers.receiving()) > count // 2, 60)
                     if len(calm) < 3:
                         calm.append(pull_all(clients, stock[0]))
+                        calm_gaps.append(1000 * max(pull.gap_s for pull in pullers.pulls))
                     runs.append(power_off(cluster, clients, stock[0], pullers, victim))
                 say(f"{kind}: {runs[-1]}")
                 cluster.revive(victim)
                 wait_states(cluster.nodes)
-            told.append(f"{kind}: longest gap in the pulls of other nodes {spread([1000 * gap for _, gap in runs])}")
+            told.append(f"{kind}: longest gap in the pulls of other nodes {spread([1000 * gap for _, gap in runs])}; "
+                        f"without a fault {spread(calm_gaps)}")
             for name in sorted(calm[0]):
                 plain = median([taken[name] for taken in calm])
                 later = sorted(taken[name] - plain for taken, _ in runs)
