@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "supervisord/settings/settings_keys.h"
+
 #define PATH_BYTES 160
 
 void derive_note(struct derive *derive, const void *base, const char *name, const char *because)
@@ -50,4 +52,25 @@ struct settings_router *derive_find_router(const struct derive *derive,
                 return router;
     }
     return NULL;
+}
+
+struct probe_params *derive_take_probe(struct derive *derive, const struct probe_params *probe,
+                                       const struct origin *from, const char *because)
+{
+    struct settings *settings = derive->settings;
+    const size_t at = settings->probe_count++;
+    struct probe_params *added = &settings->probes[at];
+    char path[64];
+
+    *added = *probe;
+    snprintf(path, sizeof(path), "probes[%zu]", at);
+    origin_set(settings->origins, &(struct origin){.field = added,
+                                                   .kind = ORIGIN_GROUP,
+                                                   .how = ORIGIN_DERIVED,
+                                                   .key = key_find(settings_keys_root(), "probes"),
+                                                   .path = path,
+                                                   .file = from->file,
+                                                   .line = from->line,
+                                                   .because = because});
+    return added;
 }

@@ -67,6 +67,9 @@ void derive_files_check(struct derive *derive, const struct settings_registry *r
  */
 void derive_probes_add(struct derive *derive, struct settings_registry *registry,
                        const struct registry_facts *facts);
+/* The registry's own comes last: it depends on `store`, which derive_store_add() names. */
+void derive_probes_read(struct derive *derive, struct settings_registry *registry,
+                        const struct registry_facts *facts, const char *store);
 
 /*
  * A probe of each registry at its virtual address, as clients ask it there; after all others, for it
@@ -122,14 +125,11 @@ void derive_missing_warn(struct derive *derive);
  * Take `probe` into the list, at the place and line of `from`. It has its own address there; what
  * is missing is derive_probe_keys_complete()'s, as for all.
  */
-struct probe_params *derive_probes_take(struct derive *derive, const struct probe_params *probe,
-                                        const struct origin *from, const char *because);
+struct probe_params *derive_take_probe(struct derive *derive, const struct probe_params *probe,
+                                       const struct origin *from, const char *because);
 
-/* Whether this registry could bring a probe of that name once its configuration is known. */
-bool derive_probes_may_add(const struct settings_registry *registry, const char *name);
-
-/* Whether any registry whose configuration is not known yet could. */
-bool derive_registry_may_bring(const struct settings *settings, const char *name);
+/* Whether a registry whose configuration is not known yet could bring a probe of that name. */
+bool derive_probes_may_come(const struct settings *settings, const char *name);
 
 /* Whether the value at `field` is written in the file, or has been derived before. */
 bool derive_is_set(const struct derive *derive, const void *field);

@@ -71,7 +71,7 @@ static void add(struct derive *derive, struct settings_registry *registry)
     probe.rise = RISE;
     probe.fall = FALL;
     const struct origin *from = origin_find(settings->origins, registry, ORIGIN_GROUP);
-    note(derive, derive_probes_take(derive, &probe, from, ready->name), ready);
+    note(derive, derive_take_probe(derive, &probe, from, ready->name), ready);
 }
 
 void derive_clients_add(struct derive *derive)

@@ -62,40 +62,24 @@ static bool is_storage_name(const char *name)
     return false;
 }
 
-bool derive_probes_may_add(const struct settings_registry *registry, const char *name)
+bool derive_probes_may_come(const struct settings *settings, const char *name)
 {
     char own[PROBE_NAME_BYTES];
 
-    read_name(registry, own);
-    return strcmp(name, own) == 0 || is_storage_name(name);
-}
-
-struct probe_params *derive_probes_take(struct derive *derive, const struct probe_params *probe,
-                                        const struct origin *from, const char *because)
-{
-    struct settings *settings = derive->settings;
-    const size_t at = settings->probe_count++;
-    struct probe_params *added = &settings->probes[at];
-    char path[64];
-
-    *added = *probe;
-    snprintf(path, sizeof(path), "probes[%zu]", at);
-    origin_set(settings->origins, &(struct origin){.field = added,
-                                                   .kind = ORIGIN_GROUP,
-                                                   .how = ORIGIN_DERIVED,
-                                                   .key = key_find(settings_keys_root(), "probes"),
-                                                   .path = path,
-                                                   .file = from->file,
-                                                   .line = from->line,
-                                                   .because = because});
-    return added;
+    for (size_t at = 0; at < settings->registry_count; at++) {
+        read_name(&settings->registries[at], own);
+        if (!settings->registries[at].facts_known &&
+            (strcmp(name, own) == 0 || is_storage_name(name)))
+            return true;
+    }
+    return false;
 }
 
 /* As all of them are that ask this node or its storage. */
 static struct probe_params *add_to(struct derive *derive, const struct probe_params *probe,
                                    const struct origin *from, const char *because)
 {
-    struct probe_params *added = derive_probes_take(derive, probe, from, because);
+    struct probe_params *added = derive_take_probe(derive, probe, from, because);
 
     added->rise = RISE;
     added->fall = FALL;
@@ -490,6 +474,12 @@ void derive_probes_add(struct derive *derive, struct settings_registry *registry
 
     add_storage(&addition);
     add_redises(&addition);
-    addition.store = derive_store_add(derive, registry, facts);
+}
+
+void derive_probes_read(struct derive *derive, struct settings_registry *registry,
+                        const struct registry_facts *facts, const char *store)
+{
+    const struct addition addition = {derive, registry, facts, store};
+
     add_read(&addition, registry);
 }

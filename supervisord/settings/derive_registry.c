@@ -285,6 +285,7 @@ static void take_facts(struct derive *derive, struct settings_registry *registry
     derive_listen_check(derive, registry, facts);
     warn_of_storage(derive, registry, facts);
     derive_probes_add(derive, registry, facts);
+    derive_probes_read(derive, registry, facts, derive_store_add(derive, registry, facts));
     derive_share_registry(derive, registry, facts);
 }
 
@@ -305,19 +306,10 @@ void derive_registry_complete(struct derive *derive, size_t at)
         take_facts(derive, registry, facts);
 }
 
-bool derive_registry_may_bring(const struct settings *settings, const char *name)
-{
-    for (size_t at = 0; at < settings->registry_count; at++)
-        if (!settings->registries[at].facts_known &&
-            derive_probes_may_add(&settings->registries[at], name))
-            return true;
-    return false;
-}
-
 static bool is_awaited(const struct derive *derive, const char *name)
 {
     return *name && !derive_is_probe(derive, name) &&
-           derive_registry_may_bring(derive->settings, name);
+           derive_probes_may_come(derive->settings, name);
 }
 
 static void link_router(const struct derive *derive, struct settings_router *router)

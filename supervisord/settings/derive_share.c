@@ -93,7 +93,7 @@ static const char *judge_probe(const struct settings *settings, const char *name
             return settings->probes[at].scope == PROBE_SCOPE_LOCAL
                        ? NULL
                        : "must have scope = \"local\", for it says whether this node serves";
-    return derive_registry_may_bring(settings, name) ? NULL : "is no probe's name";
+    return derive_probes_may_come(settings, name) ? NULL : "is no probe's name";
 }
 
 static void add_port(struct derive *derive, const struct settings_router *router,
