@@ -83,6 +83,7 @@ fi
 %{_mandir}/man5/regha.conf.5*
 %{_mandir}/man7/regha-metrics.7*
 %{_mandir}/man7/regha-migrate.7*
+%{_mandir}/man8/regha-gc.8*
 %{_mandir}/man8/reghad.8*
 
 %changelog

@@ -7,7 +7,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   policy/breaker policy/breaker_patience policy/handover policy/run_policy policy/role policy/role_store
   policy/role_tried policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/settings_check_probe settings/url import/import_word
-  setup/setup_answers setup/setup_config setup/setup_text)
+  setup/setup_answers setup/setup_config setup/setup_text gc/gc_key gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
@@ -20,6 +20,7 @@ target_link_libraries(import_reader PUBLIC base supervisord_pure)
 get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/setup_reach.c)
+list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/gc_message.c)
 function(regha_floor folder)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.c)
   list(REMOVE_ITEM sources ${elsewhere})
@@ -33,7 +34,10 @@ regha_floor(cluster settings PkgConfig::SODIUM)
 # All of setup/ that is in reghad.
 add_library(setup_reach STATIC setup/setup_reach.c)
 target_link_libraries(setup_reach PUBLIC base)
-regha_floor(world import_reader settings policy cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
+# All of gc/ that is in reghad.
+add_library(gc_message STATIC gc/gc_message.c)
+target_link_libraries(gc_message PUBLIC base)
+regha_floor(world gc_message import_reader settings policy cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
 regha_floor(bundle world probes PkgConfig::SODIUM)
 regha_floor(console world PkgConfig::JSON PkgConfig::MICROHTTPD)
 regha_floor(core console bundle probes setup_reach PkgConfig::SODIUM)
@@ -51,6 +55,11 @@ target_link_libraries(regha-import PRIVATE import)
 regha_floor(setup settings setup_reach PkgConfig::CURL)
 regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
+
+# The collector of garbage. Before glibc 2.34 its timer is in librt.
+regha_floor(gc gc_message settings PkgConfig::CURL PkgConfig::JSON rt)
+regha_program(regha-gc gc/main.c)
+target_link_libraries(regha-gc PRIVATE gc)
 
 # The lists of regha-metrics(7) are those of the tables in console/.
 set(page ${CMAKE_BINARY_DIR}/man/regha-metrics.7)

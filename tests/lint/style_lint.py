@@ -23,7 +23,7 @@ FOLDERS = {
     "registry-launcher": ("registry_", ()),
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
-FLOORS = (("base",), ("policy",), ("settings",), ("cluster", "import", "setup"), ("world",), ("bundle",),
+FLOORS = (("base",), ("policy",), ("settings",), ("cluster", "gc", "import", "setup"), ("world",), ("bundle",),
           ("console",), ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 findings = []

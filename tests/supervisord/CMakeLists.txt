@@ -48,6 +48,10 @@ add_test(NAME lab/setup COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS sanitized COST 60)
 
+add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS sanitized COST 20)
+
 # What is promised under random evidence; and that each promise would be missed.
 foreach(path policy/bundle policy/policy)
   string(MAKE_C_IDENTIFIER supervisord/${path}_property_test name)

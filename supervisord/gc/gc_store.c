@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/gc/gc_store.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *about, const char *format,
+                 ...)
+{
+    char key[GC_KEY_BYTES];
+    va_list list;
+
+    va_start(list, format);
+    const size_t length = (size_t)vsnprintf(key, sizeof(key), format, list);
+    va_end(list);
+    if (length >= sizeof(key))
+        return err_set(store->err, ENAMETOOLONG, "a key is too long: %.160s", key);
+    struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
+    if (!request)
+        return err_set(store->err, ENOMEM, "out of memory");
+    *request = (struct gc_store_request){store->queue, verb, about};
+    memcpy(request->key, key, length + 1);
+    store->queue = request;
+    return 0;
+}
+
+struct gc_store_request *gc_store_take(struct gc_store *store)
+{
+    struct gc_store_request *request = store->queue;
+
+    if (request)
+        store->queue = request->next;
+    return request;
+}
+
+static void drop_queue(struct gc_store *store)
+{
+    while (store->queue)
+        free(gc_store_take(store));
+}
+
+int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers)
+{
+    const int failed = store->driver->run(store, handlers);
+
+    drop_queue(store);
+    return failed;
+}
+
+void gc_store_close(struct gc_store *store)
+{
+    if (!store)
+        return;
+    drop_queue(store);
+    store->driver->close(store);
+}
+
+void gc_store_wait(struct monotime until)
+{
+    const struct timespec end = {until.ns / NS_PER_S, until.ns % NS_PER_S};
+
+    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR)
+        continue;
+}
+
+int gc_store_admit(struct gc_store *store)
+{
+    if (store->rate > 0) {
+        gc_store_wait(store->next_request);
+        store->next_request = monotime_add(monotime_now(), NS_PER_S / store->rate);
+    }
+    const int failed = store->pulse(store->owner);
+    if (failed < 0)
+        return failed;
+    if (monotime_reached(store->deadline, monotime_now()))
+        return err_set(store->err, ETIME, "the storage did not answer in time");
+    store->requests++;
+    return 0;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * regha-gc - deletes from a registry's storage the blobs that no manifest names.
+ *
+ * regha-launcher starts it with the user, the environment and the arguments of the registry, and with
+ * a socket to reghad as its standard input. It has no loop and waits for each step.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/file.h"
+#include "base/options.h"
+#include "supervisord/gc/gc_bucket.h"
+#include "supervisord/gc/gc_collect.h"
+#include "supervisord/gc/gc_folder.h"
+#include "supervisord/gc/gc_nodes.h"
+#include "supervisord/settings/registry_yaml.h"
+
+#define PROGRAM "regha-gc"
+
+/* Any other command, as that of a container, may give the registry another storage than its file names. */
+static int read_config(int argc, char **argv, struct arena *arena, struct gc_config *ret_config,
+                       struct err *err)
+{
+    struct file file;
+    struct err why;
+
+    if (argc != 3 || strcmp(argv[1], "serve") != 0)
+        return err_set(
+            err, ENOTSUP,
+            "the registry's command is not PROGRAM serve FILE, so its storage is not known for sure");
+    int failed = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &why);
+    if (failed < 0)
+        return err_set(err, -failed, "%.160s %.80s", argv[2], why.text);
+    failed = gc_config_read(file.bytes, environ, arena, ret_config, err);
+    file_free(&file);
+    return failed;
+}
+
+static int run(int argc, char **argv, struct arena *arena)
+{
+    struct gc_report report = {.phase = GC_PHASE_STARTING};
+    struct gc_config config = {.is_folder = false};
+    struct gc_store *store = NULL;
+    struct gc_job job;
+    struct err err;
+    int failed = gc_nodes_read_job(STDIN_FILENO, &job, &err);
+
+    if (failed == 0)
+        failed = read_config(argc, argv, arena, &config, &err);
+    if (failed == 0)
+        failed = config.is_folder ? gc_folder_open(config.root, &store, &err)
+                                  : gc_bucket_open(&config, &store, &err);
+    if (failed == 0)
+        failed = gc_collect_run(STDIN_FILENO, &job, store, &config.redis, &report);
+    report.phase = failed < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
+    snprintf(report.reason, sizeof(report.reason), "%s", failed < 0 ? err.text : "");
+    gc_store_close(store);
+    if (gc_nodes_report(STDIN_FILENO, &report, &err) == 0)
+        return EXIT_SUCCESS;
+    fprintf(stderr, "%s; %llu blobs were deleted\n", err.text,
+            (unsigned long long)report.deleted.blobs);
+    return EXIT_FAILURE;
+}
+
+int main(int argc, char **argv)
+{
+    enum log_level unused;
+    struct stat input;
+
+    if (fstat(STDIN_FILENO, &input) < 0 || !S_ISSOCK(input.st_mode)) {
+        if (options_parse(argc, argv, PROGRAM,
+                          "Collects the garbage in a registry's storage, for reghactl gc.",
+                          &unused) == OPTIONS_DONE)
+            return EXIT_SUCCESS;
+        fputs(PROGRAM ": is started by reghactl gc, see regha-gc(8)\n", stderr);
+        return OPTIONS_USAGE;
+    }
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* it holds the keys of the store */
+    struct arena *arena = sodium_init() < 0 ? NULL : arena_new();
+    const int status = arena ? run(argc, argv, arena) : EXIT_FAILURE;
+    arena_free(arena);
+    return status;
+}

@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The surroundings of regha-gc, pretended: reghad, and a registry's storage as a folder or a bucket on loopback."""
+import collections
+import email.utils
+import hashlib
+import http.server
+import json
+import os
+import pathlib
+import socket
+import struct
+import subprocess
+import threading
+import time
+import urllib.parse
+
+TREE = "docker/registry/v2/"
+IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.image.index.v1+json"
+SECRET = "very-secret"
+DAY = 86400
+JOB, ORDER, ANSWER = 64, 65, 66
+Report = collections.namedtuple("Report", "phase stored stored_bytes manifests garbage garbage_bytes garbage_manifests deleted "
+                                "deleted_bytes deleted_manifests spared untagged requests closes closed_ns has_deleted versioned reason")
+
+
+def data(digest):
+    return f"blobs/sha256/{digest[:2]}/{digest}/data"
+
+
+def revision(digest, repository="a/b"):
+    return f"repositories/{repository}/_manifests/revisions/sha256/{digest}/link"
+
+
+def named(digest):
+    return {"mediaType": "application/octet-stream", "digest": f"sha256:{digest}", "size": 1}
+
+
+class Store:
+    """Writes as a registry does, `age` seconds ago."""
+    age = DAY
+
+    def blob(self, content):
+        digest = hashlib.sha256(content.encode()).hexdigest()
+        self.put(data(digest), content)
+        return digest
+
+    def layer(self, content, repository="a/b"):
+        digest = self.blob(content)
+        self.put(f"repositories/{repository}/_layers/sha256/{digest}/link", f"sha256:{digest}")
+        return digest
+
+    def tag(self, digest, tag, repository="a/b"):
+        for place in ("current", f"index/sha256/{digest}"):
+            self.put(f"repositories/{repository}/_manifests/tags/{tag}/{place}/link", f"sha256:{digest}")
+
+    def manifest(self, content, tag=None, repository="a/b"):
+        digest = self.blob(content if isinstance(content, str) else json.dumps(content) + "\n")
+        self.put(revision(digest, repository), f"sha256:{digest}")
+        if tag:
+            self.tag(digest, tag, repository)
+        return digest
+
+    def image(self, config, *layers, tag=None, repository="a/b", **more):
+        return self.manifest({"schemaVersion": 2, "mediaType": IMAGE, "config": named(config),
+                              "layers": [*map(named, layers)], **more}, tag, repository)
+
+    def index(self, *images, tag=None):
+        return self.manifest({"schemaVersion": 2, "mediaType": INDEX, "manifests": [*map(named, images)]}, tag)
+
+
+class Folder(Store):
+    def __init__(self, root):
+        self.tree = pathlib.Path(root) / TREE
+        self.yaml = f"storage:\n  filesystem:\n    rootdirectory: {root}\n"
+
+    def put(self, key, content):
+        (self.tree / key).parent.mkdir(parents=True, exist_ok=True)
+        (self.tree / key).write_text(content)
+        os.utime(self.tree / key, (time.time() - self.age,) * 2)
+
+    def remove(self, key):
+        (self.tree / key).unlink()
+
+    def keys(self):
+        return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*") if path.is_file() and path.parent.name != "regha"}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def log_message(self, *_):
+        pass
+
+    def handle_any(self):
+        bucket, url = self.server, urllib.parse.urlsplit(self.path)
+        query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        verb = "LIST" if "prefix" in query else self.command
+        key = query.get("prefix", url.query or url.path).removeprefix("/bucket/").removeprefix(bucket.prefix)
+        with bucket.lock:
+            bucket.asked.append((verb, key))
+            status, text = bucket.fault(verb, key) or bucket.answer(verb, key, query, self.headers, body)
+            content, written = bucket.objects.get(key, ("", 0))
+        self.send_response(status)
+        self.send_header("ETag", etag(content))
+        self.send_header("Last-Modified", email.utils.formatdate(written, usegmt=True))
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+    do_GET = do_PUT = do_DELETE = handle_any
+
+
+def etag(content):
+    return f'"{hashlib.md5(content.encode()).hexdigest()}"'
+
+
+def error(status, code):
+    return status, f"<Error><Code>{code}</Code><Message>{SECRET}</Message></Error>"
+
+
+class Bucket(Store, http.server.ThreadingHTTPServer):
+    """`fault` may answer in its place, `garble` change a page of a list, `ignored` be a condition."""
+    prefix, page, ignored, request_queue_size = "some/root/" + TREE, 5, None, 32
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.objects, self.asked, self.lock = {}, [], threading.RLock()
+        self.fault, self.garble = lambda verb, key: None, lambda page: page
+        self.yaml = (f"storage:\n  s3:\n    regionendpoint: http://127.0.0.1:{self.server_port}\n    bucket: bucket\n"
+                     f"    rootdirectory: /some/root/\n    accesskey: user\n    secretkey: {SECRET}\n")
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+    def handle_error(self, *_):
+        """The collector resets its connections."""
+
+    def put(self, key, content):
+        self.objects[key] = content, time.time() - self.age
+
+    def remove(self, key):
+        self.objects.pop(key, None)
+
+    def keys(self):
+        return {key for key in self.objects if not key.startswith("regha/")}
+
+    def entry(self, key):
+        if key not in self.objects:
+            return f"<CommonPrefixes><Prefix>{self.prefix}{key}</Prefix></CommonPrefixes>"
+        content, written = self.objects[key]
+        return (f"<Contents><Key>{self.prefix}{key}</Key><LastModified>{time.strftime('%FT%T', time.gmtime(written))}"
+                f".{int(written % 1 * 1000):03}Z</LastModified><ETag>{etag(content)}</ETag><Size>{len(content)}</Size></Contents>")
+
+    def list(self, prefix, query):
+        keys = {prefix + "".join(key[len(prefix):].partition("/")[:2]) if "delimiter" in query else key
+                for key in self.objects if key.startswith(prefix)}
+        keys = sorted(key for key in keys if key > query.get("continuation-token", ""))
+        shown, more = keys[:self.page], len(keys) > self.page
+        token = f"<NextContinuationToken>{shown[-1]}</NextContinuationToken>" if more else ""
+        return (f"<ListBucketResult><KeyCount>{len(shown)}</KeyCount><IsTruncated>{str(more).lower()}</IsTruncated>{token}"
+                f"{''.join(map(self.entry, shown))}</ListBucketResult>")
+
+    def answer(self, verb, key, query, headers, body):
+        there = self.objects.get(key)
+        if verb == "LIST":
+            return 200, self.garble(self.list(key, query))
+        if verb == "GET":
+            return (200, there[0]) if there else error(404, "NoSuchKey")
+        if verb == "DELETE":
+            self.remove(key)
+            return 204, ""
+        holds = {"If-None-Match": not there, "If-Match": there and headers["If-Match"] == etag(there[0])}
+        if any(name in headers and name != self.ignored and not held for name, held in holds.items()):
+            return error(412, "PreconditionFailed")
+        self.objects[key] = body, time.time()
+        return 200, ""
+
+
+def text(words):
+    return struct.pack("<H", len(words)) + words.encode()
+
+
+def message(kind, body):
+    return struct.pack("<BBH", kind, 1, len(body)) + body
+
+
+class Reghad:
+    """Runs one collection. `on` has a function for a kind of order; a text that it returns is a refusal."""
+
+    def __init__(self, argv, environment=None):
+        self.socket, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with theirs:
+            self.process = subprocess.Popen(argv, stdin=theirs, env=environment or {})
+        self.socket.settimeout(120)
+        self.orders, self.report = [], None
+
+    def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False):
+        spans = [int(seconds * 1e9) for seconds in (untagged, 3600, closed, 0.1)]
+        with self.socket:
+            self.socket.send(message(JOB, struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text("c")))
+            while got := self.socket.recv(4096):
+                if got[0] != ORDER:
+                    self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), got[4 + 115 + 2:].decode())
+                    continue
+                self.orders.append(("ask", "close", "keep", "open")[got[4]])
+                refusal = (on or {}).get(self.orders[-1], lambda: None)()
+                self.socket.send(message(ANSWER, text(refusal or "")))
+        _, status, self.usage = os.wait4(self.process.pid, 0)
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        return self.report
