@@ -80,7 +80,10 @@ static void start(struct command *command, struct monotime now)
     int failed = registry_policy_read(command->probes->context->policy_path, REGISTRY_POLICY_EXEC,
                                       goal->argv, &policy, &err);
     if (failed == 0) {
-        const struct registry_runner_job job = {policy.user, argv, environment, goal->timeout_ns};
+        const struct registry_runner_job job = {.user = policy.user,
+                                                .argv = argv,
+                                                .environment = environment,
+                                                .limit_ns = goal->timeout_ns};
         failed = registry_runner_start(&command->runner, &job, now, &err);
     }
     if (failed < 0)

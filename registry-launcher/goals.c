@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/process.h"
+#include "registry-launcher/collector.h"
 
 #define PEERS_MAX      8 /* reghad, and people who look */
 #define STATE_EVERY_NS (1 * NS_PER_S)
@@ -19,6 +20,7 @@ struct registry_goals {
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
+    struct registry_collector collector;
     struct channel_server *server;
     struct peer peers[PEERS_MAX];
     struct loop_timer timer;
@@ -68,6 +70,16 @@ static size_t pick(const struct channel_goals *said, const struct wire_layout *l
     return count;
 }
 
+static void collect(struct registry_goals *goals, const struct channel_message *message,
+                    struct monotime now)
+{
+    const struct registry_collect_goal *goal = message->value;
+    struct registry_instance *instance = registry_supervise_find(goals->supervise, goal->name);
+
+    if (instance != NULL && instance->wanted && message->fd >= 0)
+        registry_collector_start(&goals->collector, instance, message->fd, now);
+}
+
 /* Messages that are not part of the set. */
 static void take_message(struct registry_goals *goals, struct channel_message *message,
                          struct monotime now)
@@ -76,6 +88,8 @@ static void take_message(struct registry_goals *goals, struct channel_message *m
     const struct registry_read_goal *read = message->value;
     struct registry_instance *instance = NULL;
 
+    if (message->layout == &registry_message_collect_goal)
+        collect(goals, message, now);
     if (message->layout == &registry_message_bundle)
         instance = registry_supervise_find(goals->supervise, bundle->name);
     if (instance != NULL)
@@ -141,14 +155,19 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 int registry_goals_open(struct loop *loop, const struct registry_goals_params *params,
                         struct registry_goals **ret_goals, struct err *err)
 {
-    static const struct wire_layout *const layouts[] = {
-        &registry_message_goal,      &registry_message_bundle,    &registry_message_hook_goal,
-        &registry_message_exec_goal, &registry_message_read_goal, NULL};
+    static const struct wire_layout *const layouts[] = {&registry_message_goal,
+                                                        &registry_message_bundle,
+                                                        &registry_message_hook_goal,
+                                                        &registry_message_exec_goal,
+                                                        &registry_message_read_goal,
+                                                        &registry_message_collect_goal,
+                                                        NULL};
     struct registry_goals *goals = calloc(1, sizeof(*goals));
 
     if (goals == NULL)
         return err_set(err, ENOMEM, "no memory for the channel");
     goals->loop = loop;
+    registry_collector_init(&goals->collector, loop);
     goals->supervise = params->supervise;
     goals->hooks = params->hooks;
     goals->exec_probes = params->exec_probes;
@@ -180,6 +199,7 @@ void registry_goals_close(struct registry_goals *goals)
         return;
     loop_timer_cancel(goals->loop, &goals->timer);
     channel_server_close(goals->server);
+    registry_collector_fini(&goals->collector);
     free(goals);
 }
 

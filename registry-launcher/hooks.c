@@ -227,8 +227,10 @@ static int start(struct hook *hook, struct monotime now, struct err *err)
         return failed;
     snprintf(priority, sizeof(priority), "%u", hook->told.priority);
     set_variables(&variables, hook);
-    const struct registry_runner_job job = {policy.user, argv, variables.list,
-                                            hook->told.timeout_ns};
+    const struct registry_runner_job job = {.user = policy.user,
+                                            .argv = argv,
+                                            .environment = variables.list,
+                                            .limit_ns = hook->told.timeout_ns};
     return registry_runner_start(&hook->runner, &job, now, err);
 }
 

@@ -104,6 +104,13 @@ static const struct wire_field read_fields[] = {
 const struct wire_layout registry_message_read_goal =
     LAYOUT(registry_read_goal, REGISTRY_MESSAGE_READ_GOAL, 1, read_fields, "registry read goal");
 
+static const struct wire_field collect_fields[] = {WIRE_TEXT(registry_collect_goal, name),
+                                                   WIRE_END};
+
+const struct wire_layout registry_message_collect_goal =
+    LAYOUT(registry_collect_goal, REGISTRY_MESSAGE_COLLECT_GOAL, 1, collect_fields,
+           "registry collect goal");
+
 static const struct wire_field hook_goal_fields[] = {
     WIRE_TEXT(registry_hook_goal, name),
     WIRE_INT(registry_hook_goal, vrid),

@@ -85,6 +85,11 @@ struct registry_read_goal {
     uint32_t serial; /* greater than any before */
 };
 
+/* A goal by itself: run regha-gc for it, with the socket that comes along. */
+struct registry_collect_goal {
+    char name[REGISTRY_NAME_BYTES];
+};
+
 /*
  * A bundle (base/bundle.h): all that decides how a registry behaves. Its bytes are in the sealed
  * memory file that comes with the message. The launcher sends what it captured from the files here,
@@ -176,6 +181,7 @@ enum registry_message_type {
     REGISTRY_MESSAGE_EXEC_GOAL,
     REGISTRY_MESSAGE_EXEC_STATUS,
     REGISTRY_MESSAGE_READ_GOAL,
+    REGISTRY_MESSAGE_COLLECT_GOAL,
 };
 
 extern const struct wire_layout registry_message_goal;
@@ -185,7 +191,7 @@ extern const struct wire_layout registry_message_hook_goal;
 extern const struct wire_layout registry_message_hook_status;
 extern const struct wire_layout registry_message_exec_goal;
 extern const struct wire_layout registry_message_exec_status;
-extern const struct wire_layout registry_message_read_goal;
+extern const struct wire_layout registry_message_read_goal, registry_message_collect_goal;
 
 const char *registry_message_state_name(enum registry_state state); /* "running" */
 const char *registry_message_cause_name(enum registry_cause cause); /* "port-taken" */

@@ -134,6 +134,18 @@ static bool add_modes(const struct registry_backend_start *start,
     return result == REGISTRY_ENVIRONMENT_FINE;
 }
 
+void registry_program_replace(const struct registry_backend_start *start, const char *path,
+                              struct err *err)
+{
+    struct registry_bundle_dir_program program;
+
+    if (!compose(start, &program, err))
+        return;
+    program.argv[0] = path;
+    const int failed = registry_child_execute(program.argv, program.environment.texts);
+    (void)err_set(err, -failed, "cannot execute %.100s: %s", path, strerror(-failed));
+}
+
 void registry_program_become(const struct registry_backend_start *start, bool keep_output,
                              struct registry_program_failure *ret_failure)
 {

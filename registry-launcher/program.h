@@ -25,6 +25,13 @@ struct registry_program_failure {
 void registry_program_become(const struct registry_backend_start *start, bool keep_output,
                              struct registry_program_failure *ret_failure);
 
+/*
+ * As the registry's user: execute `path` with the registry's arguments and environment. Comes back only
+ * with a failure.
+ */
+void registry_program_replace(const struct registry_backend_start *start, const char *path,
+                              struct err *err);
+
 /* Whether the policy allows argv[0]; false with the reason in words. */
 bool registry_program_is_allowed(const struct registry_backend_start *start,
                                  struct registry_program_failure *ret_failure);

@@ -43,6 +43,10 @@ static int run(void *argument)
     }
     /* After the change of user, which clears it. */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+    if (job->execute != NULL) {
+        job->execute(job->argument);
+        return REGISTRY_RUNNER_CANNOT;
+    }
     const int failed = registry_child_execute(job->argv, job->environment);
     dprintf(STDERR_FILENO, "cannot execute %s: %s\n", job->argv[0], strerror(-failed));
     return REGISTRY_RUNNER_CANNOT;

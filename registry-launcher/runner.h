@@ -2,6 +2,8 @@
 /*
  * runner - runs a short program of the operator's: a hook, or the command of an exec probe.
  *
+ * The collector of garbage runs in the same way.
+ *
  * hooks and exec_probes own one runner for each virtual router, registry or probe, so that its
  * programs run one at a time. The child becomes the user that root's policy names, so that it has
  * none of regha's rights. It has no input and a deadline; the first bytes of its output are kept,
@@ -54,6 +56,9 @@ struct registry_runner_job {
     const char *const *argv;
     const char *const *environment;
     int64_t limit_ns;
+    /* Or NULL: called as the user, to execute the program itself; comes back only with a failure. */
+    void (*execute)(const void *argument);
+    const void *argument;
 };
 
 void registry_runner_init(struct registry_runner *runner, struct loop *loop, const char *name,

@@ -41,6 +41,7 @@ static const struct wire_layout *const layouts[] = {
     &registry_message_exec_goal,
     &registry_message_exec_status,
     &registry_message_read_goal,
+    &registry_message_collect_goal,
     &kernel_message_macs,
     &vrrp_message_cluster,
     &vrrp_message_peer,

@@ -49,7 +49,8 @@ static void closed_output_is_let_go(void **state)
     static const char *const argv[] = {"/bin/sh", "-c",
                                        "echo words; exec >&- 2>&-; exec sleep 1000", NULL};
     static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
-    const struct registry_runner_job job = {"nobody", argv, environment, PATIENCE_NS};
+    const struct registry_runner_job job = {
+        .user = "nobody", .argv = argv, .environment = environment, .limit_ns = PATIENCE_NS};
     struct seen seen = {.ends = 0};
     struct err err;
 

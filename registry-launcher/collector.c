@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/collector.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/process.h"
+#include "registry-launcher/policy.h"
+
+#define LIMIT_NS (7 * 24 * NS_PER_HOUR)
+
+struct start {
+    struct registry_backend_start registry;
+    char program[PATH_MAX];
+    int socket;
+};
+
+/* In the child, as the registry's user. */
+static void execute(const void *argument)
+{
+    const struct start *start = argument;
+    struct err err;
+
+    if (dup2(start->socket, STDIN_FILENO) < 0)
+        (void)err_errno(&err, "cannot pass the socket on");
+    else
+        registry_program_replace(&start->registry, start->program, &err);
+    dprintf(STDERR_FILENO, "%s\n", err.text);
+}
+
+static void handle_done(void *owner, const struct registry_runner_end *end, struct monotime now)
+{
+    const struct registry_collector *collector = owner;
+    char quoted[2 * ERR_TEXT_BYTES];
+
+    (void)now;
+    if (end->signalled || end->code != 0)
+        log_warning("the collector of garbage ended early", "registry=%s %s=%d output=\"%s\"",
+                    collector->name, end->signalled ? "signal" : "code", end->code,
+                    log_quote(end->output, quoted, sizeof(quoted)));
+}
+
+static int run(struct registry_collector *collector, struct registry_instance *instance, int socket,
+               struct monotime now, struct err *err)
+{
+    const struct registry_context *context = instance->context;
+    char digest[REGISTRY_DIGEST_BYTES];
+    struct registry_policy policy;
+    struct start start = {.registry = {.params = &instance->goal.params,
+                                       .policy = &policy,
+                                       .folder = context->bundle_folder,
+                                       .digest = digest},
+                          .socket = socket};
+    const char *const argv[] = {start.program, NULL};
+    const struct registry_runner_job job = {.user = policy.user,
+                                            .argv = argv,
+                                            .limit_ns = LIMIT_NS,
+                                            .execute = execute,
+                                            .argument = &start};
+
+    /* reghad asks only when it has given the former one up. */
+    registry_runner_kill(&collector->runners[0]);
+    registry_runner_kill(&collector->runners[1]);
+    struct registry_runner *runner =
+        &collector->runners[registry_runner_is_busy(&collector->runners[0])];
+    if (registry_runner_is_busy(runner))
+        return err_set(err, EBUSY, "two former ones hang in the kernel");
+    if (registry_bundle_choice_make(&instance->bundle, now, digest) != REGISTRY_BUNDLE_READY)
+        return err_set(err, ENOENT, "the registry's bundle is not in its folder");
+    memcpy(collector->name, instance->status.name, sizeof(collector->name));
+    int failed = registry_policy_read(context->policy_path, collector->name, NULL, &policy, err);
+    if (failed == 0)
+        failed = process_find_program("", "regha-gc", start.program, err);
+    return failed < 0 ? failed : registry_runner_start(runner, &job, now, err);
+}
+
+void registry_collector_start(struct registry_collector *collector,
+                              struct registry_instance *instance, int socket, struct monotime now)
+{
+    struct err err;
+
+    if (run(collector, instance, socket, now, &err) < 0)
+        log_warning("the collector of garbage cannot be started", "registry=%s reason=\"%s\"",
+                    instance->status.name, err.text);
+}
+
+void registry_collector_init(struct registry_collector *collector, struct loop *loop)
+{
+    for (size_t at = 0; at < 2; at++) {
+        registry_runner_init(&collector->runners[at], loop, "collector", collector);
+        collector->runners[at].done = handle_done;
+    }
+}
+
+void registry_collector_fini(struct registry_collector *collector)
+{
+    registry_runner_fini(&collector->runners[0]);
+    registry_runner_fini(&collector->runners[1]);
+}
