@@ -205,6 +205,5 @@ class Reghad:
                 self.orders.append(("ask", "close", "keep", "open")[got[4]])
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()
                 self.socket.send(message(ANSWER, text(refusal or "")))
-        _, status, self.usage = os.wait4(self.process.pid, 0)
-        self.process.returncode = os.waitstatus_to_exitcode(status)
+        self.process.wait()
         return self.report
