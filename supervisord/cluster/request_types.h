@@ -21,6 +21,7 @@ enum requests_type {
     REQUESTS_BUNDLE_OFFER,
     REQUESTS_BUNDLE_FETCH,
     REQUESTS_BUNDLE_COMMIT,
+    REQUESTS_GC, /* an order of a collector; refused with the reason */
     REQUESTS_TYPES,
 };
 

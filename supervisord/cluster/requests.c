@@ -118,7 +118,8 @@ const char *requests_outcome_name(enum requests_outcome outcome)
 const char *requests_type_name(enum requests_type type)
 {
     static const char *const names[REQUESTS_TYPES + 1] = {
-        "echo", "verb", "bundle-state", "bundle-offer", "bundle-fetch", "bundle-commit", "unknown",
+        "echo",         "verb",          "bundle-state", "bundle-offer",
+        "bundle-fetch", "bundle-commit", "gc",           "unknown",
     };
 
     return names[type < REQUESTS_TYPES ? type : REQUESTS_TYPES];

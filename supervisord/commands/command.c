@@ -21,7 +21,8 @@ static size_t match(const char *row, const struct line_command *command, bool wh
         const size_t length = strcspn(row, " ");
         const size_t given = count < command->count ? strlen(command->words[count]) : 0;
 
-        if (given == 0 || given > length || (whole && given < length) ||
+        /* A word of two letters has no short form, so "show g" is "show guard". */
+        if (given == 0 || given > length || ((whole || length <= 2) && given < length) ||
             strncmp(row, command->words[count], given) != 0)
             return 0;
         count++;

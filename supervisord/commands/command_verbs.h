@@ -9,6 +9,7 @@
  * wherever the command is given; the target is judged first, and in words.
  * command_bundle: which configuration the registries run. The files are read first, for somebody may
  * have edited them just now.
+ * command_gc: begins or stops a collection of garbage, and waits for its end.
  * command_condition: `wait`, for scripts. It changes nothing, and looks at the world again and again.
  * command_support: all that reghad knows in one text, for a report of a mistake.
  */
@@ -23,6 +24,7 @@ command_verb command_registry_run, command_registry_forgive;
 command_verb command_switch_run, command_switch_force;
 command_verb command_bundle_diff, command_bundle_publish, command_bundle_rollback,
     command_bundle_forget;
+command_verb command_gc_run;
 command_verb command_condition_wait;
 int command_support_dump(struct command_call *call, const struct command_row *rows, size_t count);
 

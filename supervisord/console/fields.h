@@ -13,7 +13,7 @@ extern const struct field_table fields_info, fields_version, fields_environment;
 extern const struct field_table fields_node, fields_process;
 extern const struct field_table fields_router, fields_address, fields_guard, fields_timers;
 extern const struct field_table fields_probe, fields_registry, fields_bundle, fields_bundle_history;
-extern const struct field_table fields_breaker, fields_share, fields_trouble;
+extern const struct field_table fields_breaker, fields_gc, fields_share, fields_trouble;
 extern const struct field_table fields_history, fields_events, fields_errors;
 extern const struct field_table fields_compat,
     fields_compat_routers; /* metrics alone, of the keepalived exporter */

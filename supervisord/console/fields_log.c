@@ -34,7 +34,7 @@ static bool is_change(const struct world *world, const struct world_event *event
 {
     return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
             event->kind == WORLD_EVENT_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
-            is_of_storage(world, event)) &&
+            event->kind == WORLD_EVENT_GC || is_of_storage(world, event)) &&
            event->to[0] != '\0';
 }
 

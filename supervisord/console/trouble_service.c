@@ -147,6 +147,21 @@ static const char *cause_of(const struct trouble_report *report, const struct pr
     return told->text + told->cause_at;
 }
 
+static void collection(struct trouble_report *report, const struct world_registry *registry)
+{
+    const struct world_gc_close *close = &report->world->gc_close;
+    const char *name = registry->settings.params.name;
+    char span[WORDS_SPAN_BYTES];
+
+    if (world_gc_is(close, name, WORLD_GC_STOPPED))
+        trouble_report_add(report, TROUBLE_NOTE, "reghactl show gc",
+                           "registry %s is closed for gc, and opens within %s", name,
+                           words_span(monotime_since(report->now, close->until), span));
+    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
+        trouble_report_add(report, TROUBLE_NOTE, "reghactl show gc",
+                           "the last gc of registry %s failed", name);
+}
+
 static void wanted_registry(struct trouble_report *report, const struct world_registry *registry,
                             const char *look)
 {
@@ -329,6 +344,7 @@ static void registry(struct trouble_report *report, const struct world_registry 
         idle_registry(report, registry, look);
     clients(report, registry);
     certificate(report, registry);
+    collection(report, registry);
     if (registry->known && status->captured_error[0])
         trouble_report_add(report, TROUBLE_DEGRADED, look,
                            "what registry %s would start with cannot be read: %s", name,

@@ -13,6 +13,7 @@
 #include "supervisord/core/breakers.h"
 #include "supervisord/core/core_operator.h"
 #include "supervisord/core/exec_probes.h"
+#include "supervisord/core/gc_lead.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/reports.h"
@@ -263,6 +264,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     core->world.processes[WORLD_REGHAD].state = state;
     host_watch_tick(core);
     store_watch_tick(core, now);
+    gc_lead_tick(core, now);
     rivals_look(core, now);
     saved_rules_look(&core->world.saved_rules, now);
     reports_expire(core, now);
@@ -424,6 +426,8 @@ static int open_parts(struct core *core, struct err *err)
         failed = breakers_new(core, err);
     if (failed == 0)
         failed = open_bundles(core, err);
+    if (failed == 0)
+        failed = gc_lead_new(core, err);
     return failed < 0 ? failed : open_channels(core, err);
 }
 
@@ -467,6 +471,7 @@ void core_close(struct core *core)
 {
     for (int at = 0; at < WORLD_PROCESSES; at++)
         channel_client_close(core->clients[at]);
+    gc_lead_free(core);
     core->world.requests = NULL;
     requests_free(core->requests);
     loop_timer_cancel(core->loop, &core->again);

@@ -27,6 +27,7 @@ struct core_request_handler {
 
 struct breakers;
 struct bundles;
+struct gc_lead;
 
 struct core {
     struct loop *loop;
@@ -44,6 +45,7 @@ struct core {
     struct vrrp_cluster_goal cluster_sent; /* what regha-vrrp was told last of the other nodes */
     struct breakers *breakers;
     struct bundles *bundles;
+    struct gc_lead *gc_lead;
     struct channel_client *clients[WORLD_PROCESSES]; /* none to ourselves */
     struct operator_save operator_save;
     struct monotime store_failed; /* when a probe of the store last failed; 0: never */

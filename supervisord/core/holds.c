@@ -61,9 +61,26 @@ static void add(struct kernel_hold_goal *goal, const struct vrrp_params *params,
             (struct kernel_hold_endpoint){params->addresses[at], port};
 }
 
+/* Clients come by the virtual addresses and by the node's own. */
+static void add_closed(const struct world *world, struct kernel_hold_goal *goal)
+{
+    const struct world_registry *registry = world_find_registry(world, world->gc_close.registry);
+    const uint16_t port = registry ? port_of(&registry->settings) : 0;
+
+    for (size_t at = 0; at < world->node_count && port != 0; at++)
+        if (world->nodes[at]->self)
+            goal->endpoints[goal->endpoint_count++] =
+                (struct kernel_hold_endpoint){world->nodes[at]->settings.address, port};
+    for (size_t at = 0; at < world->router_count && port != 0; at++)
+        if (follows(registry, world->routers[at]))
+            add(goal, &world->routers[at]->settings.params, port);
+}
+
 void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
+    if (world->gc_close.effects & WORLD_GC_HELD)
+        add_closed(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t at = 0; at < world->registry_count && is_holding(world->routers[router]); at++)
             if (follows(world->registries[at], world->routers[router]))
@@ -94,7 +111,9 @@ static struct monotime next_goal(const struct core *core)
         if (core->world.routers[at]->handover.phase == HANDOVER_EMPTIES &&
             core->world.routers[at]->handover.emptied.ns >= holds->sent_at.ns)
             return holds->sent_at;
-    return monotime_add(holds->sent_at, is_answered ? AGAIN_NS : KERNEL_HOLD_LIFE_NS / 4);
+    /* A registry that is stopped for gc waits for no answer. */
+    const bool is_awaited = is_answered && !(core->world.gc_close.effects & WORLD_GC_STOPPED);
+    return monotime_add(holds->sent_at, is_awaited ? AGAIN_NS : KERNEL_HOLD_LIFE_NS / 4);
 }
 
 void holds_send(struct core *core, struct monotime now)

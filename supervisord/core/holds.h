@@ -5,7 +5,7 @@
  * These are connections to the addresses of a virtual router whose hand-over is in EMPTIES or
  * GIVES, at the ports of the registries that follow it. The goal is repeated, for the kernel ends
  * the delay a second after the last one. Each answer tells whether a client has not got yet what
- * was written for it.
+ * was written for it. Connections to a registry that is closed for gc wait in the same way.
  */
 #ifndef SUPERVISORD_HOLDS_H
 #define SUPERVISORD_HOLDS_H

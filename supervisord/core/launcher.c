@@ -6,10 +6,15 @@
 
 int launcher_ask(struct core *core, const struct wire_layout *layout, const void *goal)
 {
+    return launcher_ask_with(core, layout, goal, -1);
+}
+
+int launcher_ask_with(struct core *core, const struct wire_layout *layout, const void *goal, int fd)
+{
     struct channel_client *client = core->clients[WORLD_LAUNCHER];
 
     if (!core->has_begun || core->is_new[WORLD_LAUNCHER] || !client ||
-        !channel_client_is_ready(client) || channel_client_want(client, layout, goal) < 0)
+        !channel_client_is_ready(client) || channel_client_want_file(client, layout, goal, fd) < 0)
         return -ENOTCONN;
     return channel_client_end(client, true);
 }

@@ -13,6 +13,10 @@
  */
 int launcher_ask(struct core *core, const struct wire_layout *layout, const void *goal);
 
+/* The same with a descriptor, which stays the caller's. */
+int launcher_ask_with(struct core *core, const struct wire_layout *layout, const void *goal,
+                      int fd);
+
 /*
  * Have it read the files of a registry now. That is done, with all that follows, once the registry's
  * status has this serial or a greater one. -ENOTCONN: the launcher is away.

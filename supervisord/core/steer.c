@@ -89,7 +89,8 @@ static void follow_store(struct core *core, struct world_registry *registry,
                          struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const bool readonly = wants_readonly(core, name, verdict, now);
+    const bool is_for_gc = world_gc_is(&core->world.gc_close, name, WORLD_GC_READONLY);
+    const bool readonly = is_for_gc || wants_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
@@ -103,7 +104,7 @@ static void follow_store(struct core *core, struct world_registry *registry,
     if (registry->turned_pid == registry->status.pid)
         return; /* it has been told */
     gather_describe(gather, now, evidence, sizeof(evidence));
-    journal_add(&core->world, now, &entry, "restarted: %s", evidence);
+    journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : evidence);
     registry->turned_pid = registry->status.pid;
     registry->restart_serial++;
 }
@@ -164,6 +165,8 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .facts_awaited = !registry->facts_known && registry->facts_error[0] == '\0' &&
                          registry->status.captured_error[0] == '\0',
         .bundle_awaited = core->bundles && !registry->bundle.is_ready,
+        .is_closed =
+            world_gc_is(&core->world.gc_close, registry->settings.params.name, WORLD_GC_STOPPED),
         .is_told_to_stop = operator_stops(&core->world.operator, registry->settings.params.name),
         .ends_for_handover = router->handover.ends_here,
         .finishes = shares_find_finishing(&core->world, registry),
@@ -195,6 +198,9 @@ static void explain_run(const struct core *core, struct world_registry *registry
     const size_t bytes = sizeof(registry->why);
 
     switch (reason) {
+    case RUN_CLOSED:
+        snprintf(why, bytes, "closed for gc");
+        return;
     case RUN_TOLD_TO_STOP:
         snprintf(why, bytes, "stopped by uid %u; registry %s start ends it",
                  (unsigned)operator_registry(&core->world.operator, name)->uid, name);

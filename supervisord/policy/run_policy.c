@@ -29,6 +29,8 @@ static enum run_reason awaited(const struct run_policy_evidence *evidence)
 
 struct run_decision run_policy_judge(const struct run_policy_evidence *evidence)
 {
+    if (evidence->is_closed)
+        return (struct run_decision){false, RUN_CLOSED};
     if (evidence->is_told_to_stop)
         return (struct run_decision){false, RUN_TOLD_TO_STOP};
     if (evidence->ends_for_handover)

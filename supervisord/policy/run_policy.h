@@ -35,6 +35,7 @@ struct run_policy_evidence {
     bool finishes;        /* the node leaves, and has connections at the shared port */
     bool facts_awaited;   /* its own configuration is being read */
     bool bundle_awaited;  /* the nodes have not agreed yet on the files that it is to run with */
+    bool is_closed;       /* a collector of garbage relies on it that nothing runs */
     bool is_told_to_stop; /* by people, on this node */
     bool
         ends_for_handover; /* new connections wait: what is under way ends before the addresses go */
@@ -44,6 +45,7 @@ struct run_policy_evidence {
 
 /* Why it runs or does not; the first that holds. */
 enum run_reason {
+    RUN_CLOSED,
     RUN_TOLD_TO_STOP,
     RUN_HANDED_OVER,
     RUN_AS_FOUND,        /* no verdict yet: what was found running goes on */

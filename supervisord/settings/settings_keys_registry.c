@@ -43,6 +43,27 @@ static const struct key restart_keys[] = {
     {.name = NULL},
 };
 
+#define YEAR_NS (365 * 24 * NS_PER_HOUR)
+
+static const struct key gc_keys[] = {
+    {"every", KEY_DURATION(settings_gc, every_ns), KEY_RANGE(0, YEAR_NS), KEY_DEFAULT("0s"),
+     KEY_HELP("how often the Active node collects garbage; 0s: on command only")},
+    {"offset", KEY_DURATION(settings_gc, offset_ns), KEY_RANGE(0, YEAR_NS), KEY_DEFAULT("0s"),
+     KEY_HELP("shifts those times, which count from midnight UTC")},
+    {"untagged", KEY_DURATION(settings_gc, untagged_ns), KEY_RANGE(0, 10 * YEAR_NS),
+     KEY_DEFAULT("0s"), KEY_HELP("manifests without a tag for so long are deleted; 0s: never")},
+    {"grace", KEY_DURATION(settings_gc, grace_ns), KEY_RANGE(NS_PER_S, YEAR_NS), KEY_DEFAULT("2h"),
+     KEY_HELP("younger blobs stay, for their push may be under way")},
+    {"rate", KEY_INT(settings_gc, rate), KEY_RANGE(0, 100000), KEY_DEFAULT("500"),
+     KEY_HELP("requests a second to the storage while clients are served; 0: no limit")},
+    {"closed", KEY_DURATION(settings_gc, closed_ns), KEY_RANGE(NS_PER_S, NS_PER_MINUTE),
+     KEY_DEFAULT("2s"), KEY_HELP("how long the registry is closed at a time")},
+    {"settle", KEY_DURATION(settings_gc, settle_ns), KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE),
+     KEY_DEFAULT("30s"),
+     KEY_HELP("how long the storage may take to carry out a request that it did not answer")},
+    {.name = NULL},
+};
+
 const struct key settings_keys_registry[] = {
     {"name",
      KEY_TEXTUAL(KEY_KIND_NAME, settings_registry, params.name, 1,
@@ -95,6 +116,8 @@ const struct key settings_keys_registry[] = {
          "whether a restart starts the next one as soon as the port is free, while it drains")},
     {"restart", KEY_GROUP(settings_registry, params.restart, registry_restart, restart_keys),
      KEY_HELP("after a crash")},
+    {"gc", KEY_GROUP(settings_registry, gc, settings_gc, gc_keys),
+     KEY_HELP("the collection of garbage in its storage")},
     {"publish", KEY_ENUM(settings_registry, publish), KEY_CHOICES(publishes),
      KEY_DEFAULT("when-all-agree"),
      KEY_HELP("when changed files become the current bundle: by themselves once all nodes have "

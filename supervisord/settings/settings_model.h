@@ -12,6 +12,7 @@
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/settings/settings_breaker.h"
+#include "supervisord/settings/settings_gc.h"
 #include "supervisord/settings/settings_hooks.h"
 #include "supervisord/settings/settings_node.h"
 #include "supervisord/settings/settings_policy.h"
@@ -73,6 +74,7 @@ struct settings_registry {
     int64_t start_timeout_ns;
     unsigned publish;
     int64_t bundle_wait_ns;
+    struct settings_gc gc;
     uint16_t local_files_bytes;
     char local_files[REGISTRY_LIST_BYTES]; /* of this node alone: not in the bundle */
     uint16_t on_transition_bytes;

@@ -29,6 +29,7 @@ static const struct telling {
     [WORLD_EVENT_OPERATOR] = {"operator command" LOG_ID("an operator spoke"), "object"},
     [WORLD_EVENT_BREAKER] = {"circuit breaker", "storage"},
     [WORLD_EVENT_BUNDLE] = {"bundle", "registry"},
+    [WORLD_EVENT_GC] = {"garbage collection", "registry"},
     [WORLD_EVENT_SHARE] = {"shared port", "peer"},
 };
 

@@ -18,6 +18,7 @@
 #include "supervisord/world/maint_answer.h"
 #include "supervisord/world/saved_rules.h"
 #include "supervisord/world/world_bundle.h"
+#include "supervisord/world/world_gc.h"
 #include "supervisord/world/world_node.h"
 #include "supervisord/world/world_router.h"
 #include "supervisord/world/world_share.h"
@@ -52,6 +53,7 @@ struct world_registry {
     bool drifted; /* a peer's digest differs, or the running one differs from the files, for long */
     char drift[128]; /* from whom, in words */
     struct world_bundle bundle;
+    struct world_gc gc;
     struct agreement *agreement;      /* on its bundle, see supervisord/bundle */
     struct registry_hook_status hook; /* as a virtual router's */
     struct histogram ready;           /* from start to first successful probe */
@@ -112,6 +114,7 @@ struct world {
     struct world_share shares[SETTINGS_SHARES_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
+    struct world_gc_close gc_close;
     uint64_t probe_changes;
     size_t stray_count;
     struct vrrp_strays strays[8];

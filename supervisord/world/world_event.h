@@ -28,6 +28,7 @@ enum world_event_kind {
     WORLD_EVENT_BREAKER,  /* a storage peer was cut off, or let go */
     WORLD_EVENT_BUNDLE,   /* published, refused, not confirmed */
     WORLD_EVENT_SHARE,    /* a node takes part in a shared port, or no longer */
+    WORLD_EVENT_GC,       /* garbage was found, deleted, or left */
     WORLD_EVENT_KINDS,
 };
 

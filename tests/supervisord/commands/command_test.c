@@ -80,6 +80,7 @@ static void expect_same(const char *short_line, const char *line)
 static void test_words(void **state)
 {
     (void)state;
+    assert_int_equal(answer("show g"), WORLD_DONE);
     expect_same("show ro", "show routers");
     expect_same("sh rout", "show routers");
     expect_same("show reg", "show registries");
@@ -91,7 +92,7 @@ static void test_words(void **state)
            "write it out, for it changes something: registry\n");
     expect(
         "show", WORLD_USAGE,
-        "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, "
+        "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
         "processes, history, events, errors, config, env, version\n");
     expect("show rooters", WORLD_USAGE,
            "unknown command \"show rooters\", the nearest one is: show routers\n");
@@ -171,7 +172,7 @@ static void test_every_level(void **state)
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
-            "wait "
+            "wait show gc "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "clear counters clear failures reload bundle diff bundle publish bundle rollback bundle forget",
@@ -696,6 +697,8 @@ static const char *in_manual(const char *arguments)
         {"VROUTER [to NODE] --force REASON", " Ar VROUTER Oo Cm to Ar NODE Oc Fl -force Ar REASON"},
         {"[NODE] [--force]", " Op Ar NODE Op Fl -force"},
         {"[NODE] [FOR]", " Op Ar NODE Op Ar FOR"},
+        {"[NAME] [--dry-run] [--untagged AGE] [--readonly] [--stop]",
+         " Oo Ar NAME Oc Oo Fl -dry-run Oc Oo Fl -untagged Ar AGE Oc Oo Fl -readonly Oc Op Fl -stop"},
         {"on|off", " Cm on | off"},
         {"NAME GENERATION", " Ar NAME GENERATION"},
     };

@@ -168,6 +168,15 @@ MOVE(binary, (REGISTRY.bundle.binary[0] = 'e', REGISTRY.bundle.binary[1] = 0))
 MOVE(binary_differs, REGISTRY.bundle.other_binaries++)
 MOVE(returned, REGISTRY.bundle.differs = true;
      REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_RETURNED)
+MOVE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
+                                                     .stored.bytes = 900,
+                                                     .garbage.bytes = 300,
+                                                     .closed_ns = 2 * NS_PER_S},
+                                          .is_running = true,
+                                          .ends[GC_PHASE_FAILED] = 1,
+                                          .freed_bytes = 200,
+                                          .done_wall_ns = 1000 * NS_PER_S}))
+MOVE(closed, (fixture.world.gc_close = (struct world_gc_close){"registry", WORLD_GC_STOPPED, {0}}))
 MOVE(strangers, REGISTRY.bundle.strangers++)
 MOVE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_OTHER]++)
 MOVE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
@@ -373,6 +382,21 @@ static const struct {
      "regha_registry_binary_differs{registry=\"registry\"} 1"},
     {"regha_bundle_returned", move_returned, "regha_bundle_returned{registry=\"registry\"} 0",
      "regha_bundle_returned{registry=\"registry\"} 1"},
+    {"regha_gc_running", move_gc, "regha_gc_running{registry=\"registry\"} 0",
+     "regha_gc_running{registry=\"registry\"} 1"},
+    {"regha_gc_closed", move_closed, "regha_gc_closed{registry=\"registry\"} 0",
+     "regha_gc_closed{registry=\"registry\"} 1"},
+    {"regha_gc_stored_bytes", move_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
+    {"regha_gc_garbage_bytes", move_gc, NULL, "regha_gc_garbage_bytes{registry=\"registry\"} 300"},
+    {"regha_gc_longest_close_seconds", move_gc, NULL,
+     "regha_gc_longest_close_seconds{registry=\"registry\"} 2"},
+    {"regha_gc_collections_total", move_gc,
+     "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 0",
+     "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 1"},
+    {"regha_gc_freed_bytes_total", move_gc, "regha_gc_freed_bytes_total{registry=\"registry\"} 0",
+     "regha_gc_freed_bytes_total{registry=\"registry\"} 200"},
+    {"regha_gc_last_success_timestamp_seconds", move_gc, NULL,
+     "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
     {"regha_bundle_strangers", move_strangers, "regha_bundle_strangers{registry=\"registry\"} 0",
      "regha_bundle_strangers{registry=\"registry\"} 1"},
     {"regha_bundle_offers_total", move_offers,

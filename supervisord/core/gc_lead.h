@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * gc_lead - has a collector started on this node, by command or schedule, and serves it.
+ *
+ * The collector decides everything (gc/gc_collect.h). Its reports go into the world, and its orders to
+ * all nodes, with the bundle and the list of nodes of its start, so that a change of those ends it.
+ */
+#ifndef SUPERVISORD_CORE_GC_LEAD_H
+#define SUPERVISORD_CORE_GC_LEAD_H
+
+#include "supervisord/core/core_state.h"
+
+/* Also makes this node's gc_gate, so before the first goal is sent. */
+int gc_lead_new(struct core *core, struct err *err);
+void gc_lead_free(struct core *core); /* before the requests are freed */
+
+/* `job` has `settings`, `dry_run` and `readonly`. Returns 0, or a negative errno and the reason. */
+int gc_lead_start(struct core *core, struct world_registry *registry, struct gc_job job,
+                  struct monotime now, struct err *err);
+
+/* Refuse the collector's next order, unless that opens the nodes. */
+void gc_lead_stop(struct core *core);
+
+/* Each second: the schedule. */
+void gc_lead_tick(struct core *core, struct monotime now);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc_round.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A node that fails at the deadline of a close has so long to say why. */
+#define REASON_NS (200 * NS_PER_MS)
+
+/* Lives until its last answer, so that a late one never counts for the next order. */
+struct gc_round {
+    struct gc_round_asker *asker; /* NULL: it has its result */
+    size_t awaited;
+    char names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+};
+
+void gc_round_abandon(struct gc_round_asker *asker)
+{
+    if (asker->round)
+        asker->round->asker = NULL;
+    asker->round = NULL;
+}
+
+static void take_answer(void *owner, uint64_t node, const char *refusal)
+{
+    struct gc_round *round = owner;
+    struct gc_round_asker *asker = round->asker;
+    struct err err = {""};
+
+    round->awaited--;
+    if (refusal[0])
+        (void)err_set(&err, EAGAIN, "%s: %s", round->names[node], refusal);
+    if (asker && (refusal[0] || round->awaited == 0)) {
+        gc_round_abandon(asker);
+        asker->done(asker->owner, err.text);
+    }
+    if (round->awaited == 0)
+        free(round);
+}
+
+static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+{
+    struct err err = {""};
+
+    (void)now;
+    if (reply->result == -EOPNOTSUPP || reply->result == -EPROTONOSUPPORT)
+        (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
+    else if (reply->result < 0 && reply->result > INT16_MIN)
+        (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
+    else if (reply->result != WORLD_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
+        (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
+    else if (reply->result != WORLD_DONE)
+        (void)err_set(&err, EAGAIN, "it refuses");
+    take_answer(owner, reply->node, err.text);
+}
+
+static void ask_node(struct gc_round *round, struct requests *requests, size_t node,
+                     const struct gc_order *order, struct monotime now)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    const int length = wire_encode(&gc_message_order, order, bytes, sizeof(bytes));
+    const struct requests_question question = {
+        .node = node,
+        .type = REQUESTS_GC,
+        .body = bytes,
+        .body_bytes = (size_t)length,
+        .deadline = monotime_add(now, order->kind == GC_ORDER_CLOSE ? order->span_ns + REASON_NS
+                                                                    : GC_MESSAGE_ANSWER_NS),
+        .answered = handle_reply,
+        .owner = round,
+    };
+    const int failed = length < 0 ? length : requests_send(requests, &question);
+
+    if (failed < 0)
+        handle_reply(round, &(struct requests_reply){.node = node, .result = failed}, now);
+}
+
+void gc_round_start(struct gc_round_asker *asker, struct core *core, struct gc_gate *gate,
+                    const struct gc_order *order, struct monotime now)
+{
+    const struct world *world = &core->world;
+    struct gc_round *round = calloc(1, sizeof(*round));
+    size_t self = 0;
+
+    if (!round) {
+        asker->done(asker->owner, "out of memory");
+        return;
+    }
+    asker->round = round;
+    round->asker = asker;
+    round->awaited = 1; /* this node, which is asked last */
+    for (size_t at = 0; at < world->node_count; at++) {
+        const struct world_node *node = world->nodes[at];
+
+        memcpy(round->names[at], node->settings.name, sizeof(round->names[at]));
+        self = node->self ? at : self;
+        if (node->self || node->settings.witness)
+            continue;
+        round->awaited++;
+        ask_node(round, core->requests, at, order, now);
+    }
+    gc_gate_order(gate, order, (struct gc_gate_asker){take_answer, round, self}, now);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/world_gc.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+bool world_gc_is(const struct world_gc_close *close, const char *registry, unsigned effects)
+{
+    return (close->effects & effects) && strcmp(close->registry, registry) == 0;
+}
+
+static void write_count(FILE *out, const char *before, uint64_t count, const char *noun)
+{
+    fprintf(out, "%s%" PRIu64 " %s%s", before, count, noun, count == 1 ? "" : "s");
+}
+
+static void write_amount(FILE *out, const char *before, const struct gc_amount *amount)
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+    double size = (double)amount->bytes;
+    size_t unit = 0;
+
+    for (; size >= 1024; unit++)
+        size /= 1024;
+    fprintf(out, "%s%.*f %s", before, unit > 0, size, units[unit]);
+    write_count(out, " in ", amount->blobs, "blob");
+}
+
+static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
+{
+    const struct gc_amount *won = dry_run ? &report->garbage : &report->deleted;
+
+    write_amount(out, dry_run ? "would free " : "freed ", won);
+    if (won->manifests > 0)
+        write_count(out, " with ", won->manifests, "untagged manifest");
+    write_amount(out, ", of ", &report->stored);
+    if (report->closes > 0) {
+        write_count(out, "; ", report->closes, "close");
+        fprintf(out, " of at most %.1f s", (double)report->closed_ns / (double)NS_PER_S);
+    }
+    if (report->spared > 0)
+        write_count(out, "; kept for gc.grace: ", report->spared, "blob");
+    if (report->untagged > 0)
+        write_count(out, "; kept without a tag: ", report->untagged, "manifest");
+    if (report->is_versioned)
+        fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
+}
+
+static void write_words(FILE *out, const struct world_gc *gc)
+{
+    const struct gc_report *report = &gc->report;
+
+    if (report->phase == GC_PHASE_STARTING) {
+        fputs("the collector starts", out);
+    } else if (report->phase == GC_PHASE_MARKING) {
+        write_count(out, "marking: found ", report->stored.blobs, "blob");
+        write_count(out, ", read ", report->stored.manifests, "manifest");
+    } else if (report->phase == GC_PHASE_SWEEPING) {
+        write_amount(out, "to be freed: ", &report->garbage);
+        write_amount(out, "; so far ", &report->deleted);
+    } else if (report->phase == GC_PHASE_DONE) {
+        write_result(out, report, gc->dry_run);
+    } else if (report->phase == GC_PHASE_FAILED && report->has_deleted) {
+        write_amount(out, "ended after freeing at least ", &report->deleted);
+        fprintf(out, ": %s", report->reason);
+    } else if (report->phase == GC_PHASE_FAILED) {
+        fprintf(out, "nothing was deleted: %s", report->reason);
+    }
+}
+
+const char *world_gc_words(const struct world_gc *gc, char text[WORLD_GC_WORDS_BYTES])
+{
+    FILE *out = fmemopen(memset(text, 0, WORLD_GC_WORDS_BYTES), WORLD_GC_WORDS_BYTES - 1, "w");
+
+    if (out) {
+        write_words(out, gc);
+        fclose(out);
+    }
+    return text;
+}

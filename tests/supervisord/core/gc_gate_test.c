@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A node says that it is closed only while nothing of it can write, and a round only if all say so. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "supervisord/commands/command.h"
+#include "supervisord/core/gc_consent.h"
+#include "supervisord/core/gc_round.h"
+#include "supervisord/core/holds.h"
+#include "tests/supervisord/core_fixture.h"
+
+#define CLOSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
+#define WAITS  "(waits)"
+
+static struct core *const core = &core_fixture.core;
+static struct world *const world = &core_fixture.core.world;
+static struct world_registry *const registry = &core_fixture.world.registries[0];
+static struct gc_gate *gate;
+static struct gc_order order;
+static struct monotime now;
+static char said[ERR_TEXT_BYTES], folder[32], note[48];
+
+static void take_result(void *owner, const char *refusal)
+{
+    (void)owner;
+    snprintf(said, sizeof(said), "%s", refusal);
+    loop_stop(core->loop, 0);
+}
+
+static void take_answer(void *owner, uint64_t call, const char *refusal)
+{
+    (void)call;
+    take_result(owner, refusal);
+}
+
+static const char *give(enum gc_order_kind kind)
+{
+    order.kind = (uint8_t)kind;
+    take_result(NULL, WAITS);
+    gc_gate_order(gate, &order, (struct gc_gate_asker){take_answer, NULL, 0}, now);
+    return said;
+}
+
+static const char *step(int64_t span_ns)
+{
+    now = monotime_add(now, span_ns);
+    gc_gate_step(gate, now);
+    return said;
+}
+
+static int set_up(void **state)
+{
+    struct err err;
+
+    (void)state;
+    core_fixture_init();
+    world_fixture_init_well(&core_fixture.world);
+    *world = core_fixture.world.world;
+    command_name_results(world);
+    world->breakers = (struct breaker_view){.peer_count = 1};
+    core->has_begun = registry->settings.drains = registry->is_sent = registry->sent.run = true;
+    snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
+    snprintf(folder, sizeof(folder), "/tmp/regha-gate-XXXXXX");
+    assert_non_null(mkdtemp(folder));
+    snprintf(note, sizeof(note), "%s/gc-closed", folder);
+    assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
+    now = monotime_now();
+    gate = gc_gate_new(core, folder, now);
+    order = (struct gc_order){.token = 7, .span_ns = NS_PER_HOUR};
+    gc_consent_describe(world, registry, &order);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    gc_gate_free(gate);
+    loop_free(core->loop);
+    unlink(note);
+    rmdir(folder);
+    return 0;
+}
+
+/* Up to the step that would find it closed. */
+static void end_registry(void)
+{
+    assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
+    step(NS_PER_MS);
+    assert_int_equal(world->gc_close.effects, WORLD_GC_HELD);
+    core->holds = (struct holds){.status.held = true, .asked = now};
+    step(0);
+    step(100 * NS_PER_MS);
+    assert_int_equal(world->gc_close.effects, CLOSED);
+    registry->sent.run = false;
+    registry->status.state = REGISTRY_STOPPED;
+    registry->status.pid = registry->status.code = 0;
+    registry->status.cause = REGISTRY_CAUSE_ASKED;
+    registry->status.exits[REGISTRY_CAUSE_ASKED]++;
+    assert_string_equal(step(0), WAITS); /* that status may be an old one */
+    registry->status.read_serial = UINT32_MAX;
+}
+
+static const char *keep(void)
+{
+    for (give(GC_ORDER_KEEP); strcmp(said, WAITS) == 0;)
+        loop_run(core->loop);
+    return said;
+}
+
+#define WHILE(place, value, result, words)                                                         \
+    do {                                                                                           \
+        const __typeof__(place) former = place;                                                    \
+        place = value;                                                                             \
+        assert_non_null(strstr(result, words));                                                    \
+        place = former;                                                                            \
+    } while (0)
+#define REFUSES(place, value, words) WHILE(place, value, give(GC_ORDER_CLOSE), words)
+
+static void each_doubt_refuses(void **state)
+{
+    struct probe_state *probe = &core_fixture.world.probes.states[0];
+    struct world_registry other = *registry, *both[] = {registry, &other};
+
+    (void)state;
+    assert_string_equal(give(GC_ORDER_ASK), "");
+    probe->params.type = PROBE_TYPE_MINIO;
+    REFUSES(probe->health, PROBE_DOWN, "is down");
+    REFUSES(probe->healing_drives, 1, "healing");
+    REFUSES(world->breakers.in_doubt, true, "silent");
+    REFUSES(world->breakers.peers[0].is_refusing, true, "degraded");
+    REFUSES(world->has_no_key, true, "no cluster key");
+    REFUSES(world->nodes[2]->reachable, false, "n3 is not heard");
+    REFUSES(world->nodes[2]->settings.witness, true, "list of nodes");
+    REFUSES(world->processes[WORLD_LAUNCHER].connected, false, "is away");
+    REFUSES(world->routers[0]->handover.phase, HANDOVER_GIVES, "handed over");
+    REFUSES(order.bundle[0], 'x', "bundle");
+    REFUSES(order.registry[0], 'x', "not known");
+    REFUSES(registry->settings.drains, false, "draintimeout");
+    REFUSES(registry->status.draining_pid, 1, "former process");
+    registry->status.pid = 0;
+    REFUSES(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");
+    world->registries = both;
+    REFUSES(world->registry_count, 2, "same storage");
+    give(GC_ORDER_OPEN);
+    assert_string_equal(give(GC_ORDER_CLOSE), "that close is over");
+    assert_int_equal(world->gc_close.effects, 0);
+}
+
+static void closed_when_the_process_is_gone_and_until_the_deadline(void **state)
+{
+    struct kernel_hold_goal goal;
+
+    (void)state;
+    end_registry();
+    WHILE(registry->status.state, REGISTRY_STOPPING, step(0), WAITS);
+    WHILE(registry->status.draining_pid, 1, step(0), WAITS);
+    assert_string_equal(step(0), "");
+    holds_collect(world, &goal);
+    assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
+    REFUSES(order.token, 8, "earlier close");
+    WHILE(order.token, 8, give(GC_ORDER_KEEP), "not stayed closed");
+    WHILE(order.token, 8, give(GC_ORDER_OPEN), "");
+    assert_int_equal(world->gc_close.effects, CLOSED);
+    step(order.span_ns);
+    assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
+    step(NS_PER_MINUTE);
+    assert_int_equal(world->gc_close.effects, 0);
+}
+
+static void a_killed_registry_is_no_close(void **state)
+{
+    (void)state;
+    end_registry();
+    WHILE(registry->status.cause, REGISTRY_CAUSE_KILLED, step(0), "good order");
+}
+
+static void the_next_reghad_stays_closed(void **state)
+{
+    (void)state;
+    end_registry();
+    step(0);
+    WHILE(folder[strlen("/tmp/regha")], '/', keep(), "cannot be noted");
+    assert_string_equal(keep(), "");
+    gc_gate_free(gate);
+    world->gc_close = (struct world_gc_close){.effects = 0};
+    gate = gc_gate_new(core, folder, now);
+    step(order.span_ns - 1);
+    assert_int_equal(world->gc_close.effects, CLOSED);
+    assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
+    step(1);
+    assert_int_equal(world->gc_close.effects, WORLD_GC_HELD);
+}
+
+static void a_round_needs_every_node(void **state)
+{
+    static const struct {
+        int32_t result;
+        const char *words;
+    } rows[] = {{WORLD_DONE, ""},
+                {WORLD_FAILED, "n4: it refuses"},
+                {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
+                {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
+    struct gc_round_asker asker = {.done = take_result};
+
+    (void)state;
+    world->nodes[3]->settings.witness = false;
+    gc_consent_describe(world, registry, &order);
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+        take_result(NULL, WAITS);
+        gc_round_start(&asker, core, gate, &order, now);
+        core_fixture_reply(WORLD_DONE, "");
+        core_fixture_reply(WORLD_DONE, "");
+        assert_string_equal(said, WAITS);
+        core_fixture_reply(rows[at].result, "");
+        assert_string_equal(said, rows[at].words);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_doubt_refuses),
+        TEST(closed_when_the_process_is_gone_and_until_the_deadline),
+        TEST(a_killed_registry_is_no_close),
+        TEST(the_next_reghad_stays_closed),
+        TEST(a_round_needs_every_node),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
