@@ -8,6 +8,7 @@ all nodes read the same one, so a fault begins and ends on all of them at once.
 import http.client
 import http.server
 import pathlib
+import random
 import select
 import socket
 import sys
@@ -15,12 +16,13 @@ import sys
 MODE = pathlib.Path(sys.argv[2])
 PAGES = "/minio/health/"
 DATA = ("PUT", "POST", "DELETE")
-# What is answered, and to what: everything, writes, or the pages that only MinIO has.
+# What is answered, and to what: everything, one request in a hundred, writes, or the pages that only MinIO has.
 FAULTS = {
     "bucket": (404, "NoSuchBucket", "all"),
     "key": (403, "InvalidAccessKeyId", "all"),
     "signature": (403, "SignatureDoesNotMatch", "all"),
     "slow-down": (503, "SlowDown", "all"),
+    "flaky": (500, "InternalError", "some"),
     "full": (507, "XMinioStorageFull", "writes"),
     "pages": (403, "AccessDenied", "pages"),
 }
@@ -36,7 +38,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """The answer to this request, or None."""
         status, code, which = FAULTS.get(MODE.read_text(), (0, "", ""))
         is_page = self.path.startswith(PAGES)
-        meant = {"all": not is_page, "writes": self.command in DATA and not is_page, "pages": is_page, "": False}
+        meant = {"all": not is_page, "writes": self.command in DATA and not is_page, "pages": is_page, "": False,
+                 "some": not is_page and random.random() < 0.01}
         return (status, code) if meant[which] else None
 
     def answer(self, status, headers, body):

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Clients that push, reuse, mount, delete and pull, never try again, and remember each tag that was accepted."""
+import collections
+import hashlib
+import http.client
+import json
+import os
+import random
+import socket
+import threading
+import time
+
+from lab import VIP
+from machine import LabError
+
+IMAGE = "application/vnd.oci.image.manifest.v1+json"
+Image = collections.namedtuple("Image", "repository tag digest blobs")
+
+
+def digest_of(content):
+    return "sha256:" + hashlib.sha256(content).hexdigest()
+
+
+class Client:
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.images, self.deleted, self.failed = [], [], []
+        self.counts, self.longest_s = collections.Counter(), 0
+
+    def ask(self, method, path, statuses, body=None):
+        begun, connection = time.monotonic(), http.client.HTTPConnection(VIP, 5000)
+        with self.cluster.client.inside_network():
+            connection.sock = socket.socket()
+        try:
+            connection.sock.settimeout(60)
+            connection.sock.connect((VIP, 5000))
+            connection.request(method, path, body, {"Accept": IMAGE, "Content-Type": IMAGE if "/manifests/" in path else "application/octet-stream"})
+            answer = connection.getresponse()
+            answer.body = answer.read()
+        except (OSError, http.client.HTTPException) as error:
+            raise LabError(f"{method} {path[:40]}: {error!r}") from None
+        finally:
+            connection.close()
+            self.longest_s = max(self.longest_s, time.monotonic() - begun)
+        if answer.status not in statuses:
+            raise LabError(f"{method} {path[:40]}: {answer.status} {answer.body[:400]}")
+        return answer
+
+    def put_blob(self, repository, content, source=None):
+        if source and self.ask("HEAD", f"/v2/{repository}/blobs/{digest_of(content)}", (200, 404)).status == 200:
+            self.counts["reused"] += 1
+            return
+        mount = f"?mount={digest_of(content)}&from={source}" if source else ""
+        answer = self.ask("POST", f"/v2/{repository}/blobs/uploads/{mount}", (201, 202))
+        self.counts["mounted"] += answer.status == 201
+        if answer.status == 202:
+            self.ask("PUT", f"{answer.headers['Location']}&digest={digest_of(content)}", (201,), content)
+
+    def push(self, base=None, repository=None):
+        """A new configuration, and the layer of `base` or a new one."""
+        repository, tag = repository or f"gc/r{random.randrange(3)}", os.urandom(6).hex()
+        blobs = json.dumps({"tag": tag}).encode(), base.blobs[1] if base else os.urandom(2000)
+        self.put_blob(repository, blobs[1], base and base.repository)
+        self.put_blob(repository, blobs[0])
+        config, layer = ({"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest_of(blob), "size": len(blob)}
+                         for kind, blob in zip(("config.v1+json", "layer.v1.tar"), blobs))
+        manifest = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [layer]}).encode()
+        self.ask("PUT", f"/v2/{repository}/manifests/{tag}", (201,), manifest)
+        self.images.append(Image(repository, tag, digest_of(manifest), blobs))
+        self.counts["pushed"] += 1
+        return self.images[-1]
+
+    def pull(self, image):
+        for path, digest in ((f"manifests/{image.tag}", image.digest), *((f"blobs/{each}", each) for each in map(digest_of, image.blobs))):
+            if digest_of(self.ask("GET", f"/v2/{image.repository}/{path}", (200,)).body) != digest:
+                raise LabError(f"{image.repository}/{path} has other bytes")
+        self.counts["pulled"] += 1
+
+    def delete(self, image):
+        self.images.remove(image)
+        self.ask("DELETE", f"/v2/{image.repository}/manifests/{image.digest}", (202,))
+        self.deleted.append(image)
+        self.counts["deleted"] += 1
+
+    def revive(self):
+        """Build on a layer that is garbage. A close in the middle must refuse the manifest: see CAVEATS of regha-gc(8)."""
+        try:
+            self.push(random.choice(self.deleted[-20:]))
+            self.counts["pushed on garbage"] += 1
+        except LabError as error:
+            if "BLOB_UNKNOWN" not in str(error):
+                raise
+            self.counts["refused on garbage"] += 1
+
+    def work(self, stop):
+        while not stop.is_set():
+            try:
+                if self.deleted and random.random() < 0.2:
+                    self.revive()
+                self.push(random.choice(self.images) if self.images and random.random() < 0.5 else None)
+                for _ in range(3):
+                    self.pull(random.choice(self.images))
+                if len(self.images) > 10 and random.random() < 0.95:
+                    self.pull(image := random.choice(self.images))
+                    self.delete(image)
+            except LabError as error:
+                self.failed.append(str(error))
+                stop.wait(0.1)
+
+
+class Clients:
+    """They work within `with`."""
+
+    def __init__(self, cluster, count):
+        self.each = [Client(cluster) for _ in range(count)]
+
+    def __enter__(self):
+        self._stop = threading.Event()
+        self._threads = [threading.Thread(target=client.work, args=(self._stop,)) for client in self.each]
+        for thread in self._threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self._stop.set()
+        for thread in self._threads:
+            thread.join()
+
+    @property
+    def failed(self):
+        return [words for client in self.each for words in client.failed]
+
+    @property
+    def longest_s(self):
+        return max(client.longest_s for client in self.each)
+
+    def verify(self):
+        """Every tag that was accepted and not deleted pulls whole; only whole ones were deleted. Returns figures."""
+        counts = sum((client.counts for client in self.each), collections.Counter())
+        pulled = [client.pull(image) for client in self.each for image in client.images]
+        return f"all {len(pulled)} tags whole; " + ", ".join(f"{count} {what}" for what, count in sorted(counts.items()))

@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Collections beside clients, for tests/lab/long.
+
+--only load: a collection every 20 s, --repeat times. --only fault, --only flaky: each fault --repeat times.
+--only former: beside a node of commit 536d5bb. REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry.
+"""
+import collections
+import contextlib
+import random
+import shutil
+import sys
+import time
+
+import scenario
+import upgrade
+from gc_clients import Client, Clients
+from gc_test import SECONDS, Collected, collect, gc, is_offered, make_garbage, patiently, shown, wait_open
+from lab import say
+from machine import FOLDER, PYTHON, LabError, wait_for
+from scenario import require, spread
+
+EVERY_S = 20
+
+
+class Loaded(Collected):
+    gc = 'grace = "10s";'
+
+
+class Faulty(Collected):
+    gc = 'grace = "1s"; settle = "2s";'
+
+
+class Flaky(Faulty):
+    endpoint = "http://127.0.0.1:9100"
+
+    def _set_up(self):
+        super()._set_up()
+        shutil.copy(FOLDER / "faulty_store.py", self.shared)
+        (self.shared / "mode").write_text("flaky")
+        for node in self.nodes:
+            node.spawn(PYTHON, "/media/faulty_store.py", "9100", "/media/mode", log=node.log("store"))
+
+
+def collect_beside(clients, cluster, repeat, every_s):
+    """Returns how many collections went well, and figures."""
+    rows = []
+    collect(cluster.nodes[0])
+    for _ in range(8):
+        patiently("a first push", Client(cluster).push)
+    with clients:
+        begun = time.monotonic()
+        for number in range(1, repeat + 1):
+            time.sleep(max(1, begun + number * every_s - time.monotonic()))
+            node = random.choice(cluster.nodes)
+            status, text = gc(node)
+            say(f"{text}; clients: {len(clients.failed)} failed, longest {clients.longest_s:.1f} s")
+            rows += [shown(node)] if status in (0, 1) else []
+    done = sum(row["phase"] == "done" for row in rows)
+    closes = [1000 * row["longest_close_seconds"] for row in rows if row["closes"]] or [0]
+    return done, (f"{done} of {repeat} collections done, {sum(row['deleted_blobs'] for row in rows)} blobs, closed {spread(closes)}; "
+                  f"{len(clients.failed)} requests failed, longest {clients.longest_s:.1f} s; {clients.verify()}")
+
+
+def load(cluster, repeat):
+    clients = Clients(cluster, 2)
+    done, text = collect_beside(clients, cluster, repeat, EVERY_S)
+    require(done and not clients.failed and clients.longest_s <= 4, f"{text} {clients.failed[:3]}")
+    return text
+
+
+def flaky(cluster, repeat):
+    done, text = collect_beside(Clients(cluster, 1), cluster, repeat, 4)
+    require(done, text)
+    return text
+
+
+# Each fault begins, and ends when the collection has.
+
+@contextlib.contextmanager
+def kill_collector(cluster, leader):
+    with contextlib.suppress(LabError, ProcessLookupError):  # it has just ended
+        leader.kill("regha-gc")
+    yield
+
+
+@contextlib.contextmanager
+def kill_reghad(cluster, _):
+    random.choice(cluster.nodes).kill("reghad")
+    yield
+
+
+@contextlib.contextmanager
+def power_off(cluster, _):
+    """It is back at once, which is worst for a close."""
+    node = random.choice(cluster.nodes)
+    node.power_off()
+    cluster.forget_link(node)
+    node.power_on()
+    cluster.minio.start(node)
+    cluster.start([node])
+    yield
+    cluster.wait_whole()
+
+
+@contextlib.contextmanager
+def partition(cluster, _):
+    cluster.partition(*random.sample(cluster.names, random.choice((1, 2))))
+    time.sleep(random.uniform(1, 4))
+    cluster.heal()
+    yield
+    cluster.wait_whole()
+
+
+def strike(cluster, client, fault):
+    """At a random moment, mostly while blobs are deleted. Returns when that was; None: the collection had ended."""
+    enough = len(client.deleted) + 4
+    wait_for("more garbage", lambda: len(client.deleted) >= enough, SECONDS)
+    leader = random.choice(cluster.nodes)
+    is_deleting = (leader.disk / "state/regha/gc-closed").exists
+    command = leader.spawn("/usr/local/sbin/reghactl", "-t", "60s", "gc", log=leader.log("gc"))
+    moment = time.monotonic() + random.choice((random.uniform(0.1, 1), SECONDS, SECONDS))
+    wait_for("the moment", lambda: is_deleting() or time.monotonic() > moment or command.poll() is not None, 2 * SECONDS, every=0.005)
+    time.sleep(random.uniform(0, 0.05))
+    if command.poll() is not None:
+        return None
+    when = "while deleting" if is_deleting() else "at other times"
+    with fault(cluster, leader):
+        command.wait(2 * SECONDS)
+    wait_open(cluster)
+    say(f"{fault.__name__} {when}: {leader.log_text('gc').splitlines()[-1:]}")
+    return when
+
+
+def with_fault(fault):
+    def part(cluster, repeat):
+        with Clients(cluster, 1) as clients:
+            hits = collections.Counter(wait_for("a collection", lambda: strike(cluster, clients.each[0], fault), 2 * SECONDS, every=1) for _ in range(repeat))
+        collect(cluster.nodes[0])
+        wait_open(cluster)
+        return f"{', '.join(f'{count} {when}' for when, count in hits.items())}; all opened; {clients.verify()}"
+    return f"gc/fault {fault.__name__}", part
+
+
+def former(cluster, _):
+    client, gone = make_garbage(cluster)
+    shutil.copytree(upgrade.build("536d5bb") / "bin", cluster.shared / "former")
+    upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
+    wait_for("the refusal", lambda: "n4: its version" in gc(cluster.nodes[0])[1], SECONDS, every=1)
+    require(is_offered(client, gone), "the layer is gone")
+    return shown(cluster.nodes[0])["text"]
+
+
+if __name__ == "__main__":
+    scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former),
+                                  *map(with_fault, (kill_collector, kill_reghad, power_off, partition))],
+                  make=Loaded if "load" in sys.argv else Flaky if "flaky" in sys.argv else Faulty)

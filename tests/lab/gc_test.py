@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""reghactl gc on four nodes with a real MinIO. REGHA_LAB_MODE=active-standby tries the other mode. gc_more.py measures."""
+import os
+
+import registry
+import scenario
+from cluster import Cluster
+from gc_clients import Client, digest_of
+from machine import LabError, wait_for
+from scenario import require
+
+SECONDS = 150
+
+
+class Collected(Cluster):
+    """The registries have a cache, which would go on to offer a deleted blob."""
+    mode, endpoint = os.environ.get("REGHA_LAB_MODE", "active-active"), "http://127.0.0.1:9000"
+    gc = 'grace = "1s"; closed = "8s"; settle = "1s";'  # a close that is long enough on a busy machine
+
+    def configure(self, more=""):
+        super().configure(registry_extra=f'mode = "{self.mode}"; gc = {{ {self.gc} {more} }}; ')
+        text = registry.configuration(self.endpoint).replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
+        self.write(registry.PATH, text, 0o640, "docker-registry")
+
+    def start_and_wait(self):
+        """An upload to a MinIO that has not found all its drives yet may hang for a minute."""
+        self.wait_whole()
+        return super().start_and_wait()
+
+    def reload(self, more=""):
+        self.configure(more)
+        for node in self.nodes:
+            node.ctl("reload")
+
+
+def shown(node):
+    return node.ctl_json("show", "gc")[0]
+
+
+def gc(node, *words):
+    done = node.ctl("-t", "60s", "gc", *words, check=False, seconds=300)
+    return done.returncode, (done.stdout + done.stderr).strip()
+
+
+def patiently(what, action):
+    """A cluster that has just started, or is short of processors, may rightly refuse for a while."""
+    errors = []
+
+    def attempt():
+        try:
+            return [action()]
+        except LabError as error:
+            return errors.append(error)
+    try:
+        return wait_for(what, attempt, SECONDS, every=0.3)[0]
+    except LabError as error:
+        raise LabError(f"{error}: {errors[-1]}") from None
+
+
+def collect(node, *words):
+    def once():
+        status, text = gc(node, *words)
+        require(status == 0, text)
+        return text
+    return patiently("a collection", once)
+
+
+def wait_open(cluster):
+    patiently("all nodes to be open", lambda: require(not any(shown(node)["closed"] for node in cluster.nodes), "one is closed"))
+    patiently("uploads to be taken", lambda: Client(cluster).ask("POST", "/v2/gc/r0/blobs/uploads/", (202,)))
+
+
+def make_garbage(cluster):
+    """A client with one image, and the one that it has deleted."""
+    client, node = Client(cluster), cluster.nodes[0]
+    _, gone = (patiently("a push", client.push) for _ in range(2))
+    client.pull(gone)
+    client.delete(gone)
+    wait_for("the grace to end", lambda: collect(node, "--dry-run") and shown(node)["spared_blobs"] == 0, SECONDS, every=0.3)
+    require(shown(node)["garbage_blobs"] >= 3 and is_offered(client, gone), f"after a dry run: {shown(node)}")
+    return client, gone
+
+
+def is_offered(client, image):
+    return client.ask("HEAD", f"/v2/{image.repository}/blobs/{digest_of(image.blobs[1])}", (200, 404)).status == 200
+
+
+def is_swept(cluster, client, gone):
+    wait_open(cluster)
+    patiently("the deleted layer to be unknown", lambda: require(not is_offered(client, gone), "it is offered"))
+    patiently("a push", lambda: client.push(gone, gone.repository))
+    for image in client.images:
+        patiently("a pull", lambda: client.pull(image))
+
+
+def by_command(*words):
+    def part(cluster, _):
+        client, gone = make_garbage(cluster)
+        node, before = cluster.nodes[2], {each.registry_pid() for each in cluster.nodes} - {None}
+        text = collect(node, *words)
+        require(not before & {each.registry_pid() for each in cluster.nodes}, "a registry has run through the close")
+        require(text in node.ctl("show", "history", "60").stdout, f"the history lacks: {text}")
+        require(node.metric("regha_gc_freed_bytes_total") > 2000, "the metrics have not counted it")
+        is_swept(cluster, client, gone)
+        return text
+    return part
+
+
+def by_schedule(cluster, _):
+    client, gone = make_garbage(cluster)
+    freed = lambda: sum(node.metric("regha_gc_freed_bytes_total") for node in cluster.nodes)
+    before = freed()
+    cluster.reload('every = "2s";')
+    wait_for("a collection by the schedule", lambda: freed() > before, SECONDS, every=0.3)
+    cluster.reload()
+    is_swept(cluster, client, gone)
+
+
+def refused(cluster, _):
+    client, gone = make_garbage(cluster)
+    node = cluster.primary()
+    for words in (("--untagged",), ("--untagged", "0s"), ("--dryrun",), ("nothing",), ("--stop", "--dry-run")):
+        require(gc(node, *words)[0] == 2, f"gc {words} is taken")
+    cluster.reload("rate = 2;")
+    command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
+    wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
+    gc(node, "--stop")
+    require(command.wait(SECONDS) != 0, "gc --stop has not ended it")
+    away = next(each for each in cluster.nodes if each is not node)
+    away.stop(60)
+    status, text = gc(node)
+    require(status != 0 and text.startswith("nothing was deleted"), text)
+    patiently("the layer", lambda: require(is_offered(client, gone), "it is gone"))
+    return f"{node.log_text('gc').strip()} | {text}"
+
+
+if __name__ == "__main__":
+    scenario.main([("gc/online", by_command()), ("gc/read-only", by_command("--readonly")), ("gc/schedule", by_schedule),
+                   ("gc/refused", refused)], make=Collected)
