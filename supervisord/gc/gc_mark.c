@@ -142,8 +142,10 @@ static int take_object(struct gc_mark *mark, const struct gc_store_entry *entry)
     struct gc_link *link = link_of(mark, entry->key, blob);
     if (!link)
         return no_memory(mark);
-    blob->is_fresh |= restamp(mark, link, entry) && mark->is_update;
-    blob->is_manifest |= key.kind == GC_KEY_REVISION;
+    blob->is_fresh |= restamp(mark, link, entry) && mark->update > 0;
+    link->is_revision = key.kind == GC_KEY_REVISION;
+    link->update = mark->update;
+    blob->is_manifest |= link->is_revision;
     return 0;
 }
 
@@ -160,9 +162,11 @@ static int take_folder(struct gc_mark *mark, const char *above, const char *key)
         return 0;
     if (strstr(above, "/" GC_KEY_REVISIONS)) {
         snprintf(link_key, sizeof(link_key), "%slink", key);
-        const struct gc_link *link = find_link(mark, link_key);
-        return link && link->stamp != 0 ? 0
-                                        : gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", key);
+        struct gc_link *link = find_link(mark, link_key);
+        if (!link || link->stamp == 0)
+            return gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", key);
+        link->update = mark->update;
+        return 0;
     }
     if (strcmp(name, GC_KEY_MANIFESTS) == 0)
         return gc_store_add(mark->store, GC_STORE_FOLDERS, NULL, "%s" GC_KEY_REVISIONS, above);
@@ -305,12 +309,41 @@ static int list_homes(struct gc_mark *mark, const struct gc_blob *manifest, void
     return 0;
 }
 
+static int handle_unlisted(void *owner, const struct gc_store_request *request, const char *bytes,
+                           size_t length_bytes)
+{
+    const struct gc_mark *mark = owner;
+    struct gc_link *link = request->about;
+
+    (void)length_bytes;
+    if (bytes && mark->is_closed)
+        return err_set(mark->store->err, EBADMSG, "the store's list is not whole: it lacks %.200s",
+                       link->key);
+    if (!bytes)
+        link->stamp = 0;
+    return 0;
+}
+
+/* A list that lacks a known manifest may lack a new one, too, unless a client has deleted that. */
+static int check_unlisted(struct gc_mark *mark)
+{
+    int failed = 0;
+
+    for (const struct gc_blob *blob = mark->blobs; blob; blob = blob->next)
+        for (struct gc_link *link = blob->links; link && failed == 0; link = link->next)
+            if (link->is_revision && link->stamp != 0 && link->update != mark->update)
+                failed = gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key);
+    return failed < 0 ? failed
+                      : gc_store_run(mark->store,
+                                     &(struct gc_store_handlers){mark, NULL, handle_unlisted});
+}
+
 int gc_mark_update(struct gc_mark *mark, bool is_closed)
 {
     void *queued = NULL;
     int failed = gc_store_add(mark->store, GC_STORE_FOLDERS, NULL, GC_KEY_REPOSITORIES);
 
-    mark->is_update = true;
+    mark->update++;
     mark->is_closed = is_closed;
     mark->newest = NULL;
     mark->newest_ns = 0;
@@ -320,6 +353,8 @@ int gc_mark_update(struct gc_mark *mark, bool is_closed)
     tdestroy(queued, leave_to_arena);
     if (failed == 0)
         failed = run_lists(mark);
+    if (failed == 0)
+        failed = check_unlisted(mark);
     return failed < 0 ? failed : read_manifests(mark);
 }
 

@@ -17,7 +17,9 @@ struct gc_link {
     const char *key;
     struct gc_link *next; /* of the same blob */
     uint64_t stamp;       /* of its time and version, as listed last; 0: deleted */
-    bool is_read;         /* of a tag: since it has that stamp */
+    uint32_t update;      /* that listed it last */
+    bool is_revision;
+    bool is_read; /* of a tag: since it has that stamp */
 };
 
 /* All zero but `store` to begin with. */
@@ -27,7 +29,8 @@ struct gc_mark {
     struct gc_blob *blobs;
     void *blob_tree, *link_tree; /* tsearch(3) */
     uint64_t blob_count, link_count, manifest_count;
-    bool is_update, is_closed;
+    uint32_t update; /* their number so far */
+    bool is_closed;
     /* The link of a manifest or tag that was written last, of those that the last update found new. */
     const char *newest;
     int64_t newest_ns;

@@ -249,6 +249,13 @@ class InBucket(Either, unittest.TestCase):
             self.store.garble = lambda page: re.sub(pattern, other, page, count=1)
             self.refuses("not whole")
 
+    def test_a_list_is_short_and_does_not_say_so(self):
+        self.refuses("it lacks", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
+
+    def test_a_client_deletes_after_marking(self):
+        self.deletes(self.garbage, on={"close": lambda: self.store.remove(revision(self.image)),
+                                       "open": lambda: self.store.put(revision(self.image), "")})
+
     def test_a_failure_that_passes(self):
         self.store.fault = lambda *asked: error(503, "SlowDown") if self.store.asked.count(asked) == 1 else None
         self.deletes(self.garbage)
