@@ -316,7 +316,9 @@ static int take_over(struct bucket *bucket)
                        "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
                        holder, (long long)left_s);
     snprintf(condition, sizeof(condition), "If-Match: %s", http->etag);
-    return put_lock(bucket, condition);
+    const int failed = put_lock(bucket, condition);
+    /* After a partition MinIO may answer a write of the lock with "no such key", again and again. */
+    return failed < 0 && gc_http_is_missing(http) ? put_lock(bucket, IF_ABSENT) : failed;
 }
 
 static int expect_refusal(struct bucket *bucket, const char *condition)

@@ -260,6 +260,14 @@ class InBucket(Either, unittest.TestCase):
         self.store.fault = lambda *asked: error(503, "SlowDown") if self.store.asked.count(asked) == 1 else None
         self.deletes(self.garbage)
 
+    def test_a_lock_that_only_reads_find(self):
+        def lose(*asked):
+            if asked == ("PUT", LOCK) and self.store.asked.count(asked) == 1:
+                return self.store.remove(LOCK) or error(404, "NoSuchKey")
+        self.store.put(LOCK, "0 0123456789abcdef n2\n")
+        self.store.fault = lose
+        self.deletes(self.garbage)
+
     def test_no_working_lock(self):
         for self.store.ignored in ("If-None-Match", "If-Match"):
             self.refuses(f"ignores {self.store.ignored}")
