@@ -80,7 +80,7 @@ def test_destroy():
     def connect():
         try:
             return socket.create_connection((PEER, PORT), timeout=5)
-        except ConnectionRefusedError:
+        except (ConnectionRefusedError, ConnectionResetError):  # the cut may begin within the handshake
             return None
 
     def is_reset():
