@@ -287,7 +287,7 @@ def an_upgrade_loses_no_request(cluster):
     # An Active is resumed within three adverts only, and a busy host takes longer to start a unit.
     began, ended = (int(last.show("regha-vrrp", f"Active{word}TimestampMonotonic")) for word in ("Enter", "Exit"))
     away_ms, stayed = (began - ended) // 1000, holder(cluster) is last
-    expect(stayed or away_ms > 100, f"the address moved, though regha-vrrp was back after {away_ms} ms")
+    expect(stayed or away_ms > 150, f"the address moved, though regha-vrrp was back after {away_ms} ms")
     told += f"; regha-vrrp was back after {away_ms} ms, and the address {'stayed' if stayed else 'moved'}"
     cluster.notes.append(told)
 

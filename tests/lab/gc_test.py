@@ -11,15 +11,16 @@ from machine import LabError, wait_for
 from scenario import require
 
 SECONDS = 150
+os.environ.setdefault("REGHA_LAB_MODE", "active-active")
 
 
 class Collected(Cluster):
     """The registries have a cache, which would go on to offer a deleted blob."""
-    mode, endpoint = os.environ.get("REGHA_LAB_MODE", "active-active"), "http://127.0.0.1:9000"
+    endpoint = "http://127.0.0.1:9000"
     gc = 'grace = "1s"; closed = "8s"; settle = "1s";'  # a close that is long enough on a busy machine
 
     def configure(self, more=""):
-        super().configure(registry_extra=f'mode = "{self.mode}"; gc = {{ {self.gc} {more} }}; ')
+        super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ')
         text = registry.configuration(self.endpoint).replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
         self.write(registry.PATH, text, 0o640, "docker-registry")
 
