@@ -89,11 +89,13 @@ def life(cluster, _):
         for act in (leave_and_join, restart, flush, kill, new_bundle):
             holder = cluster.wait_primary()
             wait_for(f"a pull from {holder.name}", lambda: pullers.at(holder), 60, every=0.1)
+            begun = time.monotonic()
             act(cluster, holder)
             pullers.wait_ended(pullers.receiving())
             wait_states(cluster.nodes)
             cut = [pull for pull in pullers.pulls if pull.end not in ("", "ok")]
             require(not cut, f"{act.__name__}: {cut[:4]}")
+            say(f"{act.__name__}: {time.monotonic() - begun:.0f} s")
     return f"{len(pullers.pulls)} pulls, none cut"
 
 
