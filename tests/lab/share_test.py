@@ -142,8 +142,11 @@ def no_listener(cluster, _):
 
 
 def drained(cluster, _):
+    """It waits for a client that is slow, and not for one that is gone."""
     node = cluster.node("n2")
-    pull = connect(cluster.client, ["n2"], 1)[0]
+    pull, gone = connect(cluster.client, ["n2"], 1)
+    at_switch(cluster, f"oifname client ip6 nexthdr tcp tcp dport {gone.socket.getsockname()[1]} drop")
+    gone.socket.sendall(b"!")
     pull.socket.sendall(b"!")
     drain = node.spawn("reghactl", "drain")
     wait_states(cluster.nodes, n2="rests")
@@ -153,7 +156,8 @@ def drained(cluster, _):
     require(drain.poll() is None, "drain did not wait for the connection")
     require(pull.read(20_000_000) is None, "the connection was cut")
     pull.socket.close()
-    require(drain.wait(30) == 0, "drain failed")
+    require(drain.wait(60) == 0, "drain failed")
+    cluster.heal()
     node.ctl("ready")
     wait_states(cluster.nodes)
 

@@ -20,6 +20,8 @@
 /* Linux sends at most two challenge ACKs a second; and the next holder may take seconds to come. */
 #define CHALLENGE_AGAIN_NS (600 * NS_PER_MS)
 #define CHALLENGE_ROUNDS   10
+/* A client that has not answered so often, for six seconds at least, is not waited for. */
+#define GONE_TRIES 5
 
 static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
 
@@ -180,7 +182,9 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_share *share = owner;
 
-    for (size_t at = 0; at < share->count && socket->unsent_bytes > 0; at++)
+    if (socket->unsent_bytes == 0 || socket->unanswered >= GONE_TRIES)
+        return;
+    for (size_t at = 0; at < share->count; at++)
         share->ports[at].status.unsent +=
             kernel_share_goal_has(&share->places[at].goal, &socket->local, socket->local_port);
 }

@@ -58,6 +58,7 @@ static void handle_socket(const struct exchange *exchange, const struct inet_dia
         .local = read_address(listed->idiag_family, listed->id.idiag_src),
         .remote = read_address(listed->idiag_family, listed->id.idiag_dst),
         .unsent_bytes = listed->idiag_wqueue,
+        .unanswered = listed->idiag_retrans,
         .remote_port = ntohs(listed->id.idiag_dport),
         .local_port = ntohs(listed->id.idiag_sport),
         .user = listed->idiag_uid,

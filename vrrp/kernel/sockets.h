@@ -21,6 +21,7 @@ struct kernel_socket {
     uint16_t remote_port;
     uint16_t local_port;
     uint32_t unsent_bytes; /* written, and not acknowledged; the end of the stream counts as one */
+    uint8_t unanswered;    /* retransmissions or window probes in a row */
     uid_t user;
     uint8_t family;             /* the socket's */
     struct inet_diag_sockid id; /* its name */
