@@ -9,7 +9,7 @@
 
 #define WORLD_GC_WORDS_BYTES 512
 
-/* Of one registry. */
+/* Garbage collections of one registry: the current one, totals and the schedule. */
 struct world_gc {
     struct gc_report report; /* of the one that runs, or the last one */
     bool is_running, dry_run;
