@@ -2,12 +2,11 @@
 /*
  * What the kernel alone takes to add many addresses: the least that announce_scale.py can see.
  *
- *   address_floor INTERFACE COUNT [ROUNDS]
+ *   address_floor INTERFACE COUNT
  *
  * Adds 10.10.0.1/32 and so on as regha-net does, in batches of 32, and does nothing else: nobody
  * listens, nothing is announced. Prints the milliseconds from the first batch's answers to the
- * last one's, and removes them again. With ROUNDS it renews them all so many times in between, and
- * prints the milliseconds of processor time of one round instead: the floor of address_scale.py.
+ * last one's, and removes them again.
  */
 #include <arpa/inet.h>
 #include <linux/if_addr.h>
@@ -30,11 +29,11 @@ struct floor {
     unsigned index; /* of the interface */
 };
 
-static double now_ms(clockid_t clock)
+static double now_ms(void)
 {
     struct timespec now;
 
-    clock_gettime(clock, &now);
+    clock_gettime(CLOCK_MONOTONIC, &now);
     return 1e3 * (double)now.tv_sec + 1e-6 * (double)now.tv_nsec;
 }
 
@@ -101,35 +100,22 @@ static double ask_all(const struct floor *floor, unsigned short type, unsigned c
         if (ask(floor, type, at, count - at < BATCH ? count - at : BATCH) < 0)
             return -1;
         if (at == 0)
-            first = now_ms(CLOCK_MONOTONIC);
+            first = now_ms();
     }
-    return now_ms(CLOCK_MONOTONIC) - first;
-}
-
-static double renew_all(const struct floor *floor, unsigned count, unsigned rounds)
-{
-    const double before = now_ms(CLOCK_PROCESS_CPUTIME_ID);
-
-    for (unsigned round = 0; round < rounds; round++)
-        if (ask_all(floor, RTM_NEWADDR, count) < 0)
-            return -1;
-    return (now_ms(CLOCK_PROCESS_CPUTIME_ID) - before) / rounds;
+    return now_ms() - first;
 }
 
 int main(int argc, char **argv)
 {
     struct floor floor = {.fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)};
-    const unsigned count = argc >= 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
-    const unsigned rounds = argc == 4 ? (unsigned)strtoul(argv[3], NULL, 10) : 0;
+    const unsigned count = argc == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
 
-    floor.index = argc >= 3 ? if_nametoindex(argv[1]) : 0;
+    floor.index = argc == 3 ? if_nametoindex(argv[1]) : 0;
     if (floor.fd < 0 || floor.index == 0 || count == 0) {
-        fputs("usage: address_floor INTERFACE COUNT [ROUNDS]\n", stderr);
+        fputs("usage: address_floor INTERFACE COUNT\n", stderr);
         return EXIT_FAILURE;
     }
-    double took = ask_all(&floor, RTM_NEWADDR, count);
-    if (took >= 0 && rounds > 0)
-        took = renew_all(&floor, count, rounds);
+    const double took = ask_all(&floor, RTM_NEWADDR, count);
     if (took < 0 || ask_all(&floor, RTM_DELADDR, count) < 0) {
         perror("address_floor");
         return EXIT_FAILURE;

@@ -5,14 +5,12 @@
   address_scale.py [--seconds N]
 
 20 addresses to a virtual router. Prints seconds, and percent of a core at rest; never judges. REGHA_BUILD names
-another build to measure. The floor of rest is what address_floor.c spends on as many renewals of lifetimes: for each
-of them the kernel walks the interface's list of addresses.
+another build to measure.
 """
 from __future__ import annotations
 
 import argparse
 import pathlib
-import subprocess
 import sys
 import time
 
@@ -26,7 +24,6 @@ CONFIG = "/etc/regha/regha.conf"
 OF_ONE = 20  # addresses of a virtual router
 COUNTS = (510, 2550, 5100)
 PATIENCE_S = 120
-RENEWAL_S = 3  # KERNEL_RECONCILE_GUARDED_RENEW_NS; most renewals come a little earlier
 
 
 def configuration(count: int) -> str:
@@ -58,13 +55,6 @@ def spent(begun: float) -> float:
     return time.monotonic() - begun
 
 
-def floor(cluster: One, count: int) -> float:
-    """Percent of a core."""
-    program = cluster.work / "address_floor"
-    subprocess.run(["cc", "-O2", "-D_GNU_SOURCE", "-o", program, pathlib.Path(__file__).with_name("address_floor.c")], check=True)
-    return float(cluster.client.run(program, "eth0", count, 5, seconds=PATIENCE_S).stdout) / 10 / RENEWAL_S
-
-
 def rest(node: Node, seconds: int) -> str:
     samplers = [Sampler([node.pid_of(name)]) for name in DAEMONS]
     begun, before = time.monotonic(), [sampler.cpu_s() for sampler in samplers]
@@ -76,7 +66,6 @@ def rest(node: Node, seconds: int) -> str:
 def measure(count: int, seconds: int) -> str:
     with One(count) as cluster:
         node = cluster.nodes[0]
-        least = floor(cluster, count)
         begun = time.monotonic()
         node.run("/usr/local/sbin/reghad", "-t")
         tested, begun = spent(begun), time.monotonic()
@@ -87,12 +76,12 @@ def measure(count: int, seconds: int) -> str:
         reloaded = spent(begun)
         rest(node, 6)  # the announcements of a new Active end
         return (f"{count:5} addresses: -t {tested:.2f} s, held after {started:.1f} s, reload {reloaded:.2f} s, "
-                f"at rest {rest(node, seconds)}, the kernel's floor {least:.1f} %")
+                f"at rest {rest(node, seconds)}")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("--seconds", type=int, default=15, help="of rest")
+    parser.add_argument("--seconds", type=int, default=30, help="of rest; 5,100 addresses are renewed each 15 s")
     options = parser.parse_args()
     for count in COUNTS:
         print(measure(count, options.seconds), flush=True)

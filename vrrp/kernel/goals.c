@@ -219,9 +219,11 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
     if (goals->wanting != peer)
         return;
     goals->wanting = NULL;
-    log_warning(
-        "regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
-        (long long)(KERNEL_RECONCILE_ORPHAN_NS / NS_PER_S + KERNEL_RECONCILE_GUARDED_VALID_S));
+    const uint32_t stretch =
+        kernel_reconcile_stretch(kernel_addresses_state(goals->addresses)->wanted.want_count);
+    log_warning("regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
+                (long long)(KERNEL_RECONCILE_ORPHAN_NS / NS_PER_S +
+                            KERNEL_RECONCILE_GUARDED_VALID_S * stretch));
     kernel_addresses_orphaned(goals->addresses, now);
 }
 

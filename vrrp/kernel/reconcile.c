@@ -41,8 +41,9 @@ static bool is_guarded(const struct kernel_reconcile *reconcile, uint32_t want)
 
 static uint32_t valid_s(const struct kernel_reconcile *reconcile, uint32_t want)
 {
-    return is_guarded(reconcile, want) ? KERNEL_RECONCILE_GUARDED_VALID_S
-                                       : KERNEL_RECONCILE_VALID_S;
+    return is_guarded(reconcile, want)
+               ? KERNEL_RECONCILE_GUARDED_VALID_S * kernel_reconcile_stretch(reconcile->want_count)
+               : KERNEL_RECONCILE_VALID_S;
 }
 
 static void change(struct output *output, enum kernel_change_kind kind,
@@ -189,8 +190,9 @@ static void reconcile_gone(struct kernel_reconcile *reconcile, uint32_t ordinal,
 
 static int64_t period_ns(const struct kernel_reconcile *reconcile, uint32_t want)
 {
-    return is_guarded(reconcile, want) ? KERNEL_RECONCILE_GUARDED_RENEW_NS
-                                       : KERNEL_RECONCILE_RENEW_NS;
+    return is_guarded(reconcile, want)
+               ? KERNEL_RECONCILE_GUARDED_RENEW_NS * kernel_reconcile_stretch(reconcile->want_count)
+               : KERNEL_RECONCILE_RENEW_NS;
 }
 
 static int64_t slot_ns(const struct kernel_reconcile *reconcile, uint32_t want)

@@ -34,6 +34,15 @@
 #define KERNEL_RECONCILE_GUARDED_RENEW_NS (3 * NS_PER_S)
 #define KERNEL_RECONCILE_ORPHAN_NS        (3 * NS_PER_S)
 
+/*
+ * The factor for a guarded lifetime and its renewals. The kernel walks all addresses of an interface to
+ * renew one, so with a fixed period rest would cost the square of their number.
+ */
+static inline uint32_t kernel_reconcile_stretch(size_t want_count)
+{
+    return 1 + (uint32_t)(want_count / 1024);
+}
+
 #define KERNEL_RECONCILE_ADDS     20 /* per second, of one address */
 #define KERNEL_RECONCILE_NO_WANT  UINT32_MAX
 #define KERNEL_RECONCILE_RETRY_NS (100 * NS_PER_MS)

@@ -359,6 +359,11 @@ char *kernel_rules_grace(const struct kernel_wanted *wanted, const struct kernel
     return kernel_text_end(&text);
 }
 
+static uint32_t valid_s(const struct kernel_wanted *wanted)
+{
+    return KERNEL_RULES_VALID_S * kernel_reconcile_stretch(wanted->want_count);
+}
+
 char *kernel_rules_refresh(const struct kernel_wanted *wanted, const struct kernel_links *links)
 {
     struct kernel_text text;
@@ -371,8 +376,8 @@ char *kernel_rules_refresh(const struct kernel_wanted *wanted, const struct kern
 
         if (is_asked(link) || is_guarded(wanted, link))
             fprintf(text.file,
-                    "add element netdev " KERNEL_RULES_TABLE " guarding { %u timeout %ds }\n",
-                    link->link.index, KERNEL_RULES_VALID_S);
+                    "add element netdev " KERNEL_RULES_TABLE " guarding { %u timeout %us }\n",
+                    link->link.index, valid_s(wanted));
     }
     return kernel_text_end(&text);
 }
@@ -391,7 +396,7 @@ size_t kernel_rules_guarding(const struct kernel_wanted *wanted, const struct ke
             continue;
         *element = (struct kernel_nft_element){.set = KERNEL_RULES_GUARDING,
                                                .key_bytes = sizeof(link->link.index),
-                                               .timeout_ms = KERNEL_RULES_VALID_S * 1000};
+                                               .timeout_ms = valid_s(wanted) * 1000};
         memcpy(element->key, &link->link.index, sizeof(link->link.index));
         count++;
     }

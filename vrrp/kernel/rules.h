@@ -24,7 +24,7 @@
 /*
  * The rules apply for so long after the last renewal: longer than an address can live when regha is
  * gone for good (KERNEL_RECONCILE_GUARDED_VALID_S, an eighth of it, and a renewal), or the host would
- * answer for it again at the end.
+ * answer for it again at the end. It is stretched as that lifetime is.
  */
 #define KERNEL_RULES_VALID_S    14
 #define KERNEL_RULES_REFRESH_NS (3 * NS_PER_S)

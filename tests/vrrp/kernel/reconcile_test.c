@@ -241,6 +241,28 @@ static void lifetime_follows_the_guard(void **state)
     assert_int_equal(story.change.valid_s, KERNEL_RECONCILE_VALID_S);
 }
 
+static void many_addresses_are_renewed_less_often(void **state)
+{
+    static struct kernel_want wants[5100];
+    const struct monotime now = monotime_add(NOW, KERNEL_RECONCILE_RETRY_NS);
+    struct story story;
+
+    (void)state;
+    begin(&story, true);
+    wants[0] = story.want;
+    story.reconcile.wants = wants;
+    story.reconcile.want_count = sizeof(wants) / sizeof(wants[0]);
+    assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
+    assert_int_equal(story.change.valid_s, KERNEL_RECONCILE_VALID_S); /* nothing else silences it */
+    put(&story.observed, TAGGED, NOW);
+    wants[0].guarded = true;
+    assert_int_equal(step(&story, now), KERNEL_CHANGE_RENEW);
+    assert_int_equal(story.change.valid_s, 45);
+    result(&story, 0, now);
+    assert_int_equal(step(&story, monotime_add(now, 10 * NS_PER_S)), NOTHING);
+    assert_int_equal(step(&story, monotime_add(now, 15 * NS_PER_S)), KERNEL_CHANGE_RENEW);
+}
+
 /* Before any goal, and after the last word of regha-vrrp: kept alive for a while, then no more. */
 static void orphans_are_kept_for_a_while(void **state)
 {
@@ -423,6 +445,7 @@ int main(void)
         cmocka_unit_test(rest_needs_no_comparison),
         cmocka_unit_test(renewal_that_fails_is_near),
         cmocka_unit_test(lifetime_follows_the_guard),
+        cmocka_unit_test(many_addresses_are_renewed_less_often),
         cmocka_unit_test(orphans_are_kept_for_a_while),
         cmocka_unit_test(lapsed_while_orphaned_is_no_restore),
         cmocka_unit_test(hold_wins),

@@ -142,6 +142,9 @@ static void one_router(void **state)
     assert_int_equal(element.timeout_ms, 14000);
     assert_int_equal(element.key_bytes, sizeof(index));
     assert_memory_equal(element.key, &index, sizeof(index));
+    stage.wanted.want_count = 5100;
+    assert_int_equal(kernel_rules_guarding(&stage.wanted, &stage.links, &element), 1);
+    assert_int_equal(element.timeout_ms, 70000); /* their lifetime is 45 s */
     clear(&stage);
 }
 
