@@ -47,7 +47,7 @@ struct vrrp_conflict_watch {
     struct vrrp_conflict_standing standing;
     struct monotime probed;      /* when all of them were last asked for */
     struct vrrp_conflict *first; /* those that were ever claimed */
-    bool has_met;                /* one of these claims was a conflict */
+    struct address source;       /* of adverts, if it is watched, too; else family 0 */
 };
 
 /* Another host claimed the address, after `after`; the claim has been read now. */

@@ -71,11 +71,14 @@ static bool is_own(const struct vrrp_conflicts *conflicts, const struct vrrp_par
 }
 
 /* Addresses that regha-net has not put in place yet, or cannot, are not held. */
-static struct vrrp_conflict_standing standing_of(const struct vrrp_router *router)
+static struct vrrp_conflict_standing standing_of(const struct vrrp_router *router,
+                                                 const struct address *address)
 {
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
     struct vrrp_conflict_standing standing = router->conflicts.standing;
 
+    if (address_is_same(address, &router->conflicts.source))
+        return (struct vrrp_conflict_standing){.watched = true, .held = true};
     if (!standing.held)
         return standing;
     standing.watched = status && status->hold && status->settled;
@@ -101,22 +104,20 @@ static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const stru
     return conflict;
 }
 
-/*
- * The virtual addresses, and behind them the source of adverts once one of them was claimed: the
- * other host may be a clone, whose IPv4 adverts the kernel drops for their source.
- */
+static size_t virtual_count(const struct vrrp_router *router)
+{
+    return router->conflicts.standing.watched ? router->params.address_count : 0;
+}
+
+/* The virtual addresses, and behind them the source: the kernel drops the IPv4 adverts of a clone. */
 static size_t watched_count(const struct vrrp_router *router)
 {
-    const struct vrrp_params *params = &router->params;
-
-    return (size_t)params->address_count +
-           (router->conflicts.has_met && params->source.family == AF_INET);
+    return virtual_count(router) + (router->conflicts.source.family != 0);
 }
 
 static const struct address *watched_at(const struct vrrp_router *router, size_t at)
 {
-    return at < router->params.address_count ? &router->params.addresses[at]
-                                             : &router->params.source;
+    return at < virtual_count(router) ? &router->params.addresses[at] : &router->conflicts.source;
 }
 
 static void take_claims(const struct vrrp_conflicts *conflicts, struct vrrp_router *router,
@@ -124,13 +125,13 @@ static void take_claims(const struct vrrp_conflicts *conflicts, struct vrrp_rout
 {
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
-    const struct vrrp_conflict_standing standing = standing_of(router);
 
     for (size_t at = 0; link && at < watched_count(router); at++) {
         const struct address *address = watched_at(router, at);
 
         for (size_t of = find_claim(claims, address);
              of < claims->count && address_is_same(&claims->all[of].address, address); of++) {
+            const struct vrrp_conflict_standing standing = standing_of(router, address);
             const struct vrrp_neighbour *claim = &claims->all[of];
             struct vrrp_conflict *conflict =
                 claim->index == link->index && !is_own(conflicts, &router->params, claim->mac)
@@ -188,12 +189,11 @@ static void ask(struct vrrp_conflicts *conflicts, const struct vrrp_router *rout
 static void attend_conflict(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                             struct vrrp_conflict *conflict, struct monotime now)
 {
-    const struct vrrp_conflict_standing standing = standing_of(router);
+    const struct vrrp_conflict_standing standing =
+        standing_of(router, &conflict->neighbour.address);
 
     if (vrrp_conflict_judge(conflict, &standing, now)) {
         log_conflict(conflicts, router, conflict, now);
-        conflicts->is_outdated |= !router->conflicts.has_met;
-        router->conflicts.has_met = true;
         if (conflict->held)
             defend(router, &conflict->neighbour.address);
         router->status_dirty = router->shared->pending = true;
@@ -234,6 +234,19 @@ static bool note_standing(struct vrrp_router *router, struct monotime now)
     return true;
 }
 
+/* Returns whether it is another one. That of an address owner is virtual, and may be held elsewhere. */
+static bool note_source(struct vrrp_router *router)
+{
+    const struct vrrp_params *params = &router->params;
+    const struct address former = router->conflicts.source;
+    bool is_watched = params->source.family == AF_INET;
+
+    for (size_t at = 0; at < params->address_count; at++)
+        is_watched &= !address_is_same(&params->addresses[at], &params->source);
+    router->conflicts.source = is_watched ? params->source : (struct address){0};
+    return is_watched ? !address_is_same(&former, &params->source) : former.family != 0;
+}
+
 /* Addresses that another node of ours holds are left out: its announcements are no conflicts. */
 static void select_addresses(struct vrrp_conflicts *conflicts, struct monotime now)
 {
@@ -246,7 +259,7 @@ static void select_addresses(struct vrrp_conflicts *conflicts, struct monotime n
     const struct address **addresses = calloc(size, sizeof(*addresses));
     for (const struct vrrp_router *router = conflicts->routers->first; addresses && router;
          router = router->next)
-        for (size_t at = 0; router->conflicts.standing.watched && at < watched_count(router); at++)
+        for (size_t at = 0; at < watched_count(router); at++)
             addresses[count++] = watched_at(router, at);
     conflicts->is_outdated =
         !addresses || vrrp_neighbours_select(&conflicts->neighbours, addresses, count) < 0;
@@ -266,7 +279,8 @@ void vrrp_conflicts_look(struct vrrp_conflicts *conflicts, struct monotime now)
     conflicts->questions = QUESTIONS;
     for (struct vrrp_router *router = conflicts->routers->first; router; router = router->next) {
         changed |= note_standing(router, now);
-        if (router->conflicts.standing.watched && claims.count > 0)
+        changed |= note_source(router);
+        if (claims.count > 0)
             take_claims(conflicts, router, &claims, now);
         for (struct vrrp_conflict *conflict = router->conflicts.first; conflict;
              conflict = conflict->next)

@@ -11,7 +11,8 @@
  *     announces it once;
  *   - hosts that say nothing by themselves are asked: for each watched address once a minute, and
  *     where another host was met, again as soon as it would count again.
- * Addresses of a virtual router that is Backup behind an Active of ours are not watched.
+ * Addresses of a virtual router that is Backup behind an Active of ours are not watched. The IPv4
+ * source of adverts always is, without questions: a clone of this machine claims it in its ARP requests.
  */
 #ifndef VRRP_CONFLICTS_H
 #define VRRP_CONFLICTS_H

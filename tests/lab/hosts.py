@@ -132,6 +132,15 @@ def clone(pair):
     return wait_said(first, "show health", f"{first.address} is used by two machines")
 
 
+def cloned_backup(pair):
+    """The clone holds nothing; it only looks for a neighbour."""
+    pair.begin()
+    backup = pair.nodes[1]
+    ip(pair.client, f"address add {backup.address}/32 dev eth0")
+    pair.client.spawn("ping", "-q", "-I", backup.address, "192.0.2.77")
+    return wait_said(backup, "show health", f"{backup.address} is used by two machines")
+
+
 def other_password(pair):
     """keepalived on the second node has none, so both hold the address."""
     pair.write("/etc/keepalived/keepalived.conf",
@@ -260,5 +269,6 @@ def early_resignation(pair):
 
 if __name__ == "__main__":
     main("hosts", (own_macvlan, late_network, renamed, nobody_holds, announcements, why_not, alternative_name, clone,
+                   cloned_backup,
                    other_password, dropped_mac, age_of_state, resignation_answered, loser_answered, early_resignation,
                    paused_guest, deaf_guest))
