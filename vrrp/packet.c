@@ -299,6 +299,10 @@ enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
     const uint8_t *bytes = datagram->bytes;
     enum vrrp_drop drop = check_form(datagram, params);
 
+    /* The version of a stranger with our VRID is no mistake of ours. */
+    if (drop == VRRP_DROP_VERSION_MISMATCH &&
+        check_route(datagram, params) == VRRP_DROP_FOREIGN_SOURCE)
+        return VRRP_DROP_FOREIGN_SOURCE;
     if (drop == VRRP_ACCEPTED)
         drop = check_route(datagram, params);
     if (drop == VRRP_ACCEPTED)
