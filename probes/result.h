@@ -51,6 +51,7 @@ enum probe_obstacle {
     PROBE_OBSTACLE_REDIRECT, /* nor does the server that it redirects to */
     PROBE_OBSTACLE_LOOPBACK, /* it redirects clients to themselves */
     PROBE_OBSTACLE_NAME,     /* its certificate is not for what clients call it */
+    PROBE_OBSTACLE_TOKEN,    /* its token server is away, or fails */
     PROBE_OBSTACLES,
 };
 

@@ -125,6 +125,11 @@ static bool judge_token(const struct probe_facts *facts, struct probe_verdict *v
     verdict->answered = true; /* the registry has */
     if (facts->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
         return go_on(verdict, PROBE_REQUEST_READ);
+    /* Clients have their own authorities and passwords. */
+    if (facts->params->pull && facts->transfer != PROBE_TRANSFER_TLS &&
+        facts->transfer != PROBE_TRANSFER_OURS &&
+        (facts->transfer != PROBE_TRANSFER_DONE || status >= 500))
+        verdict->obstacle = PROBE_OBSTACLE_TOKEN;
     if (facts->transfer != PROBE_TRANSFER_DONE)
         return judge_lost_token(facts, verdict);
     probe_outcome_add(verdict, "/v2/ is well, the token server answers %d", status);

@@ -30,7 +30,9 @@ struct token {
 
 struct web {
     struct probe_asker asker;
-    struct probe_http *http;
+    struct probe_http *own;
+    struct probe_http *other; /* for tokens and redirects: their names may hang in the resolver */
+    struct probe_http *http;  /* the one of this step */
     unsigned step;
     struct monotime attempt_started;
     struct probe_web known;
@@ -263,6 +265,8 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
                                    .region = asker->params->bucket.region};
 
     web->step = step;
+    web->http =
+        step == PROBE_REQUEST_TOKEN || step == PROBE_REQUEST_REDIRECT ? web->other : web->own;
     if (step == PROBE_REQUEST_PING) {
         web->known = (struct probe_web){.access = web->known.access,
                                         .token = token_state(web->token, now),
@@ -314,7 +318,8 @@ static void close_web(struct probe_asker *asker, struct monotime now)
 {
     struct web *const web = (struct web *)asker;
 
-    probe_http_free(web->http, now);
+    probe_http_free(web->own, now);
+    probe_http_free(web->other, now);
     probe_credential_wipe(&web->credential);
     drop_token(web->token);
     free(web->token);
@@ -378,7 +383,11 @@ static int open_web(struct probe_asker *asker)
         if (web->location == NULL)
             return -ENOMEM;
     }
-    return probe_http_new(asker, handle_ended, &web->http);
+    const int failed = probe_http_new(asker, handle_ended, &web->own);
+    web->http = web->own;
+    return failed == 0 && (web->token != NULL || params->pull)
+               ? probe_http_new(asker, handle_ended, &web->other)
+               : failed;
 }
 
 const struct probe_asker_kind probe_web_asker_kind = {.size_bytes = sizeof(struct web),

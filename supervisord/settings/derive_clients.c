@@ -64,6 +64,8 @@ static void add(struct derive *derive, struct settings_registry *registry)
     memcpy(registry->clients, probe.name, sizeof(registry->clients));
     if (derive_is_probe(derive, probe.name))
         return;
+    if (!ready->tls_verify) /* the host of its url, such as localhost, need not be the clients' */
+        memcpy(probe.server_name, ready->server_name, sizeof(probe.server_name));
     probe.pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;
     probe.interval_ns = INTERVAL_NS;

@@ -49,6 +49,7 @@ const struct world_node *world_clients_obstacle(const struct world *world,
         [PROBE_OBSTACLE_REDIRECT] = "blobs are redirected to a server that does not hand them out",
         [PROBE_OBSTACLE_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
         [PROBE_OBSTACLE_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_OBSTACLE_TOKEN] = "its token server is away, or fails",
     };
 
     for (size_t at = 0; at < world->node_count; at++) {

@@ -5,7 +5,7 @@
 pull_test.py PRINT runs in a network namespace of its own (root), and prints a line per claim. Exit status 1: a claim
 failed; 77: skipped, with the reason.
 """
-import json, os, signal, ssl, subprocess, sys
+import json, os, signal, socket, ssl, subprocess, sys
 
 from real_test import ACCOUNT, SKIPPED, Failed, Printer, Stage, ask, push_nothing
 from web_test import Server, authority, crypt, issued, secret, signed
@@ -97,19 +97,33 @@ def pulls(stage):
     print("  ok a redirect gets no credentials, and the registry logs nothing")
 
 
+def silent_resolver(stage):
+    """The name of the blobs' server hangs in the resolver; the registry is asked on all the same."""
+    (stage.folder / "resolv.conf").write_text(f"nameserver {HERE}\noptions timeout:30 attempts:2\n")
+    subprocess.run(["/usr/bin/mount", "--bind", stage.folder / "resolv.conf", "/etc/resolv.conf"], check=True)
+    serve(stage, 5004, middleware={"storage": [{"name": "redirect", "options": {"baseurl": "http://blobs.example"}}]})
+    with socket.socket(type=socket.SOCK_DGRAM) as resolver:
+        resolver.bind((HERE, 53))
+        printer = Printer(stage.program, f"name=far url=http://{HERE}:5004 {PULL} timeout=1s")
+        for _ in range(3):
+            printer.wait("far", "a name that hangs", health="up", text="redirected to blobs.example: no answer")
+        printer.stop()
+
+
 def main():
     program = minio.find() if os.geteuid() == 0 else None
     if program is None:
         print("skipped: needs root and MinIO")
         return 1 if os.environ.get("CI") == "true" else SKIPPED
     if "--inside" not in sys.argv:
-        os.execv("/usr/bin/unshare", ["unshare", "--net", "--", sys.executable, *sys.argv, "--inside"])
+        os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     subprocess.run(["/usr/sbin/ip", "-batch", "-"], input=f"link set lo up\naddress add {HERE}/32 dev lo\n", text=True, check=True)
     stage = Stage(sys.argv[1])
     try:
         fill(stage, program)
         pulls(stage)
+        silent_resolver(stage)
     except Failed as failed:
         print(f"FAILED {failed}")
         return 1

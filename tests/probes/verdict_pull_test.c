@@ -145,11 +145,42 @@ static void test_one_obstacle_is_not_told(void **unused)
     }
 }
 
+static void test_token_server(void **unused)
+{
+    static const struct {
+        enum probe_transfer transfer;
+        int status;
+        enum probe_obstacle obstacle;
+    } rows[] = {
+        {PROBE_TRANSFER_REFUSED, 0, PROBE_OBSTACLE_TOKEN},
+        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_OBSTACLE_TOKEN},
+        {DONE, 503, PROBE_OBSTACLE_TOKEN},
+        {DONE, 401, PROBE_OBSTACLE_NONE},
+        {PROBE_TRANSFER_TLS, 0, PROBE_OBSTACLE_NONE},
+    };
+
+    (void)unused;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+        const struct probe_facts facts = {.params = &params,
+                                          .step = PROBE_REQUEST_TOKEN,
+                                          .transfer = rows[at].transfer,
+                                          .detail = "",
+                                          .reply = &(struct probe_reply){.status = rows[at].status},
+                                          .web = &(struct probe_web){.access = PROBE_WEB_HELD}};
+        struct probe_verdict verdict;
+
+        assert_true(probe_verdict_judge(&facts, &verdict));
+        assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
+        assert_int_equal(verdict.obstacle, rows[at].obstacle);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_parts),
         cmocka_unit_test(test_targets),
+        cmocka_unit_test(test_token_server),
         cmocka_unit_test(test_ends),
         cmocka_unit_test(test_index_of_indexes_ends),
         cmocka_unit_test(test_one_obstacle_is_not_told),

@@ -94,6 +94,22 @@ static void test_registry_of_shortest(void **state)
     settings_free(settings);
 }
 
+static void test_unverified_name_is_not_the_clients(void **state)
+{
+    struct host_fixture fixture = {.folder = "."};
+    struct settings *settings = read_text(
+        NODES ROUTER
+        "probes = ( { name = \"own\"; type = \"registry\"; url = \"https://localhost:5000\"; "
+        "tls_verify = false; } );\n"
+        "registries = ( { config = \"/etc/docker/registry/config.yml\"; ready = \"own\"; } );\n",
+        &fixture);
+
+    (void)state;
+    assert_non_null(settings);
+    assert_string_equal(find_probe(settings, "registry-vip")->server_name, "");
+    settings_free(settings);
+}
+
 /* A command of one's own may have more to give back than a port, unless people say otherwise. */
 static void test_handover(void **state)
 {
@@ -470,6 +486,7 @@ int main(void)
         cmocka_unit_test(test_shortest),
         cmocka_unit_test(test_registry_of_shortest),
         cmocka_unit_test(test_handover),
+        cmocka_unit_test(test_unverified_name_is_not_the_clients),
         cmocka_unit_test(test_probes_of_shortest),
         cmocka_unit_test(test_facts_come_later),
         cmocka_unit_test(test_unknown_name_before_facts),
