@@ -189,7 +189,8 @@ def lab():
 def distribution_lab():
     """One of each kind of fault with Distribution 3 in the place of Debian's docker-registry 2.8."""
     return [scenario(ROOT / "tests/lab" / name, 300, "distribution 3: ", ("--only", part), REGHA_LAB_REGISTRY="3")
-            for name, part in (("failover_test.py", "failover power-off"), ("kill_test.py", "kill registry"))]
+            for name, part in (("failover_test.py", "failover power-off"), ("kill_test.py", "kill registry"),
+                               ("gc_test.py", "retention"))]
 
 
 def sanitized_lab():

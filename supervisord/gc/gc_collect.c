@@ -23,7 +23,8 @@
 #define CLOCK_STEP_NS NS_PER_S /* of the time that a store tells */
 #define IDLE_CLOSES   3        /* in a row that delete nothing */
 #define BATCH         16       /* blobs */
-#define LINKS         64       /* between two looks at the clock */
+#define MANIFESTS     32 /* are chosen for a close, and twice those that the last one deleted */
+#define LINKS         64 /* between two looks at the clock */
 
 struct collection {
     int socket;
@@ -36,8 +37,9 @@ struct collection {
     int64_t begun_ns; /* by the store's clock; all ages are those of this moment */
     struct monotime next_report, next_renewal;
     timer_t killer;
-    uint64_t token;      /* of the close; 0: the registries are open */
-    struct monotime end; /* of the close */
+    uint64_t last_manifests; /* that the last close deleted */
+    uint64_t token;          /* of the close; 0: the registries are open */
+    struct monotime end;     /* of the close */
 };
 
 static int tell(struct collection *collection)
@@ -308,10 +310,13 @@ static void open_nodes(struct collection *collection)
 static int sweep_once(struct collection *collection)
 {
     struct gc_report *report = collection->report;
-    const struct monotime begun = monotime_now();
-    const uint64_t before = report->deleted.blobs;
-    int failed = close_nodes(collection);
+    const struct gc_amount before = report->deleted;
 
+    gc_plan_choose(collection->mark.blobs, collection->job->readonly
+                                               ? UINT64_MAX
+                                               : MANIFESTS + 2 * collection->last_manifests);
+    const struct monotime begun = monotime_now();
+    int failed = close_nodes(collection);
     if (failed == 0)
         failed = update_closed(collection);
     if (failed == 0) {
@@ -322,9 +327,10 @@ static int sweep_once(struct collection *collection)
         failed = -EIO; /* never another close: the marks no longer say what is in the store */
     const int64_t closed_ns = monotime_since(begun, monotime_now());
     open_nodes(collection);
+    collection->last_manifests = report->deleted.manifests - before.manifests;
     report->closes++;
     report->closed_ns = closed_ns > report->closed_ns ? closed_ns : report->closed_ns;
-    return failed == 0 && report->deleted.blobs == before && has_garbage(collection)
+    return failed == 0 && report->deleted.blobs == before.blobs && has_garbage(collection)
                ? too_slow(collection)
                : failed;
 }

@@ -80,6 +80,7 @@ static struct gc_link *link_of(struct gc_mark *mark, const char *key, struct gc_
     if (!link || !(link->key = arena_text(mark->arena, key)))
         return NULL;
     if (blob) {
+        link->blob = blob;
         link->next = blob->links;
         blob->links = link;
     }
@@ -163,7 +164,7 @@ static int take_folder(struct gc_mark *mark, const char *above, const char *key)
     if (strstr(above, "/" GC_KEY_REVISIONS)) {
         snprintf(link_key, sizeof(link_key), "%slink", key);
         struct gc_link *link = find_link(mark, link_key);
-        if (!link || link->stamp == 0)
+        if (!link || link->stamp == 0 || (mark->is_closed && link->blob->is_chosen))
             return gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", key);
         link->update = mark->update;
         return 0;
@@ -348,7 +349,7 @@ int gc_mark_update(struct gc_mark *mark, bool is_closed)
     mark->newest = NULL;
     mark->newest_ns = 0;
     for (const struct gc_blob *blob = mark->blobs; blob && failed == 0; blob = blob->next)
-        if (blob->is_manifest && blob->is_garbage)
+        if (!is_closed && blob->is_manifest && blob->is_garbage)
             failed = list_homes(mark, blob, &queued);
     tdestroy(queued, leave_to_arena);
     if (failed == 0)

@@ -15,9 +15,10 @@
 
 struct gc_link {
     const char *key;
-    struct gc_link *next; /* of the same blob */
-    uint64_t stamp;       /* of its time and version, as listed last; 0: deleted */
-    uint32_t update;      /* that listed it last */
+    const struct gc_blob *blob; /* NULL: of a tag */
+    struct gc_link *next;       /* of the same blob */
+    uint64_t stamp;             /* of its time and version, as listed last; 0: deleted */
+    uint32_t update;            /* that listed it last */
     bool is_revision;
     bool is_read; /* of a tag: since it has that stamp */
 };
@@ -41,7 +42,10 @@ int gc_mark_all(struct gc_mark *mark);
 
 /*
  * Find and read the manifests that have come since, and the tags of repositories in which the plan
- * has a manifest as garbage. `is_closed`: nobody writes, so all that is listed must be readable.
+ * has a manifest as garbage.
+ *
+ * `is_closed`: nobody writes, so all that is listed must be readable. Tags take too long then. A
+ * registry writes a manifest's link anew before each tag, so the links of the chosen ones are listed.
  */
 int gc_mark_update(struct gc_mark *mark, bool is_closed);
 

@@ -77,9 +77,38 @@ void gc_plan_make(struct gc_blob *blobs, const struct settings_gc *settings, int
     }
 }
 
+static bool is_candidate(const struct gc_blob *blob)
+{
+    return blob->is_manifest && blob->is_garbage;
+}
+
+/* Returns whether another manifest is chosen now. */
+static bool choose_relatives(struct gc_blob *manifest)
+{
+    bool has_grown = false;
+
+    for (const struct gc_name *name = manifest->names; name; name = name->next)
+        if (is_candidate(name->blob) && name->blob->is_chosen != manifest->is_chosen)
+            has_grown = name->blob->is_chosen = manifest->is_chosen = true;
+    return has_grown;
+}
+
+void gc_plan_choose(struct gc_blob *blobs, uint64_t count)
+{
+    for (struct gc_blob *blob = blobs; blob; blob = blob->next) {
+        blob->is_chosen = count > 0 && is_candidate(blob);
+        count -= blob->is_chosen;
+    }
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (struct gc_blob *blob = blobs; blob; blob = blob->next)
+            has_grown |= is_candidate(blob) && choose_relatives(blob);
+    }
+}
+
 bool gc_plan_may_delete(const struct gc_blob *blob)
 {
-    return blob->is_garbage && blob->users == 0;
+    return blob->is_garbage && blob->users == 0 && (!blob->is_manifest || blob->is_chosen);
 }
 
 void gc_plan_note_deleted(struct gc_blob *blob, struct gc_amount *deleted)

@@ -37,12 +37,19 @@ struct gc_blob {
     bool is_untagged; /* a manifest that no tag leads to */
     bool is_needed;
     bool is_garbage;
-    size_t users; /* manifests that name it, garbage or not */
+    bool is_chosen; /* a manifest that the next close may delete */
+    size_t users;   /* manifests that name it, garbage or not */
 };
 
 /* Judge all blobs at `now_ns` of the store's clock; sets `stored`, `garbage`, `spared`, `untagged`. */
 void gc_plan_make(struct gc_blob *blobs, const struct settings_gc *settings, int64_t now_ns,
                   struct gc_report *report);
+
+/*
+ * A close must see that a manifest was not tagged again, which costs a request. So it takes only `count`
+ * of those that are garbage, with all their indexes, images, referrers and subjects.
+ */
+void gc_plan_choose(struct gc_blob *blobs, uint64_t count);
 
 /* Garbage goes after the manifests that name it, so a sweep may end anywhere and leave them whole. */
 bool gc_plan_may_delete(const struct gc_blob *blob);

@@ -64,6 +64,9 @@ def measure(program, config):
     real = Reghad([*timed, program, "serve", config]).run(closed=2)
     print(f"  collection {figures.read_text().strip()}, {real.deleted} of {real.garbage} blobs deleted in {real.closes} closes "
           f"of at most {real.closed_ns / 1e9:.2f} s {real.reason}", flush=True)
+    old = Reghad([*timed, program, "serve", config]).run(closed=2, untagged=1e-9)
+    print(f"  with --untagged {figures.read_text().strip()}, {old.deleted_manifests} of {old.garbage_manifests} manifests deleted in "
+          f"{old.closes} closes of at most {old.closed_ns / 1e9:.2f} s {old.reason}", flush=True)
     subprocess.run([*timed, "/usr/bin/docker-registry", "garbage-collect", "--dry-run", config], env={}, capture_output=True, check=True)
     print(f"  registry garbage-collect --dry-run {figures.read_text().strip()}", flush=True)
 
@@ -79,6 +82,8 @@ def main(programs, kind, *counts):
                 store.image(*(store.layer(f"{number} {layer}", name) for layer in range(9)), tag=f"t{number}", repository=name)
             for number in range(500):
                 store.layer(f"garbage {number}")
+            for number in range(100):
+                store.image(store.layer(f"untagged {number}", f"team/r{number}"), repository=f"team/r{number}")
             if kind == "minio":
                 store.flush()
             measure(pathlib.Path(programs).resolve() / "regha-gc", folder / "config.yml")

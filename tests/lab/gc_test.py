@@ -108,6 +108,20 @@ def by_command(*words):
     return part
 
 
+def retention(cluster, _):
+    """A tag moves from one image to another. A close relies on the registry to write the manifest's link with each tag."""
+    client, node = Client(cluster), cluster.nodes[0]
+    gone, kept = (patiently("a push", lambda: client.push(repository="gc/moved")) for _ in range(2))
+    link = f"/srv/d1/registry/docker/registry/v2/repositories/gc/moved/_manifests/revisions/{kept.digest.replace(':', '/')}/link/xl.meta"
+    before = node.run("sha256sum", link).stdout
+    client.ask("PUT", f"/v2/gc/moved/manifests/{gone.tag}", (201,), client.ask("GET", f"/v2/gc/moved/manifests/{kept.tag}", (200,)).body)
+    require(node.run("sha256sum", link).stdout != before, "the registry has tagged a manifest and left its link")
+    client.images[0] = kept._replace(tag=gone.tag)
+    wait_for("the age to pass", lambda: collect(node, "--untagged", "1s") and not is_offered(client, gone), SECONDS, every=0.3)
+    is_swept(cluster, client, gone)
+    return shown(node)["text"]
+
+
 def by_schedule(cluster, _):
     client, gone = make_garbage(cluster)
     freed = lambda: sum(node.metric("regha_gc_freed_bytes_total") for node in cluster.nodes)
@@ -138,4 +152,4 @@ def refused(cluster, _):
 
 if __name__ == "__main__":
     scenario.main([("gc/online", by_command()), ("gc/read-only", by_command("--readonly")), ("gc/schedule", by_schedule),
-                   ("gc/refused", refused)], make=Collected)
+                   ("gc/retention", retention), ("gc/refused", refused)], make=Collected)

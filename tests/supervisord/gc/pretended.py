@@ -50,14 +50,16 @@ class Store:
         return digest
 
     def tag(self, digest, tag, repository="a/b"):
+        self.put(revision(digest, repository), f"sha256:{digest}")  # lab/gc_test.py sees real registries do that
         for place in ("current", f"index/sha256/{digest}"):
             self.put(f"repositories/{repository}/_manifests/tags/{tag}/{place}/link", f"sha256:{digest}")
 
     def manifest(self, content, tag=None, repository="a/b"):
         digest = self.blob(content if isinstance(content, str) else json.dumps(content) + "\n")
-        self.put(revision(digest, repository), f"sha256:{digest}")
         if tag:
             self.tag(digest, tag, repository)
+        else:
+            self.put(revision(digest, repository), f"sha256:{digest}")
         return digest
 
     def image(self, config, *layers, tag=None, repository="a/b", **more):

@@ -252,6 +252,33 @@ class InBucket(Either, unittest.TestCase):
     def test_a_list_is_short_and_does_not_say_so(self):
         self.refuses("it lacks", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
 
+    def one_close(self, action=lambda: None):
+        """Of a collection with retention. Returns what the store was asked before the first delete."""
+        asked = []
+        self.collect(untagged=1e-9, on={"close": lambda: (action(), self.store.asked.clear())[1],
+                                        "keep": lambda: asked.extend(self.store.asked), "ask": lambda: asked and "enough"})
+        return asked
+
+    def test_a_close_takes_a_part_of_many_untagged_manifests(self):
+        self.store.page = 1000
+        for number in range(200):
+            self.store.image(self.image, number=number)
+        self.see_untagged()
+        lists = [key for verb, key in self.one_close() if verb == "LIST"]
+        self.assertEqual(self.reghad.report.deleted_manifests, 32)
+        self.assertLess(len(lists), 80)
+        self.assertNotIn("repositories/a/b/_manifests/", lists)
+        self.assertEqual(self.collect(untagged=1e-9, readonly=True).deleted_manifests, 168)
+
+    def test_a_late_tag_keeps_the_relatives_of_a_part(self):
+        store, self.store.page = self.store, 1000
+        subjects = [store.image(self.image, number=number) for number in range(50)]
+        for subject in subjects:
+            store.image(self.image, subject=named(subject))
+        self.see_untagged()
+        self.assertTrue(self.one_close(lambda: [store.tag(each, each) for each in subjects]))
+        self.assertEqual(self.gone, set())
+
     def test_a_client_deletes_after_marking(self):
         self.deletes(self.garbage, on={"close": lambda: self.store.remove(revision(self.image)),
                                        "open": lambda: self.store.put(revision(self.image), "")})
