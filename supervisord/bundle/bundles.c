@@ -161,10 +161,13 @@ static bool find_facts(const struct agreement *agreement, const char *running)
 {
     const struct bundle_step_state *state = &agreement->state;
     const struct blob *blob = agreement_blob(agreement, state->in_force.digest);
-    const bool differs = blob && strcmp(state->wanted.files, state->in_force.digest) != 0;
+    const struct world_registry *registry = agreement->registry;
+    const bool differs =
+        blob && (registry->facts_known ? strcmp(state->wanted.files, state->in_force.digest) != 0
+                                       : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running) &&
-           facts_run(agreement->bundles->facts, agreement->registry->settings.params.config,
+           facts_run(agreement->bundles->facts, registry->settings.params.config,
                      differs ? blob->bytes : NULL, differs ? blob->length_bytes : 0);
 }
 

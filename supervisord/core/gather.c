@@ -108,9 +108,7 @@ static void gather_services(const struct core *core, const struct world_router *
             .past = &registry->past,
             .known = registry->known && core->world.processes[WORLD_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
-            .is_unreadable =
-                registry->bundle.generation == 0 &&
-                (registry->status.captured_error[0] != '\0' || registry->facts_error[0] != '\0'),
+            .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
             .started = {registry->status.started_ns},
             .start_timeout_ns = patience_of(registry),

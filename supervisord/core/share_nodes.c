@@ -35,15 +35,32 @@ static bool is_ready(const struct world *world, const struct world_share *share)
            world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
 }
 
+/* The address takes pushes if its holder does, as it is without sharing. */
+static bool writes_as_holder(const struct world_share *share, struct monotime now)
+{
+    for (size_t at = 0; at < share->node_count && share->router->status.state != VRRP_ACTIVE;
+         at++) {
+        const struct world_node *node = share->nodes[at].node;
+        const struct peers_news_registry *told =
+            peers_news_registry(&node->news, share->settings.registry);
+
+        if (told && !node->self && world_node_is_fresh(node, now) &&
+            world_node_sends_from(node, &share->router->status.active))
+            return share->registry->status.readonly == ((told->flags & PEERS_NEWS_READONLY) != 0);
+    }
+    return true;
+}
+
 /*
  * All that would take the address from this node takes its new connections, too. So does a new bundle that
  * others run already: clients are to meet one configuration, not both.
  */
-static bool is_reserve(const struct world_share *share)
+static bool is_reserve(const struct world_share *share, struct monotime now)
 {
     const struct world_registry *registry = share->registry;
 
     return registry && ((share->router->verdict.candidate && !share->router->eligible) ||
+                        !writes_as_holder(share, now) ||
                         (registry->bundle.digest[0] != '\0' &&
                          strcmp(registry->bundle.digest, registry->status.digest) != 0));
 }
@@ -71,7 +88,7 @@ static struct peers_news_share describe_self(const struct world *world,
                   monotime_reached(share->deaf.until, now),
         .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
                                                                 : (struct address){0},
-        .is_reserve = is_reserve(share),
+        .is_reserve = is_reserve(share, now),
         .addresses_hash = hash_addresses(&share->router->settings.params),
         .ended = share->ended,
         .connections = share->status.counters.connections,
@@ -111,6 +128,14 @@ static void take_told(struct world_share *share, struct world_share_node *node,
     node->path = VRRP_RING_UNTESTED;
 }
 
+/* Without its reghad a node passes packets on by a ring that no longer changes. */
+static bool is_unsteered(const struct world *world, const struct world_node *node,
+                         struct monotime now)
+{
+    return !node->self && !world_node_is_fresh(node, now) && node->news_at.ns != 0 &&
+           monotime_since(node->news_at, now) > FORGET_NS + world->settings->policy.share_drain_ns;
+}
+
 static bool is_served_well(const struct world_share *share)
 {
     for (size_t at = 0; at < share->node_count; at++)
@@ -119,7 +144,7 @@ static bool is_served_well(const struct world_share *share)
     return false;
 }
 
-static enum share_state judge_node(const struct world_share *share,
+static enum share_state judge_node(const struct world *world, const struct world_share *share,
                                    const struct world_share_node *node, struct monotime now)
 {
     const bool is_self = node->node->self;
@@ -134,6 +159,7 @@ static enum share_state judge_node(const struct world_share *share,
             (!share_is_in_ring(node->state) || monotime_since(node->returned, now) < RETURN_NS),
         .is_heard = node->node->reachable,
         .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
+        .is_unsteered = is_unsteered(world, node->node, now),
         .is_beginning = share->begun.ns == 0 || monotime_since(share->begun, now) < BEGIN_NS,
         .path = is_self ? VRRP_RING_ANSWERS : node->path,
     };
@@ -210,12 +236,12 @@ void share_nodes_judge(struct world *world, struct world_share *share, struct mo
         take_told(share, node,
                   node->node->self ? &own : peers_news_share(&node->node->news, share->id), now);
         if (!node->told.is_reserve)
-            set_state(world, share, node, judge_node(share, node, now), now);
+            set_state(world, share, node, judge_node(world, share, node, now), now);
     }
     for (size_t at = 0; at < share->node_count; at++) /* these depend on the others */
         if (share->nodes[at].told.is_reserve)
-            set_state(world, share, &share->nodes[at], judge_node(share, &share->nodes[at], now),
-                      now);
+            set_state(world, share, &share->nodes[at],
+                      judge_node(world, share, &share->nodes[at], now), now);
     count_failovers(share);
     if (share->begun.ns == 0 && may_begin(world, share, now))
         share->begun = now;

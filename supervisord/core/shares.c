@@ -7,6 +7,8 @@
 #include "supervisord/core/share_nodes.h"
 #include "supervisord/world/world_lead.h"
 
+#define BUNDLE_NS (2 * NS_PER_S) /* from a bundle in force to settings with its port */
+
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEERS_NEWS_SHARES == KERNEL_SHARES,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
@@ -201,14 +203,15 @@ static void send_goals(struct core *core, enum world_process_kind kind)
     (void)channel_client_end(client, true);
 }
 
-/* The port of a registry is in its own configuration, which regha-launcher reads. */
-static bool are_all_known(const struct core *core)
+/* The port of a registry is in its own configuration, which regha-launcher reads, or in its bundle. */
+static bool are_all_known(const struct core *core, struct monotime now)
 {
     for (size_t at = 0; at < core->world.registry_count && !core->has_shared; at++) {
         const struct world_registry *registry = core->world.registries[at];
 
         if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
-            registry->facts_error[0] == '\0' && registry->status.captured_error[0] == '\0')
+            (!world_has_bad_config(registry) || monotime_since(core->world.started, now) <
+                                                    registry->settings.bundle_wait_ns + BUNDLE_NS))
             return false;
     }
     return true;
@@ -228,7 +231,7 @@ void shares_steer(struct core *core, struct monotime now)
         core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
         memcpy(&share->sent, &goal, sizeof(goal));
     }
-    if (core->are_shares_sent || !are_all_known(core))
+    if (core->are_shares_sent || !are_all_known(core, now))
         return;
     send_goals(core, WORLD_NET);
     send_goals(core, WORLD_VRRP);
@@ -242,6 +245,16 @@ const struct world_share *shares_find_finishing(const struct world *world,
         if (world->shares[at].finishes && (!registry || world->shares[at].registry == registry))
             return &world->shares[at];
     return NULL;
+}
+
+bool shares_are_busy(const struct world *world, const struct world_registry *registry,
+                     struct monotime now)
+{
+    for (size_t at = 0; at < world->share_count; at++)
+        if (world->shares[at].registry == registry &&
+            monotime_since(world->shares[at].leave.busy, now) < SHARE_QUIET_NS)
+            return true;
+    return false;
 }
 
 bool shares_outlive_move(const struct world *world, const struct world_registry *registry, int node)

@@ -35,4 +35,8 @@ const struct world_share *shares_find_finishing(const struct world *world,
 bool shares_outlive_move(const struct world *world, const struct world_registry *registry,
                          int node);
 
+/* Whether data has flowed at the registry's shared port here in the last seconds. */
+bool shares_are_busy(const struct world *world, const struct world_registry *registry,
+                     struct monotime now);
+
 #endif

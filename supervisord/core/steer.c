@@ -162,8 +162,7 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .lingers = router->handover.phase == HANDOVER_VERIFIES ||
                    (router->left_active.ns != 0 &&
                     !monotime_reached(monotime_add(router->left_active, LINGER_NS), now)),
-        .facts_awaited = !registry->facts_known && registry->facts_error[0] == '\0' &&
-                         registry->status.captured_error[0] == '\0',
+        .facts_awaited = !registry->facts_known && !world_has_bad_config(registry),
         .bundle_awaited = core->bundles && !registry->bundle.is_ready,
         .is_closed =
             world_gc_is(&core->world.gc_close, registry->settings.params.name, WORLD_GC_STOPPED),
@@ -266,6 +265,7 @@ static void move_purging(struct core *core, struct world_registry *registry, str
             registry->known && registry->wanted && registry->status.state == REGISTRY_RUNNING,
         .no_purging = registry->status.no_purging,
         .hands_over = registry->settings.params.handover,
+        .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
         .since = moved.ns > since.ns ? moved : since,
     };

@@ -57,8 +57,9 @@ bool run_policy_moves_purging(const struct run_policy_purging *purging, struct m
         purging->is_paused ||
         purging->no_purging == run_policy_leaves_purging(purging->mode, purging->is_active))
         return false;
-    if (monotime_reached(settled, now))
-        return true;
-    *ret_again = settled;
-    return false;
+    if (!monotime_reached(settled, now))
+        *ret_again = settled;
+    else if (purging->is_busy)
+        *ret_again = monotime_add(now, NS_PER_S);
+    return ret_again->ns == MONOTIME_NEVER.ns;
 }

@@ -71,6 +71,7 @@ struct run_policy_purging {
     bool is_running;
     bool no_purging;       /* as it was started */
     bool hands_over;       /* a restart of it cuts nobody */
+    bool is_busy;          /* at a shared port: a transfer may outlast the draintimeout */
     bool is_paused;        /* by people: it is looked at again then */
     struct monotime since; /* the router is in its state */
 };

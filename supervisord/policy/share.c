@@ -11,6 +11,8 @@ enum share_state share_judge(const struct share_evidence *evidence)
         return SHARE_LOST;
     if (evidence->path == VRRP_RING_BROKEN)
         return SHARE_UNREACHED;
+    if (evidence->is_unsteered)
+        return SHARE_ABSENT;
     if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late ||
         evidence->has_returned)
         return SHARE_DOUBTED;

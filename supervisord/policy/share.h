@@ -30,6 +30,7 @@ struct share_evidence {
     bool is_passed_over; /* it has other addresses; or it is a reserve, and a better node serves */
     bool is_heard;       /* its frames */
     bool is_late;        /* a frame or advert is missing, or its news are old */
+    bool is_unsteered;   /* its reghad has been away for as long as a drain may take */
     bool has_returned;   /* a moment ago: its own ring may still be empty */
     bool is_beginning;   /* this reghad: a node that is not tested yet may have connections */
     enum vrrp_ring_path path;

@@ -21,14 +21,25 @@ static struct facts_entry *find_entry(struct facts *facts, const char *path)
     return NULL;
 }
 
+/* Finds or makes it. NULL: no room. */
+static struct facts_entry *entry_of(struct facts *facts, const char *path)
+{
+    struct facts_entry *entry = find_entry(facts, path);
+
+    if (!entry && (entry = find_entry(facts, "")))
+        snprintf(entry->path, sizeof(entry->path), "%s", path);
+    return entry;
+}
+
 /*
- * If a registry's file cannot be read now, that is no mistake in regha.conf: the last facts count.
+ * If a registry's file cannot be read now, that is no mistake in regha.conf: the last facts count,
+ * or those of the bundle in force.
  */
 static int answer_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
 {
     const struct facts_entry *entry = facts_find(host_owner(owner), path);
 
-    if (!entry || !entry->known)
+    if (!entry || !(entry->known || entry->has_running))
         return -EAGAIN;
     *ret_facts = entry->has_running ? &entry->both : &entry->facts;
     return 0;
@@ -102,6 +113,8 @@ static int parse_file(int fd, size_t length_bytes, struct parsed *ret_parsed, st
 static void combine(struct facts_entry *entry)
 {
     entry->both = entry->running;
+    if (!entry->known)
+        return;
     entry->both.has_secret = entry->facts.has_secret;
     entry->both.files_bytes = entry->facts.files_bytes;
     memcpy(entry->both.files, entry->facts.files, sizeof(entry->both.files));
@@ -111,14 +124,11 @@ static void combine(struct facts_entry *entry)
 
 int facts_take(struct facts *facts, const char *path, int fd, size_t length_bytes, struct err *err)
 {
-    struct facts_entry *entry = find_entry(facts, path);
+    struct facts_entry *entry = entry_of(facts, path);
     struct parsed parsed;
 
     if (!entry)
-        entry = find_entry(facts, "");
-    if (!entry)
         return err_set(err, ENOSPC, "more than %d configurations of registries", FACTS_MAX);
-    snprintf(entry->path, sizeof(entry->path), "%s", path);
     memset(&parsed, 0, sizeof(parsed)); /* compared as a whole, padding too */
     const int failed = parse_file(fd, length_bytes, &parsed, err);
     if (failed < 0) {
@@ -139,11 +149,11 @@ int facts_take(struct facts *facts, const char *path, int fd, size_t length_byte
 
 bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size_t length_bytes)
 {
-    struct facts_entry *entry = find_entry(facts, path);
+    struct facts_entry *entry = entry_of(facts, path);
     struct parsed parsed;
     struct err err;
 
-    if (!entry || !entry->known)
+    if (!entry)
         return false;
     memset(&parsed, 0, sizeof(parsed));
     const bool has_running = bytes && parse(bytes, length_bytes, &parsed, &err) == 0;

@@ -106,6 +106,11 @@ const char *world_role(const struct world *world)
     return backup > 0 ? "backup" : "initialize";
 }
 
+bool world_has_bad_config(const struct world_registry *registry)
+{
+    return registry->status.captured_error[0] != '\0' || registry->facts_error[0] != '\0';
+}
+
 static uint64_t misfits(const struct vrrp_counters *counters)
 {
     const uint64_t *discarded = counters->discarded;

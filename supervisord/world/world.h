@@ -160,4 +160,7 @@ const char *world_role(const struct world *world);
 void world_count(struct world_router *router, const struct vrrp_counters *counters,
                  struct monotime now);
 
+/* Its configuration on this node cannot be read or understood. */
+bool world_has_bad_config(const struct world_registry *registry);
+
 #endif

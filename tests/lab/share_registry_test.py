@@ -11,6 +11,7 @@ import engines
 import kernel
 import scenario
 from bundle_test import bundle
+from gc_clients import Client
 from lab import say
 from load import Load
 from machine import wait_for
@@ -83,10 +84,35 @@ def kill(cluster, node):
             wait_states([each])
 
 
+def bad_file(cluster, node):
+    """A reghad that starts beside a mistake in config.yml learns the port from the bundle."""
+    path = node.etc / "docker/registry/config.yml"
+    good = path.read_text()
+    path.write_text(good + "[")
+    node.ctl("reload", check=False)
+    wait_for("the mistake", lambda: node.ctl_json("show", "registries")[0]["config_error"], 30, every=0.2)
+    node.wait_pid("reghad", other_than=node.kill("reghad")[1])
+    wait_states([node])
+    path.write_text(good)
+    node.ctl("reload")
+
+
+def readonly(cluster, _):
+    holder = cluster.wait_primary()
+    others = [node for node in cluster.nodes if node is not holder]
+    for node, resting, status in ((others[0], others[:1], 202), (holder, others, 405)):
+        node.ctl("registry", "registry", "readonly", seconds=90)
+        wait_states(cluster.nodes, **{each.name: "rests" for each in resting})
+        wait_for(f"{status} to 20 uploads in a row", lambda: all(Client(cluster).ask(
+            "POST", "/v2/lab/any/blobs/uploads/", (202, 405)).status == status for _ in range(20)), 30, every=0.5)
+        node.ctl("registry", "registry", "readwrite", seconds=90)
+        wait_states(cluster.nodes)
+
+
 def life(cluster, _):
     """A layer takes each of these readers three seconds."""
     with Pullers(cluster, cluster.stock({"slow": [10 * MB]}), 8, pause_s=0.02) as pullers:
-        for act in (leave_and_join, restart, flush, kill, new_bundle):
+        for act in (leave_and_join, restart, flush, kill, bad_file, new_bundle):
             holder = cluster.wait_primary()
             wait_for(f"a pull from {holder.name}", lambda: pullers.at(holder), 60, every=0.1)
             begun = time.monotonic()
@@ -180,6 +206,7 @@ def under_engines(count):
 
 
 if __name__ == "__main__":
-    scenario.main([("lab/shared registry: switchovers", switchovers), ("lab/shared registry: life", life)], repeat=4,
+    scenario.main([("lab/shared registry: switchovers", switchovers), ("lab/shared registry: life", life),
+                   ("lab/shared registry: read-only", readonly)], repeat=4,
                   make=Everywhere, only_named=[(f"lab/shared registry: engines-{count}", under_engines(count))
                                                for count in (12, 48)])

@@ -8,7 +8,7 @@ import time
 
 import scenario
 from lab import ADDRESSES, CLIENT, VIP
-from machine import wait_for
+from machine import LabError, wait_for
 from node import DAEMONS
 from scenario import require
 from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, wait_states
@@ -139,6 +139,39 @@ def no_listener(cluster, _):
     cluster.services["n2"].stop()
     wait_only(cluster, "n1", "n3", "n4")
     cluster.serve(node, node)
+
+
+def wait_counted(cluster, node):
+    """Until reghad has judged the counters of all connections so far."""
+    for _ in range(2):
+        before = node.metric("regha_share_connections_total", family="ipv6")
+        wait_for("the counters", lambda: count(cluster, VIP6, 4) and node.metric("regha_share_connections_total", family="ipv6") > before, 30, every=0.2)
+
+
+def no_firewall(cluster, _):
+    """n2 answers by a second interface, and the container of n4 refuses: neither is a firewall's silence."""
+    n2, n4 = cluster.node("n2"), cluster.node("n4")
+    n2.run("sysctl", "-q", "net.ipv4.conf.all.rp_filter=2", "net.ipv4.conf.default.arp_ignore=1",
+           "net.ipv4.conf.default.arp_announce=2")
+    cluster.ip(n2, "link add side link eth0 up type macvlan", "address add 192.0.2.52/32 dev side", f"route add {CLIENT} dev side")
+    cluster.nft(n4, "table ip closed { chain in { type nat hook prerouting priority -101; fib daddr type local tcp dport 7000 dnat to 198.51.100.2:1; }; }\n")
+    seen = collections.Counter()
+
+    def have_both_answered():
+        try:
+            seen[Connection(cluster.client, VIP).node] += 1
+        except LabError as error:
+            seen["refused"] += "refused" in str(error)
+        return min(seen["n2"], seen["refused"]) > 5
+    for node in (n2, n4):
+        wait_counted(cluster, node)
+    wait_for("answers of both", have_both_answered, 30, every=0.002)
+    n4.run("nft", "delete table ip closed")
+    cluster.ip(n2, "link delete side")
+    n2.run("sysctl", "-q", "net.ipv4.conf.all.rp_filter=1")
+    for node in (n2, n4):
+        wait_counted(cluster, node)
+        require("a firewall may drop" not in node.log_text(), f"{node.name} blames its firewall")
 
 
 def drained(cluster, _):
@@ -281,6 +314,10 @@ def source_check(cluster, _):
     wait_only(cluster, "n1", "n3", "n4")
     wait_for("health to say why", lambda: "n2 gets no connections of port 7000 of both: packets with a client's source"
              in holder.ctl("show", "health", check=False).stdout, 30, every=0.3)
+    wait_states([cluster.node("n2")], n1="unreached", n3="unreached", n4="unreached")
+    ask = f"exec 3<>/dev/tcp/{VIP}/7000; printf ? >&3; head -1 <&3"
+    wait_for("the probes of n2 to ask another node", lambda: cluster.node("n2").run(
+        "setpriv", "--reuid=regha", "bash", "-fc", ask).stdout.strip() in ("n1", "n3", "n4"), 30, every=0.1)
     cluster.heal()
     wait_states(cluster.nodes)
 
@@ -308,7 +345,8 @@ def nothing_left(cluster, _):
 
 PARTS = (("spread by weights", spread), ("all else is the holder's", others_stay), ("connections stay", stay),
          ("a flooding switch", flooded),
-         ("no listener", no_listener), ("drained", drained), ("MTU of 1300, fragments", small_mtu), ("power-off", lost),
+         ("no listener", no_listener), ("answers that are no silence", no_firewall), ("drained", drained),
+         ("MTU of 1300, fragments", small_mtu), ("power-off", lost),
          ("two holders", two_holders), ("a partition heals", healed), ("a firewall", firewall),
          ("a check of sources", source_check), ("virtual MAC", virtual_mac),
          ("nothing is left", nothing_left))

@@ -184,9 +184,15 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 
     if (socket->unsent_bytes == 0 || socket->unanswered >= GONE_TRIES)
         return;
-    for (size_t at = 0; at < share->count; at++)
+    for (size_t at = 0; at < share->count; at++) {
+        const struct kernel_share_place *place = &share->places[at];
+
+        /* Programs of this node are served at its own address. */
         share->ports[at].status.unsent +=
-            kernel_share_goal_has(&share->places[at].goal, &socket->local, socket->local_port);
+            kernel_share_goal_has(&place->goal, &socket->local, socket->local_port) ||
+            (socket->local_port == place->goal.port &&
+             address_is_same(&socket->local, &place->own));
+    }
 }
 
 static void count_unsent(struct kernel_share *share)

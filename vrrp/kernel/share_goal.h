@@ -82,7 +82,7 @@ struct kernel_share_status {
     uint8_t state;          /* enum kernel_share_state */
     struct address address; /* this node's own on the link */
     uint32_t unsent;        /* while it leaves: connections with data that the client has not got */
-    uint64_t unanswered; /* SYNs from the link that were taken since the last SYN-ACK left by it */
+    uint64_t unanswered;    /* SYNs from the link that were taken since one of them was answered */
     struct kernel_share_counters counters;
 };
 

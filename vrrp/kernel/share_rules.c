@@ -235,8 +235,11 @@ static void write_inner(const struct writer *writer)
 static void write_own(const struct writer *writer)
 {
     put(writer,
+        "chain offer_$id {\n"
+        " update @offered { $ip saddr } counter name offered_$id\n"
+        "}\n"
         "chain listen_$id {\n"
-        " iif $link $socket counter name offered_$id\n"
+        " iif $link $socket jump offer_$id\n"
         " $socket $ttl set %d accept\n"
         " goto next_$id\n"
         "}\n",
@@ -302,14 +305,16 @@ static void hook_unmapped(const struct writer *writer)
         " $ip daddr $own tcp dport $port ct status & dnat == 0 ct original $ip daddr $virtual"
         " $ip daddr set ct original $ip daddr goto listen_$id\n"
         " $syn iif $link ct status dnat ct original $ip daddr $virtual ct original proto-dst $port"
-        " counter name offered_$id\n");
+        " jump offer_$id\n");
 }
 
+/* The prober asks the holder, unless that could only hand it back here. */
 static void hook_ask(const struct writer *writer)
 {
     if (!serves_here(writer))
         return;
-    if (find_next(&writer->place->goal, true) != NULL)
+    if (find_next(&writer->place->goal, true) != NULL ||
+        find_next(&writer->place->goal, false) == NULL)
         put(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
             (unsigned)writer->rules->prober);
     put(writer, " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
@@ -357,12 +362,15 @@ static void hook_deliver(const struct writer *writer)
     hook_reply(writer);
 }
 
+/* An answer may leave by another interface; behind a port mapping a refusal is an answer, too. */
 static void hook_answer(const struct writer *writer)
 {
     put(writer,
         " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link meta mark set 0x%x\n"
         " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
-        " counter name connections_$id oif $link counter name answered_$id\n",
+        " counter name connections_$id $ip daddr @offered counter name answered_$id\n"
+        " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
+        " counter name answered_$id\n",
         KERNEL_SHARE_MARK_ANSWER);
 }
 
@@ -426,6 +434,7 @@ static void write_head(const struct writer *writer)
         put(writer, "flags owner\nset addresses { type $type; }\n");
     else
         put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
+    put(writer, "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
     write_flows(writer, "begun", 5); /* a SYN cookie leaves no socket */
     write_flows(writer, "copied", 1);
     write_flows(writer, KERNEL_SHARE_RULES_SENDERS, 2);

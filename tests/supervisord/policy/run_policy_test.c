@@ -180,6 +180,17 @@ static void purging_moves(void **state)
     }
 }
 
+static void purging_waits_for_a_quiet_port(void **state)
+{
+    const struct run_policy_purging busy = {MOVING, .is_busy = true};
+    const struct monotime now = {200 * NS_PER_S + RUN_POLICY_SETTLED_NS};
+    struct monotime again;
+
+    (void)state;
+    assert_false(run_policy_moves_purging(&busy, now, &again));
+    assert_int_equal(again.ns, now.ns + NS_PER_S);
+}
+
 static void one_node_purges(void **state)
 {
     (void)state;
@@ -194,6 +205,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_runs_or_not),
         cmocka_unit_test(purging_moves),
+        cmocka_unit_test(purging_waits_for_a_quiet_port),
         cmocka_unit_test(one_node_purges),
     };
 

@@ -36,10 +36,13 @@ static void test_states(void **state)
          SHARE_DOUBTED},
         {"one frame is missed", {HEARD, .is_late = true, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
         {"its regha has crashed", {TOLD, .path = VRRP_RING_ANSWERS}, SHARE_DOUBTED},
+        {"its reghad stays away",
+         {HEARD, .is_late = true, .is_unsteered = true, .path = VRRP_RING_ANSWERS},
+         SHARE_ABSENT},
         {"a full link loses test packets", {HEARD, .path = VRRP_RING_LATE}, SHARE_DOUBTED},
         {"a switch drops them", {HEARD, .path = VRRP_RING_BROKEN}, SHARE_UNREACHED},
         {"power-off", {TOLD, .path = VRRP_RING_LATE}, SHARE_LOST},
-        {"and it stays off", {TOLD, .path = VRRP_RING_BROKEN}, SHARE_LOST},
+        {"and it stays off", {TOLD, .is_unsteered = true, .path = VRRP_RING_BROKEN}, SHARE_LOST},
     };
 
     (void)state;
