@@ -17,7 +17,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab"))
 import images
 from lab import ADDRESSES, VIP
-from machine import Machine, wait_for
+from machine import wait_for
 from pullers import Everywhere
 from sharing import Connection, Sharing, wait_states
 
@@ -69,9 +69,10 @@ def idle_s():
     return sum(map(int, pathlib.Path("/proc/stat").read_text().split()[4:6])) / os.sysconf("SC_CLK_TCK")
 
 
-def upload(cluster, address, seconds=4):
+def upload(cluster, mac, seconds=2):
     """Per cent of one processor, for each Gbit/s."""
-    connection, block = Connection(cluster.client, address), bytes(250_000)
+    cluster.ip(cluster.client, f"neighbour replace {VIP} lladdr {mac} dev eth0")
+    connection, block = Connection(cluster.client, VIP), bytes(250_000)
     idle, begun = idle_s(), time.monotonic()
     for at in range(500 * seconds):
         connection.socket.sendall(block)
@@ -81,26 +82,26 @@ def upload(cluster, address, seconds=4):
 
 
 def forwarding():
-    """n3 has a bridge. Both ways lead into it and back to the switch or to a second one, and then to a service."""
+    """n3 has a bridge. n2 serves and lies behind it, so only the client's neighbour entry makes n3 hand on or bridge."""
     with Sharing() as cluster:
         cluster.configure(weights={"n1": 0, "n3": 0, "n4": 0})
         cluster.start()
         wait_states(cluster.nodes, n1="rests", n3="rests", n4="rests")
-        holder, sink = cluster.node("n3"), cluster.add(Machine("sink"))
-        cluster.move_to(holder)
-        cluster.switch_on(sink, "192.0.2.50")
-        cluster.ip(cluster.switch, "link add br1 up type bridge", "link set sink master br1",
+        holder, sink = cluster.node("n3"), cluster.node("n2")
+        cluster.ip(cluster.switch, "link add br1 up type bridge", "link set n2 master br1",
                    f"link add second up master br1 type veth peer name eth1 netns {holder.pid}")
         cluster.ip(holder, "link set eth1 up master br0")
         for machine in (cluster.switch, holder):
             machine.run("sysctl", "-qe", "net.bridge.bridge-nf-call-iptables=0")
-        cluster.serve(sink, sink)
+        wait_states(cluster.nodes, n1="rests", n3="rests", n4="rests")
+        cluster.move_to(holder)
+        macs = [node.run("ip", "-br", "link", "show", name).stdout.split()[2] for node, name in ((holder, "br0"), (sink, "eth0"))]
         for what, segments in (("64 KB", 65535), ("1500 bytes", 1)):
             cluster.ip(cluster.client, f"link set eth0 gso_max_segs {segments}")
-            rounds = [(upload(cluster, VIP), upload(cluster, "192.0.2.50")) for _ in range(5)]
+            rounds = [[upload(cluster, mac) for mac in macs] for _ in range(9)]
             shared, bridged = map(statistics.median, zip(*rounds))
             print(f"1 Gbit/s in packets of {what}: handed on {shared:.1f} %, bridged {bridged:.1f} % of a core, "
-                  f"{shared - bridged:+.1f} with the rules of the receiving node", flush=True)
+                  f"{shared - bridged:+.1f} for the holder", flush=True)
 
 
 if __name__ == "__main__":

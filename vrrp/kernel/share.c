@@ -42,9 +42,7 @@ struct kernel_share {
     size_t count;
     struct kernel_share_place places[KERNEL_SHARES];
     struct port ports[KERNEL_SHARES]; /* of the place with the same index */
-    struct copies {
-        struct kernel_share_table owned, plain;
-    } tables[FAMILIES];
+    struct kernel_share_table tables[FAMILIES][KERNEL_SHARE_RULES_KINDS];
     struct monotime renew;
     struct loop_timer tick, challenge;
 };
@@ -96,11 +94,12 @@ static void locate(const struct kernel_state *state, struct kernel_share_place *
 static const struct kernel_share_table *find_table(const struct kernel_share *share,
                                                    const struct kernel_share_place *place)
 {
-    const struct copies *copies = &share->tables[place->own.family == AF_INET6];
+    const struct kernel_share_table *tables = share->tables[place->own.family == AF_INET6];
 
-    if (place->own.family == 0)
-        return NULL;
-    return copies->owned.text ? &copies->owned : copies->plain.text ? &copies->plain : NULL;
+    for (int kind = KERNEL_SHARE_RULES_OWNED; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+        if (place->own.family != 0 && tables[kind].text != NULL)
+            return &tables[kind];
+    return NULL;
 }
 
 /* Changes. */
@@ -125,15 +124,20 @@ static void put_tables(struct kernel_share *share, bool is_early, struct monotim
     const bool renews = monotime_reached(share->renew, now);
 
     for (size_t at = 0; at < FAMILIES; at++) {
-        struct copies *copies = &share->tables[at];
+        struct kernel_share_table *tables = share->tables[at];
+        struct kernel_share_table *owned = &tables[KERNEL_SHARE_RULES_OWNED];
+        struct kernel_share_table *plain = &tables[KERNEL_SHARE_RULES_PLAIN];
 
-        copies->owned.rules.place_count = copies->plain.rules.place_count = share->count;
+        owned->rules.place_count = plain->rules.place_count = share->count;
         if (!is_early) {
-            kernel_share_table_put(&copies->owned, now);
-            kernel_share_table_put(&copies->plain, now);
+            kernel_share_table_put(owned, now);
+            /* It must not hand packets on for a node that cannot take part. */
+            tables[KERNEL_SHARE_RULES_FAST].rules.place_count = owned->text ? share->count : 0;
+            kernel_share_table_put(&tables[KERNEL_SHARE_RULES_FAST], now);
+            kernel_share_table_put(plain, now);
         }
         if (renews)
-            kernel_share_table_renew(&copies->plain);
+            kernel_share_table_renew(plain);
     }
     if (renews)
         share->renew = monotime_add(now, RENEW_NS);
@@ -375,14 +379,14 @@ void kernel_share_want(struct kernel_share *share, const struct kernel_share_goa
 static void init_tables(struct kernel_share *share)
 {
     for (size_t at = 0; at < FAMILIES; at++) {
-        share->tables[at].owned = share->tables[at].plain = (struct kernel_share_table){
-            .rules = {families[at], false, share->params.prober, share->places, 0},
-            .loop = share->loop,
-            .queries = share->queries,
-            .lost = handle_lost,
-            .owner = share,
-        };
-        share->tables[at].owned.rules.is_owned = true;
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+            share->tables[at][kind] = (struct kernel_share_table){
+                .rules = {families[at], kind, share->params.prober, share->places, 0},
+                .loop = share->loop,
+                .queries = share->queries,
+                .lost = handle_lost,
+                .owner = share,
+            };
     }
 }
 
@@ -417,8 +421,8 @@ void kernel_share_close(struct kernel_share *share)
     loop_timer_cancel(share->loop, &share->tick);
     loop_timer_cancel(share->loop, &share->challenge);
     for (size_t at = 0; at < FAMILIES; at++) {
-        kernel_share_table_close(&share->tables[at].owned);
-        kernel_share_table_close(&share->tables[at].plain);
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+            kernel_share_table_close(&share->tables[at][kind]);
     }
     raw_close(&share->raw);
     kernel_netlink_close(share->queries);

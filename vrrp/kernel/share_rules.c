@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/share_rules.h"
 
+#include "vrrp/kernel/share_spread.h"
 #include "vrrp/kernel/text.h"
 
-#define TTL_KEPT 140 /* it is delivered here */
-#define TTL_LAST 150 /* the last node of the ring has it; and one more for each node still to ask */
-#define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
-#define TTL_COPY 190 /* only to be noted */
-
-/* Tries among all nodes before the one among those that serve; see write_spread(). */
-#define ROUNDS 4
 /* A packet of this length is a part of an upload. */
 #define SENDER_BYTES 1000
 
@@ -21,9 +15,11 @@ struct writer {
 
 #define put(writer, ...) kernel_share_words_put((writer)->file, (writer)->place, __VA_ARGS__)
 
-const char *kernel_share_rules_name(bool is_owned)
+const char *kernel_share_rules_name(const struct kernel_share_rules *rules)
 {
-    return is_owned ? "regha_share_owned" : "regha_share";
+    if (rules->kind == KERNEL_SHARE_RULES_FAST)
+        return rules->family == AF_INET6 ? "regha_forward6" : "regha_forward";
+    return rules->kind == KERNEL_SHARE_RULES_OWNED ? "regha_share_owned" : "regha_share";
 }
 
 /* Nodes. */
@@ -52,62 +48,7 @@ static bool serves_here(const struct writer *writer)
     return writer->place->goal.nodes[writer->place->goal.self].serves;
 }
 
-static unsigned sum_weights(const struct kernel_share_goal *goal, bool of_all)
-{
-    unsigned sum = 0;
-
-    for (size_t at = 0; at < goal->node_count; at++)
-        sum += of_all || goal->nodes[at].serves ? goal->nodes[at].weight : 0U;
-    return sum;
-}
-
 /* The chains of one port. */
-
-static void write_round(const struct writer *writer, unsigned round)
-{
-    const struct kernel_share_goal *goal = &writer->place->goal;
-    const bool of_all = round < ROUNDS;
-    unsigned first = 0;
-
-    /* Twice the weights: the kernel refuses a hash modulo 1. */
-    put(writer, " jhash $ip saddr . tcp sport mod %u seed %u vmap {", 2 * sum_weights(goal, of_all),
-        round + 1);
-    for (size_t at = 0; at < goal->node_count; at++) {
-        const unsigned width = 2U * goal->nodes[at].weight;
-
-        if (goal->nodes[at].serves)
-            put(writer, " %u-%u : goto to_$id_%zu,", first, first + width - 1, at);
-        first += of_all || goal->nodes[at].serves ? width : 0;
-    }
-    put(writer, " }\n");
-}
-
-/*
- * Each node has a range as wide as its weight. A hash that falls on a node that does not serve is drawn
- * again, so the shares are exact, and a node that comes or goes moves only its own. While no node serves,
- * the holder takes all, as it does without sharing.
- */
-static void write_spread(const struct writer *writer)
-{
-    const struct kernel_share_goal *goal = &writer->place->goal;
-    const unsigned serving = sum_weights(goal, false);
-    const unsigned rounds = serving == sum_weights(goal, true) ? 1 : ROUNDS + 1;
-
-    for (size_t at = 0; at < goal->node_count; at++) {
-        if (!goal->nodes[at].serves)
-            continue;
-        put(writer, "chain to_$id_%zu {\n", at);
-        if (at != goal->self)
-            write_dup(writer, &goal->nodes[at]);
-        put(writer, " %s\n}\n", at == goal->self ? "accept" : "drop");
-    }
-    put(writer, "chain spread_$id {\n $ttl set %d\n", TTL_LAST + goal->node_count);
-    if (serving == 0)
-        put(writer, " $syn $ttl set %d\n", TTL_KEPT);
-    for (unsigned round = 0; serving > 0 && round < rounds; round++)
-        write_round(writer, round);
-    put(writer, "}\n");
-}
 
 /* The kernel answers test packets, so a node whose regha has crashed stays in the ring. */
 static void write_test(const struct writer *writer)
@@ -267,7 +208,7 @@ static void write_port(const struct writer *writer)
 {
     put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
                 "counter offered_$id { }\ncounter answered_$id { }\n");
-    write_spread(writer);
+    kernel_share_spread_write(writer->file, writer->place, false);
     write_test(writer);
     write_error(writer);
     write_arrive(writer);
@@ -429,8 +370,8 @@ static void write_flows(const struct writer *writer, const char *name, int timeo
 
 static void write_head(const struct writer *writer)
 {
-    put(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules->is_owned));
-    if (writer->rules->is_owned)
+    put(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules));
+    if (writer->rules->kind == KERNEL_SHARE_RULES_OWNED)
         put(writer, "flags owner\nset addresses { type $type; }\n");
     else
         put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
@@ -454,8 +395,22 @@ static void write_head(const struct writer *writer)
 
 static void write_elements(const struct writer *writer)
 {
-    put(writer, "add element $ip %s addresses $virtual\n",
-        kernel_share_rules_name(writer->rules->is_owned));
+    put(writer, "add element $ip %s addresses $virtual\n", kernel_share_rules_name(writer->rules));
+}
+
+/* All that it leaves, such as fragments and frames for a virtual MAC address, is spread by `arrive`. */
+static void write_fast(const struct writer *writer)
+{
+    if (strpbrk(writer->place->goal.interface, "\"$") != NULL)
+        return;
+    kernel_share_spread_write(writer->file, writer->place, true);
+    put(writer,
+        "chain arrive_$id_$link {\n"
+        " type filter hook ingress device \"%s\" priority 100\n"
+        " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
+        " meta pkttype host $ip saddr != $test goto spread_$id\n"
+        "}\n",
+        writer->place->goal.interface, TTL_KEPT, TTL_COPY);
 }
 
 char *kernel_share_rules_table(const struct kernel_share_rules *rules)
@@ -467,11 +422,17 @@ char *kernel_share_rules_table(const struct kernel_share_rules *rules)
     struct writer writer = {text.file, rules, NULL};
     if (write_each(&writer, NULL) == 0)
         return kernel_text_end(&text);
+    if (rules->kind == KERNEL_SHARE_RULES_FAST) {
+        put(&writer, "table netdev %s {\nflags owner\n", kernel_share_rules_name(rules));
+        write_each(&writer, write_fast);
+        put(&writer, "}\n");
+        return kernel_text_end(&text);
+    }
     write_head(&writer);
     write_each(&writer, write_port);
     for (size_t at = 0; at < sizeof(hooks) / sizeof(hooks[0]); at++) {
         put(&writer, "chain %s {\n type %s priority %d\n%s", hooks[at].name, hooks[at].kind,
-            hooks[at].priority + !rules->is_owned, hooks[at].head);
+            hooks[at].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN), hooks[at].head);
         write_each(&writer, hooks[at].write);
         put(&writer, "}\n");
     }

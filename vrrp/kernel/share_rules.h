@@ -5,7 +5,7 @@
  * The way of a packet from a client, by chains:
  *
  *     spread   on the node that it came to: a hash of the client's address and port names a node that
- *              serves, and `dup` sends the packet to that neighbour, with its addresses unchanged
+ *              serves, and `fwd` or `dup` sends it to that neighbour, with its addresses unchanged
  *     own      on that node: a SYN is taken if the node serves and a socket listens; any other packet
  *              if its connection is here
  *     next     else it goes to the next node of the ring. The last one gives it to regha-vrrp, which
@@ -24,7 +24,7 @@
  * Programs of this node are served here, by NAT to its own address: so their connections do not depend
  * on which node holds the virtual one.
  *
- * Source: nft(8); net/ipv4/netfilter/nf_dup_ipv4.c in Linux, which counts the TTL down.
+ * Source: nft(8); nf_dup_ipv4.c and nft_fwd_netdev.c in Linux, which count the TTL down.
  */
 #ifndef VRRP_KERNEL_SHARE_RULES_H
 #define VRRP_KERNEL_SHARE_RULES_H
@@ -41,15 +41,23 @@
 #define KERNEL_SHARE_RULES_CLIENTS "clients"
 #define KERNEL_SHARE_RULES_SENDERS "senders"
 
+/* In the order in which they see a packet. Owned tables end with this process, and `flush ruleset` leaves them. */
+enum kernel_share_rules_kind {
+    KERNEL_SHARE_RULES_FAST, /* owned; only `spread`, at ingress, which spares routing and a copy */
+    KERNEL_SHARE_RULES_OWNED,
+    KERNEL_SHARE_RULES_PLAIN,
+    KERNEL_SHARE_RULES_KINDS,
+};
+
 struct kernel_share_rules {
     uint8_t family;
-    bool is_owned; /* it ends with this process, and `flush ruleset` leaves it */
-    uid_t prober;  /* this user asks a virtual address as other hosts do */
+    enum kernel_share_rules_kind kind;
+    uid_t prober; /* this user asks a virtual address as other hosts do */
     const struct kernel_share_place *places;
     size_t place_count;
 };
 
-const char *kernel_share_rules_name(bool is_owned);
+const char *kernel_share_rules_name(const struct kernel_share_rules *rules);
 
 /* The table, to be added to one without rules. The caller frees it. "": nothing to share; NULL: no memory. */
 char *kernel_share_rules_table(const struct kernel_share_rules *rules);

@@ -2,6 +2,7 @@
 #include "vrrp/kernel/share_table.h"
 
 #include <errno.h>
+#include <linux/netfilter.h>
 #include <stdlib.h>
 
 #include "base/log.h"
@@ -13,11 +14,16 @@
 #define RETRY_MAX_NS (64 * NS_PER_S)
 
 /* NFPROTO_IPV4 and NFPROTO_IPV6 are AF_INET and AF_INET6. */
+static uint8_t family_of(const struct kernel_share_table *table)
+{
+    return table->rules.kind == KERNEL_SHARE_RULES_FAST ? NFPROTO_NETDEV : table->rules.family;
+}
+
 struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
                                                          const char *name)
 {
-    return (struct kernel_nft_query_object){table->rules.family,
-                                            kernel_share_rules_name(table->rules.is_owned), name};
+    return (struct kernel_nft_query_object){family_of(table),
+                                            kernel_share_rules_name(&table->rules), name};
 }
 
 static void forget(struct kernel_share_table *table)
@@ -35,14 +41,16 @@ void kernel_share_table_close(struct kernel_share_table *table)
 
 static int open_nft(struct kernel_share_table *table)
 {
+    static const char *const refusals[KERNEL_SHARE_RULES_KINDS] = {
+        "the ingress rules for shared ports were refused, packets take a slower way",
+        "an owned table was refused, a flush of the ruleset cuts shared connections",
+        "the rules for shared ports were refused",
+    };
     const struct kernel_nft_params params = {
-        .family = table->rules.family,
-        .table = kernel_share_rules_name(table->rules.is_owned),
-        .is_owned = table->rules.is_owned,
-        .refused =
-            table->rules.is_owned
-                ? "an owned table was refused, a flush of the ruleset cuts shared connections"
-                : "the rules for shared ports were refused",
+        .family = family_of(table),
+        .table = kernel_share_rules_name(&table->rules),
+        .is_owned = table->rules.kind != KERNEL_SHARE_RULES_PLAIN,
+        .refused = refusals[table->rules.kind],
         .owner = table->owner,
         .lost = table->lost,
     };
@@ -58,8 +66,8 @@ static int open_nft(struct kernel_share_table *table)
 
 static bool is_there(const struct kernel_share_table *table)
 {
-    return kernel_nft_query_is_table(table->queries, table->rules.family,
-                                     kernel_share_rules_name(table->rules.is_owned)) > 0;
+    return kernel_nft_query_is_table(table->queries, family_of(table),
+                                     kernel_share_rules_name(&table->rules)) > 0;
 }
 
 /* A table that this process has not made, or not left so, may have other hooks and sets: it goes. */
@@ -73,8 +81,10 @@ static int replace(struct kernel_share_table *table, const char *text, struct mo
     if (is_there(table))
         snprintf(head, sizeof(head), "%s table %s %s\n",
                  table->text != NULL && text[0] != '\0' ? "flush" : "delete",
-                 table->rules.family == AF_INET6 ? "ip6" : "ip",
-                 kernel_share_rules_name(table->rules.is_owned));
+                 family_of(table) == NFPROTO_NETDEV ? "netdev"
+                 : family_of(table) == NFPROTO_IPV6 ? "ip6"
+                                                    : "ip",
+                 kernel_share_rules_name(&table->rules));
     char *commands = kernel_text_join(head, text);
     failed = commands == NULL ? -ENOMEM : kernel_nft_replace(table->nft, commands, now);
     free(commands);
@@ -94,6 +104,8 @@ static void install(struct kernel_share_table *table, char *text, struct monotim
         return;
     }
     free(text);
+    if (table->rules.kind == KERNEL_SHARE_RULES_FAST && is_there(table))
+        (void)replace(table, "", now); /* its former rules would overrule the other tables */
     table->retry = monotime_add(now, table->retry_ns);
     if (table->retry_ns < RETRY_MAX_NS)
         table->retry_ns = table->retry_ns == 0 ? RETRY_NS : 2 * table->retry_ns;
@@ -157,8 +169,8 @@ void kernel_share_table_renew(struct kernel_share_table *table)
     struct kernel_nft_element elements[KERNEL_SHARES * KERNEL_SHARE_ADDRESSES];
 
     const struct kernel_nft_elements change = {
-        .family = table->rules.family,
-        .table = kernel_share_rules_name(false),
+        .family = family_of(table),
+        .table = kernel_share_rules_name(&table->rules),
         .sets = sets,
         .set_count = 1,
         .elements = elements,

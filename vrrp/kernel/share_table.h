@@ -5,7 +5,7 @@
  * Each family has two with the same rules, for a holder without them would reset the connections of all
  * other nodes at once. The owned one outlives `nft flush ruleset`, the other one this process; its rules
  * end by themselves unless they are renewed. A change replaces the rules in one transaction, and leaves
- * hooks, sets and counters.
+ * hooks, sets and counters. A third table only makes the holder faster, and may be missing.
  */
 #ifndef VRRP_KERNEL_SHARE_TABLE_H
 #define VRRP_KERNEL_SHARE_TABLE_H

@@ -35,6 +35,7 @@ static const char *find_word(const char *name, uint8_t family)
         {"test", KERNEL_SHARE_TEST_IPV4, KERNEL_SHARE_TEST_IPV6},
         {"macvlans", "rg4-*", "rg6-*"},
         {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
+        {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* no fragment */
         {"syn", "tcp flags & (syn | ack | rst) == syn", NULL},
         {"socket", "socket transparent <= 1", NULL}, /* there is one, in whichever state */
         {"flow", "ip saddr . tcp sport . ip daddr . tcp dport",

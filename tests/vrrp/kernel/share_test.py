@@ -64,9 +64,11 @@ def main():
     listener = socket.create_server(("", PORT), family=socket.AF_INET6, dualstack_ipv6=True)
     net, reghad = Net(sys.argv[1], LOG), Client(stage.USERS["regha"])
     want(reghad, here=False)
+    nft("table inet early { chain in { type filter hook prerouting priority -500; tcp dport 7000 drop; }; }")
     for vip in FAMILIES:
         comes_back(vip, send_syn, 151)
-    print("  ok   a connection is handed to the node that serves")
+    nft("delete table inet early")
+    print("  ok   a connection is handed to the node that serves, at ingress")
     want(reghad, here=True)
     pairs = [connect(listener, vip, where) for vip in FAMILIES for where in (in_peer, lambda make: make())]
     talk(pairs)
