@@ -73,7 +73,8 @@ void gc_plan_make(struct gc_blob *blobs, const struct settings_gc *settings, int
         if (blob->is_garbage)
             count(&report->garbage, blob);
         report->spared += is_unused && !blob->is_garbage;
-        report->untagged += blob->is_untagged && blob->is_needed;
+        /* The tag of a manifest that came during the collection may not have been listed. */
+        report->untagged += blob->is_untagged && blob->is_needed && !blob->is_fresh;
     }
 }
 

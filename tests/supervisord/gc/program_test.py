@@ -100,6 +100,9 @@ class Either:
         other = self.store.layer("other")
         self.deletes(on=self.at_close(lambda: (self.store.image(self.garbage), self.store.image(other, repository="a/b/new"))))
 
+    def test_a_push_after_marking_is_not_counted_as_untagged(self):
+        self.assertEqual(self.deletes(on=self.at_close(lambda: self.store.image(self.garbage, tag="new"))).untagged, 0)
+
     def test_a_manifest_that_was_missing_is_read_later(self):
         self.store.remove(data(self.store.image(self.garbage)))
         self.deletes(on=self.at_close(lambda: self.store.image(self.garbage)))
