@@ -19,6 +19,7 @@ struct vrrp_orphans {
     struct vrrp_orphan {
         uint32_t hash;     /* of its addresses and ports */
         uint32_t sequence; /* of the end that it was sent */
+        uint8_t fins;      /* in a row that were not acknowledged, also of displaced connections */
     } all[VRRP_ORPHANS];
 };
 

@@ -61,9 +61,30 @@ static void test_steps(void **state)
     }
 }
 
+/* Each of these clients is in TIME-WAIT, and answers each FIN with the same ACK. */
+static void test_no_exchange_goes_on_for_ever(void **state)
+{
+    static struct vrrp_orphans orphans;
+    static bool is_silent[2 * VRRP_ORPHANS];
+    struct segment answer, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
+                                      .flags = SEGMENT_ACK,
+                                      .acknowledged = 700};
+
+    (void)state;
+    for (int round = 0; round < 100; round++)
+        for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHANS; segment.from_port++)
+            if (!is_silent[segment.from_port])
+                is_silent[segment.from_port] =
+                    vrrp_orphan_answer(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE;
+    for (size_t at = 0; at < 2 * VRRP_ORPHANS; at++)
+        assert_true(is_silent[at]);
+    assert_int_not_equal(vrrp_orphan_answer(&orphans, &segment, &answer), VRRP_ORPHAN_IGNORE);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_steps)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_steps),
+                                       cmocka_unit_test(test_no_exchange_goes_on_for_ever)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
