@@ -29,6 +29,7 @@ class Meter:
         self.file = lab.logs / f"meter-{name}.txt"
         self.file.unlink(missing_ok=True)
         self._process = lab.client.spawn(PYTHON, FOLDER / "meter_program.py", *words, log=self.file)
+        self.pid = self._process.pid
         lab.callback(self.stop)
 
     def stop(self):

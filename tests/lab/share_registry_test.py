@@ -4,7 +4,9 @@
 
 --repeat: switchovers. --only engines: power-offs under docker, containerd and podman, so many of each kind.
 """
+import functools
 import re
+import subprocess
 import time
 
 import engines
@@ -30,10 +32,13 @@ def move_on(cluster):
         "switchover", "registry", "to", target.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
 
 
-def switchovers(cluster, repeat):
+def switchovers(cluster, repeat, is_favoured=False):
+    """`is_favoured`: the meter and the registries get a processor before the clients and MinIO, which fill both."""
     read, = cluster.stock({"read": [MB, MB // 10]})
     load = Load(cluster, read, cluster.make_images({"pushed": [MB]}), pullers=1, readers=1)
     api, gaps, calm = cluster.meter_api(every_ms=5, deadline_ms=20 * PATIENT_MS), [], []
+    for pid in (api.pid, *(node.registry_pid() for node in cluster.nodes)) if is_favoured else ():
+        subprocess.run(["chrt", "--all-tasks", "--rr", "--pid", "1", str(pid)], check=True)
     try:
         for _ in range(repeat):
             for found, act in ((calm, lambda: None), (gaps, lambda: move_on(cluster))):
@@ -208,5 +213,6 @@ def under_engines(count):
 if __name__ == "__main__":
     scenario.main([("lab/shared registry: switchovers", switchovers), ("lab/shared registry: life", life),
                    ("lab/shared registry: read-only", readonly)], repeat=4,
-                  make=Everywhere, only_named=[(f"lab/shared registry: engines-{count}", under_engines(count))
-                                               for count in (12, 48)])
+                  make=Everywhere, only_named=[
+                      ("lab/shared registry: favoured", functools.partial(switchovers, is_favoured=True)),
+                      *((f"lab/shared registry: engines-{count}", under_engines(count)) for count in (12, 48))])
