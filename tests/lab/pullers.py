@@ -9,7 +9,7 @@ import threading
 import time
 
 from cluster import Cluster
-from lab import VIP
+from lab import CLIENT, VIP
 from machine import wait_for
 from sharing import wait_states
 
@@ -89,9 +89,9 @@ class Pullers(contextlib.AbstractContextManager):
         return [pull for pull in self.pulls if pull.got and not pull.end]
 
     def at(self, node):
-        """Those that this node is sending."""
-        lines = node.run("ss", "-Htn", "sport = 5000").stdout.splitlines()
-        ports = {int(line.split()[4].rpartition(":")[2]) for line in lines}
+        """Those that this node is sending. Other clients, and sockets of former pulls, may have the same port."""
+        lines = node.run("ss", "-Htn", "state", "established", f"sport = 5000 and dst {CLIENT}").stdout.splitlines()
+        ports = {int(line.split()[3].rpartition(":")[2]) for line in lines}
         return [pull for pull in self.receiving() if pull.port in ports]
 
     def wait_ended(self, pulls):

@@ -172,7 +172,7 @@ def power_off(cluster, clients, image, pullers, victim):
             break
     require(victim.init is None, f"the engines never received from {victim.name} all at once")
     pullers.wait_ended(others + its)
-    require(all(pull.end == "ok" for pull in others), f"pulls of other nodes: {others}")
+    require(all(pull.end == "ok" for pull in others), f"pulls of other nodes: {others}; of {victim.name}: {its}")
     require(all(pull.end in ("ok", "FIN") for pull in its), f"pulls of {victim.name}: {its}")
     return taken, max((pull.gap_s for pull in others), default=0)
 
