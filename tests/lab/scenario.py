@@ -95,7 +95,7 @@ def main(parts, repeat=1, make=Cluster, regha=True, only_named=()):
 def save_logs(cluster, name):
     """The last lines of every node's log, for whoever reads the failure."""
     for path in sorted(cluster.logs.glob("n?-regha.log")):
-        lines = [line for line in path.read_text(errors="replace").splitlines() if "regha-probe" not in line]
+        lines = [line for line in path.read_text(errors="replace").splitlines() if "useragent=regha/" not in line]
         lines = lines[-int(os.environ.get("REGHA_LAB_LINES", "12")):]
         print("\n".join(f"    {path.name}: {line}" for line in lines), file=sys.stderr)
 
