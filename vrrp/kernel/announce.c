@@ -167,11 +167,13 @@ static void consider(struct batch *batch, uint32_t ordinal)
     /* Without a link no neighbour hears it. It begins again when the link comes up. */
     if (link == NULL || !link->link.up)
         return;
-    if (!want->hold || !kernel_reconcile_is_settled(&batch->state->reconcile, want)) {
+    struct kernel_pace_limits *limits = limits_of(batch->state, ordinal, link);
+    /* Only an address that is due is looked up: thousands are passed for each batch. */
+    const bool is_due = monotime_reached(kernel_pace_next(pace, limits), batch->now);
+    if (!want->hold || (is_due && !kernel_reconcile_is_settled(&batch->state->reconcile, want))) {
         kernel_pace_stop(pace);
         return;
     }
-    struct kernel_pace_limits *limits = limits_of(batch->state, ordinal, link);
     if (kernel_pace_take(pace, limits, batch->now))
         write_packet(batch, ordinal, link);
     batch->next = monotime_earlier(batch->next, kernel_pace_next(pace, limits));
