@@ -5,6 +5,7 @@
 --repeat: switchovers. --only engines: power-offs under docker, containerd and podman, so many of each kind.
 """
 import functools
+import itertools
 import re
 import subprocess
 import time
@@ -27,7 +28,10 @@ MB = 1_000_000
 
 
 def move_on(cluster):
-    target = cluster.nodes[(cluster.nodes.index(cluster.wait_primary()) + 1) % len(cluster.nodes)]
+    move_to(cluster, cluster.nodes[(cluster.nodes.index(cluster.wait_primary()) + 1) % len(cluster.nodes)])
+
+
+def move_to(cluster, target):
     wait_for(f"a switchover to {target.name}", lambda: cluster.holders() == [target] or target.ctl(
         "switchover", "registry", "to", target.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
 
@@ -185,8 +189,9 @@ def under_engines(count):
         clients, stock, told = cluster.clients, cluster.layers, []
         for kind, step in (("the holder", 0), ("another node", 1)):
             runs, calm, calm_gaps = [], [], []
-            for _ in range(repeat):
-                victim = cluster.nodes[cluster.nodes.index(cluster.wait_primary()) - step]
+            # In turn: a storage node that falls silent again and again is cut off ever later, up to a minute.
+            for victim in itertools.islice(itertools.cycle(cluster.nodes), repeat):
+                move_to(cluster, cluster.nodes[cluster.nodes.index(victim) - step])
                 cluster.limit_links()
                 for client in clients:
                     client.aim_at(victim)
