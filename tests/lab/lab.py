@@ -76,14 +76,15 @@ class Lab(contextlib.ExitStack):
 
     def _set_up(self):
         self.record()
-        self.logs = self.work / "logs"
-        self.logs.mkdir()
         # A mount namespace of the lab's own: no mount of it is ever seen outside, or outlives it.
         kernel.unshare(kernel.NEW_MOUNTS)
         kernel.make_private()
         self.ram = self.work / "ram"
         self.ram.mkdir()
         kernel.mount("tmpfs", str(self.ram), "tmpfs", options="mode=755,size=75%")
+        # In memory, too: a write to a disk that builds keep busy stops a meter or a registry for seconds.
+        self.logs = self.ram / "logs"
+        self.logs.mkdir()
         self.shared = self.ram / "shared"  # /media on every node
         self.shared.mkdir()
         self.switch = self.add(Machine("switch"))
@@ -115,6 +116,8 @@ class Lab(contextlib.ExitStack):
 
     def _remove_work(self):
         with contextlib.suppress(AttributeError):
+            if self.keep:
+                shutil.copytree(self.logs, self.work / "logs")
             ctypes.CDLL(None).umount2(str(self.ram).encode(), MNT_DETACH)
         if self.keep:
             say(f"logs are kept in {self.work}/logs")

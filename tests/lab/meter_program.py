@@ -10,7 +10,8 @@ One line per request on standard output, as soon as it ended: start, end (CLOCK_
 manifest by its digest, which is reported as begun, and all that it names, compared by SHA-256, each on a connection
 of its own. Requests start
 on an absolute grid whether or not earlier ones were answered, each on a connection of its own with a deadline
-of its own, so that one stall hides nothing. One thread, no blocking call; but for pulls, a thread each.
+of its own, so that one stall hides nothing. Time in which the meter itself stood still does not count towards the
+deadline of a GET: it could neither send nor read. One thread, no blocking call; but for pulls, a thread each.
 """
 import hashlib
 import heapq
@@ -25,6 +26,7 @@ import threading
 import time
 
 MILLION = 1_000_000
+STILL_NS = 50 * MILLION  # a pass of the loop that begins so much too late: the meter stood still
 
 
 def now_ns():
@@ -38,8 +40,8 @@ def report(start, end, result):
 class Request:
     """One GET: connect, send, read the status line."""
 
-    def __init__(self, target, words, start, deadline):
-        self.start, self.deadline = start, deadline
+    def __init__(self, target, words, start):
+        self.start = start
         self.words, self.received = words, b""
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -66,7 +68,7 @@ def get(address, port, path, every_ns, deadline_ns):
     words = (f"GET {path} HTTP/1.1\r\nHost: {address}:{port}\r\nConnection: close\r\n"
              "Accept: application/vnd.oci.image.manifest.v1+json, */*\r\n\r\n").encode()
     poll, running, deadlines = select.epoll(), {}, []
-    due = now_ns()
+    due = wakes = now_ns()
 
     def end(fd, result):
         request = running.pop(fd)
@@ -75,19 +77,21 @@ def get(address, port, path, every_ns, deadline_ns):
 
     while True:
         now = now_ns()
+        if now - wakes > STILL_NS:
+            deadlines = [(deadline + now - wakes, *rest) for deadline, *rest in deadlines]
         if now >= due:
-            request = Request((address, port), words, now, now + deadline_ns)
+            request = Request((address, port), words, now)
             fd = request.socket.fileno()
             running[fd] = request
-            heapq.heappush(deadlines, (request.deadline, fd, request))
+            heapq.heappush(deadlines, (now + deadline_ns, fd, request))
             poll.register(fd, select.EPOLLOUT)
             due += every_ns * (1 + (now - due) // every_ns)
         while deadlines and (deadlines[0][0] <= now or running.get(deadlines[0][1]) is not deadlines[0][2]):
             _, fd, request = heapq.heappop(deadlines)
             if running.get(fd) is request:
                 end(fd, "timeout")
-        nearest = min(due, deadlines[0][0]) if deadlines else due
-        for fd, _ in poll.poll(max(0, nearest - now_ns()) / 1e9):
+        wakes = min(due, deadlines[0][0], now + STILL_NS) if deadlines else due
+        for fd, _ in poll.poll(max(0, wakes - now_ns()) / 1e9):
             request = running[fd]
             try:
                 was_sent, result = request.sent, request.advance()

@@ -5,13 +5,14 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 
 import kernel
 import scenario
 from lab import Lab, remove_stale
-from machine import FOLDER, PYTHON, Machine, start_ticks, wait_for
-from meter import Meter
+from machine import FOLDER, PATIENCE_S, PYTHON, Machine, start_ticks, wait_for
+from meter import PATIENT_MS, Meter
 from scenario import require
 
 VICTIM = """
@@ -75,6 +76,25 @@ def outage(lab, _):
     return f"an outage of {lasted:.0f} ms was measured as {seen.back_ms:.0f} ms, {seen.failed} requests failed"
 
 
+def meter_stands_still(lab, _):
+    """The server answers a request while the meter gets no processor for longer than the deadline."""
+    with lab.client.inside_network():
+        server = socket.create_server(("127.0.0.1", 5001))
+    with server:
+        server.settimeout(PATIENCE_S)
+        meter = Meter(lab, "still", "get", "127.0.0.1", 5001, "/", 60_000, PATIENT_MS)
+        with server.accept()[0] as connection:
+            os.kill(meter.pid, signal.SIGSTOP)
+            stopped = kernel.now_ns()
+            connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+            wait_for("the deadline to pass", lambda: kernel.now_ns() - stopped > (PATIENT_MS + 300) * 1_000_000, 5)
+            os.kill(meter.pid, signal.SIGCONT)
+            result = wait_for("the result", meter.records, 10)[0][2]
+    meter.stop()
+    require(result == "200", f"a request that was answered ended as {result}")
+    return "an answer that waited for the meter is no timeout"
+
+
 def switched_off(lab, _):
     """A machine that is off has no process left, neither a frozen one nor one that takes long to end, and no nsenter."""
     machine = lab.add(Machine("n1"))
@@ -94,7 +114,7 @@ def switched_off(lab, _):
 
 PARTS = [("lab/self killed with -9", end_by(signal.SIGKILL)), ("lab/self Ctrl-C", end_by(signal.SIGINT)),
          ("lab/self terminated", end_by(signal.SIGTERM)), ("lab/self known outage", outage),
-         ("lab/self switched off", switched_off)]
+         ("lab/self meter stands still", meter_stands_still), ("lab/self switched off", switched_off)]
 
 if __name__ == "__main__":
     scenario.main(PARTS, make=Lab, regha=False)
