@@ -211,7 +211,7 @@ void vrrp_group_watch(struct vrrp_group *group, struct monotime now)
 
 /* Routers come and go. */
 
-struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared)
+struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now)
 {
     static const struct vrrp_conditions nothing = {.advert_interval_ns = NS_PER_S};
     struct vrrp_group *group = calloc(1, sizeof(*group));
@@ -221,7 +221,7 @@ struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared)
     group->shared = shared;
     loop_timer_init(&group->timer, "virtual router", handle_timer, group);
     vrrp_fsm_init(&group->election.fsm, &nothing);
-    group->election.fsm.changed = monotime_now(); /* it has been as it is since then */
+    group->election.fsm.changed = now; /* it has been as it is since then */
     return group;
 }
 
@@ -251,7 +251,7 @@ static void join(struct vrrp_router *router, struct monotime now)
     router->member.joined_at = now;
 }
 
-void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router)
+void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struct monotime now)
 {
     const bool is_first = !group->election.first;
 
@@ -263,7 +263,7 @@ void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router)
     if (is_first && group->election.fsm.state == VRRP_INITIALIZE) {
         const struct vrrp_conditions conditions = conditions_of(group);
         vrrp_fsm_init(&group->election.fsm, &conditions);
-        group->election.fsm.changed = monotime_now();
+        group->election.fsm.changed = now;
     }
 }
 
@@ -307,7 +307,7 @@ void vrrp_group_change(struct vrrp_router *router, struct vrrp_group *to, struct
     if (joined && !goes_on && from->election.fsm.state == VRRP_ACTIVE)
         leave(router, VRRP_REASON_NOT_CANDIDATE, now);
     vrrp_election_remove(&from->election, &router->member);
-    vrrp_group_join(to, router);
+    vrrp_group_join(to, router, now);
     if (goes_on)
         join(router, now);
     /* Both are Active, and one is about to give it up: its addresses are gone already. */

@@ -42,11 +42,11 @@ struct vrrp_group {
 };
 
 /* Returns NULL without memory. Without routers. */
-struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared);
+struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now);
 void vrrp_group_free(struct vrrp_group *group);
 
 /* Add a new router; if the group is Active, it holds the addresses as soon as it can. */
-void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router);
+void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struct monotime now);
 
 /* Silence a router that is about to be removed, while others of its group may go on. */
 void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now);

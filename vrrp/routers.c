@@ -154,7 +154,8 @@ static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 }
 
 /* The group to which the goal binds its router; it may be new, and empty. NULL: no memory. */
-static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct vrrp_goal *goal)
+static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct vrrp_goal *goal,
+                                    struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_router *router =
@@ -162,7 +163,7 @@ static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct v
         if (router && is_same_group(&router->goal, goal))
             return group;
     }
-    struct vrrp_group *group = vrrp_group_new(&routers->shared);
+    struct vrrp_group *group = vrrp_group_new(&routers->shared, now);
     if (!group)
         return NULL;
     group->next = routers->groups;
@@ -206,10 +207,11 @@ static struct vrrp_router *find_router(const struct vrrp_routers *routers,
     return router;
 }
 
-static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal)
+static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal,
+                       struct monotime now)
 {
     struct vrrp_dispatch *dispatch = get_dispatch(routers, goal->params.interface);
-    struct vrrp_group *group = get_group(routers, goal);
+    struct vrrp_group *group = get_group(routers, goal, now);
     struct vrrp_router *router = dispatch && group ? vrrp_router_new(&routers->shared, goal) : NULL;
 
     if (!router) {
@@ -223,7 +225,7 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
     while (*last)
         last = &(*last)->next;
     *last = router;
-    vrrp_group_join(group, router);
+    vrrp_group_join(group, router, now);
     vrrp_dispatch_put(dispatch, &goal->params, router);
     routers->set_changed = true;
 }
@@ -233,7 +235,7 @@ static void change_router(struct vrrp_routers *routers, struct vrrp_router *rout
                           const struct vrrp_goal *goal, struct monotime now)
 {
     struct vrrp_group *group =
-        is_same_group(&router->goal, goal) ? router->group : get_group(routers, goal);
+        is_same_group(&router->goal, goal) ? router->group : get_group(routers, goal, now);
 
     /* regha-net knows goals by name: a whole set ends what it held under the former one. */
     routers->set_changed |= strcmp(router->goal.params.name, goal->params.name) != 0;
@@ -302,7 +304,7 @@ void vrrp_routers_want(struct vrrp_routers *routers, const struct vrrp_goal *con
         else if (router)
             change_router(routers, router, goals[at], now);
         else
-            add_router(routers, goals[at]);
+            add_router(routers, goals[at], now);
     }
     vrrp_routers_consider(routers, now);
 }

@@ -48,8 +48,8 @@ static int setup(void **state)
     log_open("test", LOG_LEVEL_DEBUG);
     fixture->dispatch = vrrp_dispatch_new(&fixture->shared, &batch, goal.params.interface);
     fixture->router = vrrp_router_new(&fixture->shared, &goal);
-    fixture->group = vrrp_group_new(&fixture->shared);
-    vrrp_group_join(fixture->group, fixture->router);
+    fixture->group = vrrp_group_new(&fixture->shared, monotime_now());
+    vrrp_group_join(fixture->group, fixture->router, monotime_now());
     vrrp_dispatch_put(fixture->dispatch, &goal.params, fixture->router);
     *state = fixture;
     return 0;

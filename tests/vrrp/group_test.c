@@ -306,7 +306,7 @@ static void test_what_can_be_had(void **state)
     reload(fixture);
     vrrp_routers_consider(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
-    fixture->now = monotime_add(monotime_now(), 6 * NS_PER_S); /* since the group was made */
+    fixture->now = monotime_add(fixture->now, 6 * NS_PER_S); /* since the group was made */
     vrrp_routers_consider(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_INITIALIZE);

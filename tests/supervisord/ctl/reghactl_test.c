@@ -44,6 +44,7 @@ static int serve(int ready_fd)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     world_fixture_init(&fixture);
     core.world = fixture.world;
+    fixture.registries[0].status.started_ns = 1; /* before any command, however young the machine */
     fixture.registries[0].settings.params.drain_ns = 0;
     fixture.registries[0].settings.start_timeout_ns = -3500 * NS_PER_MS; /* 1.5 s in all */
     if (loop_new(NS_PER_S, &loop, &err) < 0 || control_open(loop, &params, &control, &err) < 0 ||
