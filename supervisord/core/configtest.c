@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "supervisord/core/configtest_store.h"
 #include "supervisord/core/drain_order.h"
 #include "supervisord/import/import_rival.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/settings/url.h"
 #include "supervisord/setup/setup_reach.h"
 
 #define ASKED_ADDRESSES 4 /* each may take half a second */
@@ -66,23 +66,6 @@ static void warn_of_rival(const struct settings *settings, FILE *err)
                     settings->routers[at].params.vrid, settings->routers[at].params.name);
 }
 
-/* Only what is to be on this machine: what others have is for the probes. */
-static void warn_of_store(const char *path, const struct settings_host *host, FILE *err)
-{
-    const struct registry_facts *facts;
-    char interface[IFNAMSIZ];
-    struct address address;
-    struct url url;
-
-    if (host->find_facts(host->owner, path, &facts) < 0 || strcmp(facts->storage, "s3") != 0 ||
-        url_parse(facts->endpoint, &url) != URL_FINE || address_parse(url.host, &address) < 0 ||
-        host->find_address(host->owner, &address, interface) < 0)
-        return;
-    if (setup_reach_ask(&address, url.port) != SETUP_REACH_LISTENS)
-        fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
-                facts->endpoint, path);
-}
-
 static bool is_heard(const struct settings *settings)
 {
     for (int at = 0; at < (int)settings->node_count; at++)
@@ -129,8 +112,7 @@ static void warn_of_surroundings(const struct settings *settings, const struct s
 {
     if (settings->self == SETTINGS_NO_NODE)
         return;
-    for (size_t at = 0; at < settings->registry_count; at++)
-        warn_of_store(settings->registries[at].params.config, host, err);
+    configtest_store_warn(settings, host, err);
     warn_of_address(settings, host, err);
     drain_order_warn(err);
 }

@@ -9,6 +9,7 @@ import os
 import pathlib
 import pty
 import select
+import re
 import shutil
 import subprocess
 import sys
@@ -198,7 +199,7 @@ def by_hand(stage):
 
 
 def configtest(stage):
-    """reghad -t warns of what setup refuses, where that needs no secret."""
+    """reghad -t warns of what setup refuses."""
     def says(text=""):
         told = stage.machine.run("reghad", "-t", *text.split()).stderr
         return "answers already" in told, "is MinIO started here?" in told
@@ -206,6 +207,14 @@ def configtest(stage):
     path = stage.folder / "etc/regha/taken.conf"
     path.write_text(stage.read(FILES[0]).replace(ADDRESS, TAKEN))
     assert says("-c /etc/regha/taken.conf") == (True, False)
+    config, good = stage.folder / FILES[2].lstrip("/"), stage.read(FILES[2])
+    assert "cannot be read" not in stage.machine.run("reghad", "-t").stderr
+    for wrong, cause in ((good.replace(SECRET, "mistyped-secret"), "the secret key is wrong"),
+                         (re.sub("bucket: .*", "bucket: other", good), "there is no such bucket")):
+        config.write_text(wrong)
+        told = stage.machine.run("reghad", "-t").stderr
+        assert cause in told and SECRET not in told and "mistyped" not in told, told
+    config.write_text(good)
     stage.server.stop()
     assert says() == (False, True)
     print("  ok reghad -t", flush=True)

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/configtest_store.h"
+
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/loop.h"
+#include "probes/message.h"
+#include "supervisord/settings/store_yaml.h"
+#include "supervisord/settings/url.h"
+#include "supervisord/setup/setup_reach.h"
+
+static int find_keys(void *owner, const char *config, struct probe_credential *ret_keys)
+{
+    CLEANUP(file_free)
+    struct file file = {.bytes = NULL};
+    struct bundle bundle = {.count = 1};
+    struct err unused;
+
+    (void)owner;
+    const int failed = file_read(config, REGISTRY_YAML_BYTES_MAX, &file, &unused);
+    if (failed < 0)
+        return failed;
+    bundle.items[0] = (struct bundle_item){BUNDLE_CONFIG, "", file.bytes, file.length_bytes};
+    return store_yaml_keys(&bundle, ret_keys);
+}
+
+static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
+                          struct monotime now)
+{
+    (void)state;
+    (void)health_changed;
+    (void)now;
+    loop_stop(owner, 0);
+}
+
+/* One attempt of the probe, which ends by its timeout at the latest. */
+static void try_bucket(const struct probe_params *probe, FILE *err)
+{
+    struct loop *loop = NULL;
+    struct probe_set *set = NULL;
+    struct err why;
+
+    if (loop_new(NS_PER_S, &loop, &why) == 0 &&
+        probe_set_new(loop, handle_result, loop, &set, &why) == 0)
+        probe_set_keys(set, (struct probe_keys){.find = find_keys});
+    if (!set || probe_set_apply(set, probe, 1, &why) < 0)
+        fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, why.text);
+    else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)
+        fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
+                probe->bucket.name, probe->url, probe->keys_of, probe_set_state(set, 0)->text);
+    probe_set_free(set);
+    loop_free(loop);
+}
+
+/* Its environment may have other keys than its file, and only the launcher reads that. */
+static void warn_of_bucket(const struct settings *settings,
+                           const struct settings_registry *registry, FILE *err)
+{
+    if (registry->environment_bytes > 0 || registry->params.environment_file[0] != '\0')
+        return;
+    for (size_t at = 0; at < settings->probe_count; at++) {
+        const struct probe_params *probe = &settings->probes[at];
+
+        if (strcmp(probe->keys_of, registry->params.config) == 0 &&
+            probe->bucket.write_key[0] == '\0')
+            try_bucket(probe, err);
+    }
+}
+
+/* Only what is to be on this machine: what others have is for the probes. */
+static void warn_of_store(const struct settings *settings, const struct settings_registry *registry,
+                          const struct settings_host *host, FILE *err)
+{
+    const struct registry_facts *facts;
+    char interface[IFNAMSIZ];
+    struct address address;
+    struct url url;
+
+    if (host->find_facts(host->owner, registry->params.config, &facts) < 0 ||
+        strcmp(facts->storage, "s3") != 0 || url_parse(facts->endpoint, &url) != URL_FINE ||
+        address_parse(url.host, &address) < 0 ||
+        host->find_address(host->owner, &address, interface) < 0)
+        return;
+    if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)
+        warn_of_bucket(settings, registry, err);
+    else
+        fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
+                facts->endpoint, registry->params.config);
+}
+
+void configtest_store_warn(const struct settings *settings, const struct settings_host *host,
+                           FILE *err)
+{
+    for (size_t at = 0; at < settings->registry_count; at++)
+        warn_of_store(settings, &settings->registries[at], host, err);
+}
