@@ -51,7 +51,9 @@ static void describe(const struct world *world, const struct world_router *route
 {
     const struct vrrp_params *params = &router->settings.params;
 
-    snprintf(goal->interface, sizeof(goal->interface), "%s", router->status.interface);
+    /* The launcher may report a registry before regha-vrrp has reported the virtual router. */
+    snprintf(goal->interface, sizeof(goal->interface), "%s",
+             router->status.interface[0] != '\0' ? router->status.interface : params->interface);
     for (size_t at = 0; at < world->router_count; at++)
         if (strcmp(world->routers[at]->settings.params.name, params->name) == 0)
             add_addresses(&world->routers[at]->settings.params, goal->addresses,

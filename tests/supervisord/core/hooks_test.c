@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The goals from which regha-launcher calls hooks. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "supervisord/core/core_state.h"
+#include "supervisord/core/hooks.h"
+#include "tests/supervisord/replace.h"
+
+REPLACE(channel_client_want_file);
+
+int __wrap_channel_client_want_file(struct channel_client *client, const struct wire_layout *layout,
+                                    const void *goal, int fd)
+{
+    (void)client;
+    (void)layout;
+    (void)goal;
+    (void)fd;
+    return 0;
+}
+
+static void test_the_launcher_reports_before_regha_vrrp(void **unused)
+{
+    static struct settings settings = {.self = SETTINGS_NO_NODE};
+    static struct world_router router = {.settings.params.interface = "eth0"};
+    static struct world_registry registry = {
+        .settings = {.on_transition = "/hook", .on_transition_bytes = sizeof("/hook")},
+        .follows = &router};
+    static struct core core;
+    struct world_registry *pointer = &registry;
+
+    (void)unused;
+    core.world.settings = &settings;
+    core.world.registries = &pointer;
+    core.world.registry_count = 1;
+    assert_int_equal(hooks_send(&core, false), 1);
+    assert_string_equal(registry.hooks.sent.interface, "eth0");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_launcher_reports_before_regha_vrrp)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
