@@ -52,6 +52,7 @@ class Cluster(Lab):
             say(f"starting {self.minio.name} on {len(self.nodes)} nodes")
             self.minio.start_all(self.nodes)
             self.minio.make_bucket(self.nodes[0])
+            self.wait_whole()  # a server that says it is ready may lack the drives of others for 15 s more
 
     def node(self, name):
         return self.nodes[self.names.index(name)]
