@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/confine.h"
+#include "base/wall_clock.h"
 #include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/core/assemble.h"
@@ -27,14 +27,6 @@
 
 #define TICK_NS  (1 * NS_PER_S)
 #define HURRY_NS (20 * NS_PER_MS)
-
-static int64_t wall_clock_ns(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
-}
 
 /* Reading, reloading, completing. */
 

@@ -3,17 +3,9 @@
 
 #include <errno.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/wall_clock.h"
 #include "supervisord/world/journal.h"
-
-static int64_t wall_clock_ns(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
-}
 
 static void handle_saved(void *owner, int result, struct monotime now)
 {

@@ -4,15 +4,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
-static int64_t wall_clock_ns(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * NS_PER_S + now.tv_nsec;
-}
+#include "base/wall_clock.h"
 
 /* How the log tells such an event: the sentence, and the field that names its object. */
 static const struct telling {
