@@ -254,8 +254,7 @@ def all_take_part(cluster):
             wait_for(f"{unit} on {node.address}", lambda: node.show(unit, "SubState") == "running")
         state = node.show("docker-registry", "ActiveState", "UnitFileState")
         expect(state == {"ActiveState": "inactive", "UnitFileState": "disabled"}, f"docker-registry on {node.address}: {state}")
-        wait_for(f"a well {node.address}", lambda: "3 of 3" in node.output("reghactl", "show", "bundle")[1] or
-                 node.status("reghactl", "nagios") == 0)
+        wait_for(f"a well {node.address}", lambda: node.status("reghactl", "nagios") == 0)
         wait_for(f"all to serve, as {node.address} sees it", lambda: [
             row["state"] for row in json.loads(node.run("reghactl", "-j", "show", "shares"))] == ["serves"] * len(ADDRESSES))
     keys = {node.run("sha256sum", "/etc/regha/cluster.key", "/etc/docker/registry/config.yml") for node in cluster.nodes}

@@ -3,11 +3,12 @@
 """The Debian package on a machine with a real systemd: installed, upgraded, removed and purged; and then on
 three fresh ones (first_pull.py).
 
-usage: package.py [PACKAGE.deb]   Needs root. Without a package it is made from this tree first.
+usage: package.py [--over COMMIT] [--after COMMIT] [PACKAGE.deb]
 
-$REGHA_FORMER is a folder with an installation of a former version (DESTDIR=... cmake --install), which the
-package has to take over; by default it is $REGHA_BUILD's, or that of build/.
+Needs root. Without a package it is made from this tree first. --over: the installation by cmake that the package takes
+over is of that commit, instead of $REGHA_BUILD or build/. --after: it also upgrades the package of that commit.
 """
+import argparse
 import os
 import pathlib
 import re
@@ -24,7 +25,6 @@ from machine import Machine, MachineError, codename, run, wait_for
 from run import (BUILD, CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  interrupt, left_processes, pids, registry_pid, run_case, say, wait_serving)
 
-FORMER = os.environ.get("REGHA_FORMER")
 STATE = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/regha/credentials/puller",
          "/var/lib/regha/kept")
 
@@ -38,13 +38,28 @@ def readme(beginning):
     raise MachineError(f"README has no command {beginning}")
 
 
-def make_package(folder):
-    """As README says, in a clone of its own: nothing that lies about here gets into it."""
-    tree = folder / "regha"
+def clone(folder, commit):
+    """Nothing that lies about in this tree gets into it."""
+    tree = pathlib.Path(tempfile.mkdtemp(dir=folder), "regha")
     run("git", "clone", "--quiet", ROOT, tree)
-    say("   making the package: some minutes")
+    run("git", "-C", tree, "checkout", "--quiet", commit)
+    return tree
+
+
+def make_package(folder, commit="HEAD"):
+    """As README says."""
+    tree = clone(folder, commit)
+    say(f"   making the package of {commit}: some minutes")
     run(*readme("dpkg-buildpackage").split(), cwd=tree, seconds=3000)
-    return next(folder.glob("regha_*.deb"))
+    return next(tree.parent.glob("regha_*.deb"))
+
+
+def make_build(folder, commit):
+    tree = clone(folder, commit)
+    say(f"   building {commit}: some minutes")
+    run("cmake", "-G", "Ninja", "-S", tree, "-B", tree / "build", seconds=300)
+    run("cmake", "--build", tree / "build", seconds=3000)
+    return tree / "build"
 
 
 def install(machine, package):
@@ -92,10 +107,7 @@ def lintian_finds_nothing(machine):
 
 
 def over_an_installation_by_cmake(machine):
-    if FORMER:
-        run("cp", "-a", f"{FORMER}/.", machine.root)
-    else:
-        machine.install(BUILD)
+    machine.install(machine.former_build)
     for command in ("systemd-sysusers", "systemd-tmpfiles --create", "systemctl daemon-reload",
                     "reghactl key create /etc/regha/cluster.key"):
         machine.run("sh", "-c", command)
@@ -113,7 +125,7 @@ def over_an_installation_by_cmake(machine):
 
 def an_upgrade_moves_nothing(machine):
     since, before, client = int(time.time()), kept(machine), Client(machine)
-    install(machine, newer(machine.package, machine.work))
+    install(machine, newer(machine.package, pathlib.Path(tempfile.mkdtemp(dir=machine.work))))
     client.saw_nothing()
     expect(kept(machine) == before, "files were changed")
     is_orderly(machine, since)
@@ -171,12 +183,29 @@ def configured_after_it_was_started(machine):
     wait_serving(machine)
 
 
+def an_upgrade_from_a_former_package(machine):
+    machine.run("apt-get", "purge", "-y", "regha", seconds=300)
+    install(machine, machine.former_package)
+    machine.write("/etc/regha/registry.yml", REGISTRY)
+    machine.write("/etc/regha/regha.conf", CONFIG)
+    machine.run("sh", "-c", "umask 077; echo me:secret >/etc/regha/credentials/puller")
+    machine.run("systemctl", "enable", "--now", "reghad", "regha-drain")
+    wait_serving(machine)
+    machine.write("/var/lib/regha/kept", "a note\n")
+    an_upgrade_moves_nothing(machine)
+
+
 CASES = (lintian_finds_nothing, over_an_installation_by_cmake, an_upgrade_moves_nothing, the_system_knows_it,
          a_reload_with_a_mistake_fails, removed_it_leaves_what_is_yours, purged_it_leaves_the_key,
          configured_after_it_was_started)
 
 
-def main(arguments):
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.partition("\n\n")[0])
+    parser.add_argument("--over", metavar="COMMIT")
+    parser.add_argument("--after", metavar="COMMIT")
+    parser.add_argument("package", nargs="?", type=pathlib.Path)
+    options = parser.parse_args()
     if os.geteuid() != 0:
         say("SKIPPED package: needs root")
         say("0 passed, 0 failed, 1 skipped")
@@ -188,11 +217,13 @@ def main(arguments):
     with tempfile.TemporaryDirectory(prefix="regha-package-") as folder:
         machine.work = pathlib.Path(folder)
         try:
-            machine.package = pathlib.Path(arguments[0]) if arguments else make_package(machine.work)
+            machine.package = options.package or make_package(machine.work)
+            machine.former_build = make_build(machine.work, options.over) if options.over else BUILD
+            machine.former_package = options.after and make_package(machine.work, options.after)
             machine.open()
             machine.write("/etc/regha/registry.yml", REGISTRY)
             machine.boot()
-            for case in CASES:
+            for case in (*CASES, an_upgrade_from_a_former_package) if options.after else CASES:
                 if case is configured_after_it_was_started:
                     machine.write("/etc/regha/registry.yml", REGISTRY)
                 results.append(run_case(case, machine))
@@ -209,4 +240,4 @@ def main(arguments):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())
