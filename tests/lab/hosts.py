@@ -124,7 +124,7 @@ def alternative_name(pair):
     pair.begin(1, keys='interface = "enp0s3";')
 
 
-def clone(pair):
+def cloned_holder(pair):
     first, second = pair.nodes
     ip(second, "address flush dev eth0", f"address add {first.address}/24 dev eth0")
     pair.start()
@@ -268,7 +268,6 @@ def early_resignation(pair):
 
 
 if __name__ == "__main__":
-    main("hosts", (own_macvlan, late_network, renamed, nobody_holds, announcements, why_not, alternative_name, clone,
-                   cloned_backup,
-                   other_password, dropped_mac, age_of_state, resignation_answered, loser_answered, early_resignation,
-                   paused_guest, deaf_guest))
+    main("hosts", (own_macvlan, late_network, renamed, nobody_holds, announcements, why_not, alternative_name,
+                   cloned_holder, cloned_backup, other_password, dropped_mac, age_of_state, resignation_answered,
+                   loser_answered, early_resignation, paused_guest, deaf_guest))
