@@ -32,16 +32,16 @@ static const char *const methods[] = {
 
 const struct key settings_keys_probe[] = {
     {"name", KEY_NAME(probe_params, name), KEY_REQUIRED,
-     KEY_HELP("what people, metrics and other keys call it")},
+     KEY_HELP("its name, for people, metrics and other keys")},
     {"type", KEY_ENUM(probe_params, type), KEY_CHOICES(probe_types), KEY_REQUIRED,
-     KEY_HELP("what is asked")},
+     KEY_HELP("the kind of service that is asked")},
     {"url", KEY_TEXT(probe_params, url), KEY_REQUIRED,
      KEY_HELP(
          "http://host:port or https://host:port; of other types tcp://host:port, "
          "redis://host:port, rediss://host:port, ping://address, file:///path, exec:///program")},
     {"check", KEY_ENUM(probe_params, check), KEY_CHOICES(probe_checks),
      KEY_RULE("live, of a minio probe"),
-     KEY_HELP("what MinIO is asked for, of a minio probe only")},
+     KEY_HELP("the health page that MinIO is asked for, of a minio probe only")},
     {"read", KEY_TEXTUAL(KEY_KIND_TEXT, probe_params, read, 3, KEY_ROOM(probe_params, read)),
      KEY_RULE("regha/any:latest, of a registry probe"),
      KEY_HELP("repository:tag of the manifest or repository@digest of the blob to ask for, of a "
@@ -63,12 +63,12 @@ const struct key settings_keys_probe[] = {
      KEY_HELP("a header that the answer must have, as \"Name\" or \"Name: value\", of an http "
               "probe only")},
     {"body", KEY_PATTERN(probe_params, wanted.body), KEY_RULE("none"), KEY_QUIET,
-     KEY_HELP("what must be found in the first 16 KB of the body, of an http probe only")},
+     KEY_HELP("a pattern to be found in the first 16 KB of the body, of an http probe only")},
     {"json", KEY_TEXT(probe_params, wanted.json), KEY_RULE("none"), KEY_QUIET,
      KEY_HELP("a JSON pointer to what must be in the body, as in \"/status\", of an http probe "
               "only")},
     {"json_value", KEY_TEXT(probe_params, wanted.json_value), KEY_RULE("anything"), KEY_QUIET,
-     KEY_HELP("what is there, of an http probe only")},
+     KEY_HELP("the value that must be there, of an http probe only")},
     {"components", KEY_PACKED(KEY_KIND_NAME, probe_params, components, components_bytes),
      KEY_COUNT(1, 16), KEY_RANGE(1, PROBE_NAME_BYTES - 1), KEY_RULE("all that Harbor names"),
      KEY_QUIET, KEY_HELP("the components that must be healthy, of a harbor probe only")},
@@ -92,7 +92,7 @@ const struct key settings_keys_probe[] = {
               "probe only")},
     {"arguments", KEY_PACKED(KEY_KIND_TEXT, probe_params, arguments, arguments_bytes),
      KEY_COUNT(1, 16), KEY_RANGE(1, PROBE_PATH_BYTES - 1), KEY_RULE("none"), KEY_QUIET,
-     KEY_HELP("what the program is given, of an exec probe only")},
+     KEY_HELP("the arguments of the program, of an exec probe only")},
     {"max_age", KEY_DURATION(probe_params, file.max_age_ns),
      KEY_RANGE(NS_PER_S, 365 * 24 * NS_PER_HOUR), KEY_RULE("any, of a file probe"), KEY_QUIET,
      KEY_HELP("how long ago its content may have changed, of a file probe only")},
@@ -102,7 +102,7 @@ const struct key settings_keys_probe[] = {
      KEY_HELP("whether its file system must take more, of a file probe only")},
     {"scope", KEY_ENUM(probe_params, scope), KEY_CHOICES(probe_scopes),
      KEY_RULE("shared for s3 and the cluster checks of MinIO, else local"),
-     KEY_HELP("who is to blame for a failure: this node, or something that all nodes share")},
+     KEY_HELP("whether a failure is this node's, or that of something that all nodes share")},
     {"ca_file", KEY_PATH(probe_params, ca_file), KEY_RULE("the system's"),
      KEY_HELP("certificates to trust")},
     {"cert_file", KEY_PATH(probe_params, cert_file), KEY_RULE("none"), KEY_QUIET,
