@@ -39,6 +39,15 @@ struct bucket {
     char if_ours[GC_STORE_VERSION_BYTES + 16]; /* the condition to write the lock; "": not held */
 };
 
+static void finish_request(struct bucket *bucket, struct gc_http *http, CURLcode code)
+{
+    int64_t told_ns;
+
+    gc_http_finish(http, code);
+    if (!__builtin_mul_overflow(http->date_s, NS_PER_S, &told_ns))
+        gc_store_note_told(&bucket->store, told_ns);
+}
+
 /* Queued requests. */
 
 static int send_lane(struct lane *lane)
@@ -170,7 +179,7 @@ static struct lane *next_finished(struct bucket *bucket)
         return NULL;
     while (lane->http.easy != message->easy_handle)
         lane++;
-    gc_http_finish(&lane->http, message->data.result);
+    finish_request(bucket, &lane->http, message->data.result);
     curl_multi_remove_handle(bucket->multi, lane->http.easy);
     bucket->store.unanswered -= lane->request->verb == GC_STORE_DELETE && is_last_word(&lane->http);
     return lane;
@@ -237,7 +246,7 @@ static int ask(struct bucket *bucket, struct gc_http_request request)
         if (failed < 0)
             return failed;
         bucket->store.requests++;
-        gc_http_finish(http, curl_easy_perform(http->easy));
+        finish_request(bucket, http, curl_easy_perform(http->easy));
     }
     if (http->status != 0 && !gc_http_may_pass(http))
         return 0;

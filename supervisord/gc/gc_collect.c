@@ -40,6 +40,7 @@ struct collection {
     uint64_t last_manifests; /* that the last close deleted */
     uint64_t token;          /* of the close; 0: the registries are open */
     struct monotime end;     /* of the close */
+    bool is_confirmed;       /* by the nodes, and nothing was deleted since */
 };
 
 static int tell(struct collection *collection)
@@ -89,26 +90,44 @@ static int too_slow(const struct collection *collection)
         (long long)(collection->job->settings.closed_ns / NS_PER_MS));
 }
 
+static struct monotime death_after(struct monotime end)
+{
+    return monotime_add(end, FINISH_NS + KILL_NS);
+}
+
+static int order_keep(struct collection *collection, struct monotime end)
+{
+    const int64_t left_ns = monotime_since(monotime_now(), death_after(end));
+    const int failed = order(collection, GC_ORDER_KEEP,
+                             left_ns + collection->job->settings.settle_ns, collection->err);
+
+    collection->is_confirmed = failed == 0;
+    return failed;
+}
+
 /* Get the right to delete until `end`, from the lock and from every node. */
 static int keep_closed(struct collection *collection, struct monotime end)
 {
     struct gc_store *store = collection->store;
-    const struct monotime death = monotime_add(end, FINISH_NS + KILL_NS);
+    const struct monotime asked = monotime_now();
 
+    store->told_ns = 0;
     store->deadline = monotime_add(collection->end, FINISH_NS);
     int failed = store->driver->renew(store);
-    const struct monotime now = monotime_now();
-    if (failed == 0 && monotime_reached(end, now))
+    if (failed == 0 && monotime_reached(end, monotime_now()))
         failed = too_slow(collection);
     if (failed == 0)
-        failed = order(collection, GC_ORDER_KEEP,
-                       monotime_since(now, death) + collection->job->settings.settle_ns,
-                       collection->err);
+        failed = order_keep(collection, end);
     if (failed < 0)
         return failed;
     collection->end = end;
     store->deadline = monotime_add(end, FINISH_NS);
-    return die_at(collection, death);
+    /* The store told its time before the nodes were asked, so a pause since then counts. */
+    if (__builtin_add_overflow(store->told_ns,
+                               monotime_since(asked, store->deadline) + CLOCK_STEP_NS,
+                               &store->told_deadline_ns))
+        return err_set(collection->err, EPROTO, "the store does not tell its time");
+    return die_at(collection, death_after(end));
 }
 
 static int renew(struct collection *collection, struct monotime now)
@@ -163,6 +182,24 @@ static bool has_garbage(const struct collection *collection)
 
 /* Deleting. */
 
+/*
+ * The clock and the timer of a paused machine stand still, and so does a store on it. The other nodes
+ * know whether they are still closed; this KEEP is shorter than the one before, so it waits for no disk.
+ */
+static int confirm(struct collection *collection)
+{
+    struct gc_store *store = collection->store;
+    int64_t unused_ns;
+    int failed = 0;
+
+    if (collection->job->has_peers && !collection->is_confirmed)
+        failed = order_keep(collection, collection->end);
+    collection->is_confirmed = false;
+    if (failed == 0)
+        failed = store->driver->clock(store, &unused_ns);
+    return failed < 0 ? failed : gc_store_check_told(store);
+}
+
 /* Queue some of the links that these blobs still have. Returns their number, or a negative errno. */
 static int queue_links(struct gc_store *store, struct gc_blob *const *blobs, size_t count)
 {
@@ -188,7 +225,12 @@ static int delete_links(struct collection *collection, struct gc_blob *const *bl
     while (failed == 0 && queued == LINKS) {
         if (monotime_reached(collection->end, monotime_now()))
             return 1;
-        queued = queue_links(collection->store, blobs, count);
+        failed = confirm(collection);
+        if (failed == 0 && !collection->report->has_deleted) {
+            collection->report->has_deleted = true;
+            failed = tell(collection);
+        }
+        queued = failed < 0 ? failed : queue_links(collection->store, blobs, count);
         failed = queued < 0 ? queued : gc_store_run(collection->store, NULL);
     }
     return failed;
@@ -200,10 +242,6 @@ static int delete_batch(struct collection *collection, struct gc_blob *const *bl
     struct gc_store *store = collection->store;
     int failed = gc_redis_forget(collection->redis, collection->job, blobs, count, collection->err);
 
-    if (failed == 0 && !collection->report->has_deleted) {
-        collection->report->has_deleted = true;
-        failed = tell(collection);
-    }
     if (failed == 0)
         failed = delete_links(collection, blobs, count);
     for (size_t at = 0; at < count && failed == 0; at++)
@@ -303,6 +341,7 @@ static void open_nodes(struct collection *collection)
         (void)order(collection, GC_ORDER_OPEN, 0, &unused); /* each node has its deadline */
     collection->token = 0;
     collection->store->deadline = MONOTIME_NEVER;
+    collection->store->told_deadline_ns = 0;
     collection->store->rate = collection->job->settings.rate;
 }
 

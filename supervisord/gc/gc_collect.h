@@ -14,6 +14,9 @@
  *       | update | delete ...   | answers only  | given up   | process dead | nodes open by themselves
  *
  * OPEN cuts that short, and is sent only if the store has answered every request to delete.
+ *
+ * The collector's clock stands still in a paused virtual machine. So KEEP is repeated before each batch
+ * of blobs, and no request begins once the store has told a time beyond FINISH.
  */
 #ifndef SUPERVISORD_GC_GC_COLLECT_H
 #define SUPERVISORD_GC_GC_COLLECT_H

@@ -117,11 +117,33 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     return failed;
 }
 
+static int read_clock(struct gc_store *store, int64_t *ret_ns)
+{
+    const struct folder *folder = (struct folder *)store;
+    struct stat status;
+
+    if (folder->lock < 0) { /* a dry run writes nothing */
+        *ret_ns = wall_clock_ns();
+        return 0;
+    }
+    if (futimens(folder->lock, NULL) < 0 || fstat(folder->lock, &status) < 0)
+        return err_errno(store->err, "the folder does not tell its time");
+    *ret_ns = written_ns(&status);
+    gc_store_note_told(store, *ret_ns);
+    return 0;
+}
+
 /* Each file that is deleted has a folder of its own, which goes with it if that is empty. */
 static int delete_file(struct gc_store *store, char *key)
 {
     char *name = strrchr(key, '/');
+    int64_t unused_ns;
+    int failed = read_clock(store, &unused_ns); /* the answer to unlink tells no time */
 
+    if (failed == 0)
+        failed = gc_store_check_told(store);
+    if (failed < 0)
+        return failed;
     if (unlink(key) < 0 && errno != ENOENT) {
         store->unanswered += errno == EIO || errno == ETIMEDOUT; /* a soft mount gave up */
         return err_errno(store->err, "%.160s cannot be deleted", key);
@@ -181,6 +203,7 @@ static int renew(struct gc_store *store)
         return err_errno(store->err, "the lock cannot be renewed");
     if (ours.st_ino != there.st_ino || try_lock(folder->lock) < 0)
         return err_set(store->err, EBUSY, "another collector has taken the lock");
+    gc_store_note_told(store, written_ns(&ours));
     return 0;
 }
 
@@ -206,21 +229,6 @@ static int lock(struct gc_store *store, const char *holder, int64_t life_ns)
     if (failed < 0 || try_lock(second) != -EBUSY)
         return err_set(store->err, ENOLCK, "the folder's file system has no working lock");
     return renew(store);
-}
-
-static int read_clock(struct gc_store *store, int64_t *ret_ns)
-{
-    const struct folder *folder = (struct folder *)store;
-    struct stat status;
-
-    if (folder->lock < 0) { /* a dry run writes nothing */
-        *ret_ns = wall_clock_ns();
-        return 0;
-    }
-    if (futimens(folder->lock, NULL) < 0 || fstat(folder->lock, &status) < 0)
-        return err_errno(store->err, "the folder does not tell its time");
-    *ret_ns = written_ns(&status);
-    return 0;
 }
 
 static void close_folder(struct gc_store *store)

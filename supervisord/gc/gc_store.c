@@ -67,13 +67,30 @@ void gc_store_wait(struct monotime until)
         continue;
 }
 
+void gc_store_note_told(struct gc_store *store, int64_t told_ns)
+{
+    if (told_ns > store->told_ns)
+        store->told_ns = told_ns;
+}
+
+int gc_store_check_told(const struct gc_store *store)
+{
+    if (store->told_deadline_ns == 0 || store->told_ns <= store->told_deadline_ns)
+        return 0;
+    return err_set(
+        store->err, ESTALE,
+        "by the storage's clock the close is over: this machine was paused, or that clock has jumped; see CAVEATS in regha-gc(8)");
+}
+
 int gc_store_admit(struct gc_store *store)
 {
     if (store->rate > 0) {
         gc_store_wait(store->next_request);
         store->next_request = monotime_add(monotime_now(), NS_PER_S / store->rate);
     }
-    const int failed = store->pulse(store->owner);
+    int failed = store->pulse(store->owner);
+    if (failed == 0)
+        failed = gc_store_check_told(store);
     if (failed < 0)
         return failed;
     if (monotime_reached(store->deadline, monotime_now()))

@@ -55,8 +55,8 @@ struct gc_store_driver {
     int (*write)(struct gc_store *store, const char *key, const char *text);
     /* Take the lock for `life_ns`, and prove that it would keep another collector out. */
     int (*lock)(struct gc_store *store, const char *holder, int64_t life_ns);
-    int (*renew)(struct gc_store *store);
-    /* The store's clock, rather too early than too late. */
+    int (*renew)(struct gc_store *store); /* notes the time that the store tells */
+    /* The store's clock, rather too early than too late; notes it, too. */
     int (*clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* unlocks and frees */
 };
@@ -66,6 +66,8 @@ struct gc_store {
     struct err *err;
     struct gc_store_request *queue;
     struct monotime deadline; /* no request begins or goes on after it: -ETIME */
+    int64_t told_ns;          /* the latest time that an answer of the store had */
+    int64_t told_deadline_ns; /* no request begins once it has told a later one: -ESTALE; 0: none */
     uint32_t rate;            /* requests a second; 0: no limit */
     struct monotime next_request;
     uint64_t requests;
@@ -82,6 +84,12 @@ gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *about, const
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
 
 void gc_store_close(struct gc_store *store); /* NULL is fine */
+
+/* Fails if `told_deadline_ns` has passed. */
+int gc_store_check_told(const struct gc_store *store);
+
+/* For drivers: the time of an answer, by the store's clock. */
+void gc_store_note_told(struct gc_store *store, int64_t told_ns);
 
 /* For drivers: the next request, to be freed; NULL: none. */
 struct gc_store_request *gc_store_take(struct gc_store *store);

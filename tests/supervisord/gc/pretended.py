@@ -94,6 +94,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
+    def date_time_string(self, timestamp=None):
+        return super().date_time_string(time.time() + self.server.ahead)
+
     def handle_any(self):
         bucket, url = self.server, urllib.parse.urlsplit(self.path)
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
@@ -123,8 +126,10 @@ def error(status, code):
 
 
 class Bucket(Store, http.server.ThreadingHTTPServer):
-    """`fault` may answer in its place, `garble` change a page of a list, `ignored` be a condition."""
-    prefix, page, ignored, request_queue_size = "some/root/" + TREE, 5, None, 32
+    """`fault` may answer in its place, `garble` change a page of a list, `ignored` be a condition.
+
+    Its clock is `ahead` by seconds, as a machine that was paused finds it."""
+    prefix, page, ignored, ahead, request_queue_size = "some/root/" + TREE, 5, None, 0, 32
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)

@@ -165,6 +165,13 @@ class Either:
         self.refuses("n2 says no", on={"close": lambda: "n2 says no"}, closed=0.01)
         self.assertEqual(self.reghad.report.closes, 3)
 
+    def test_the_nodes_have_opened_while_the_machine_was_paused(self):
+        """A store on the same machine tells nothing of that."""
+        for number in range(40):
+            self.store.layer(str(number))
+        report = self.collect(peers=True, on={"keep": lambda: self.reghad.report.has_deleted and "n2 has opened"})
+        self.assertEqual((report.reason, report.deleted, len(self.gone)), ("n2 has opened", 16, 32))
+
     def test_a_close_is_over_too_soon(self):
         self.refuses("within a close", closed=1e-6)
 
@@ -331,6 +338,23 @@ class InBucket(Either, unittest.TestCase):
         self.see_untagged()
         self.assertIn("cannot be deleted", self.collect(untagged=1e-9).reason)
         self.assertEqual(self.gone, set())
+
+    def test_the_machine_is_paused_before_it_deletes(self):
+        def pause():
+            self.store.ahead += 600
+        for readonly in (False, True):
+            self.store.ahead = 0
+            self.refuses("was paused", on={"keep": lambda: None if readonly and self.reghad.orders.count("keep") == 1 else pause()},
+                         readonly=readonly)
+
+    def test_the_machine_is_paused_while_it_deletes(self):
+        def pause(verb, key):
+            self.store.ahead += 600 * (verb == "DELETE")
+        for number in range(40):
+            self.store.layer(str(number))
+        self.store.fault = pause
+        self.assertIn("was paused", self.collect().reason)
+        self.assertLessEqual(len(self.gone), 8)
 
     def test_a_collector_that_stands_still_is_killed(self):
         self.store.fault = lambda verb, key: self.reghad.process.send_signal(signal.SIGSTOP) if verb == "DELETE" else None
