@@ -266,6 +266,11 @@ static int put(struct bucket *bucket, const char *key, const char *text, const c
         return err_set(
             bucket->store.err, EBUSY,
             "another collector has taken the lock, or the store failed while it was written");
+    if (gc_http_is_full(&bucket->single))
+        return err_set(
+            bucket->store.err, ENOSPC,
+            "the store is full and refuses even %.40s (status %ld); make a little room or raise its quota, and collect again; see regha-gc(8)",
+            key, bucket->single.status);
     return gc_http_explain(&bucket->single, key, "written", bucket->store.err);
 }
 

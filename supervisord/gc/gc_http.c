@@ -219,12 +219,18 @@ bool gc_http_is_missing(const struct gc_http *http)
     return http->status == 404 && strstr(http->body, "<Code>NoSuchKey</Code>");
 }
 
+bool gc_http_is_full(const struct gc_http *http)
+{
+    return http->status == 507 ||
+           (http->status >= 400 && strstr(http->body, "QuotaExceeded</Code>"));
+}
+
 bool gc_http_may_pass(const struct gc_http *http)
 {
     if (http->status == 0)
         return http->code != CURLE_OPERATION_TIMEDOUT;
     return http->status == 409 || http->status == 429 ||
-           (http->status >= 500 && http->status != 501);
+           (http->status >= 500 && http->status != 501 && !gc_http_is_full(http));
 }
 
 int gc_http_explain(const struct gc_http *http, const char *key, const char *done, struct err *err)

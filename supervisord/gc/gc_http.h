@@ -44,6 +44,7 @@ int gc_http_prepare(struct gc_http *http, const struct gc_config *config,
 void gc_http_finish(struct gc_http *http, CURLcode code);
 
 bool gc_http_is_missing(const struct gc_http *http); /* the store itself says: no such key */
+bool gc_http_is_full(const struct gc_http *http);    /* its drives, or a quota */
 bool gc_http_may_pass(const struct gc_http *http);   /* a failure that is worth another try */
 
 /* Returns a negative errno, and says why `key` could not be `done`: "read". */

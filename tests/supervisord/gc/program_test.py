@@ -305,6 +305,20 @@ class InBucket(Either, unittest.TestCase):
         self.store.fault = lose
         self.deletes(self.garbage)
 
+    def test_a_full_store(self):
+        for answer in (error(507, "XMinioStorageFull"), error(400, "XMinioAdminBucketQuotaExceeded"), error(403, "QuotaExceeded")):
+            self.fail_at("PUT", "", answer)
+            self.refuses("the store is full")
+            self.assertIn("make a little room", self.reghad.report.reason)
+            self.assertEqual(self.deletes(dry_run=True).garbage, 1)
+
+    def test_a_store_with_room_for_the_lock_only(self):
+        self.store.fault = lambda *asked: (error(507, "XMinioStorageFull") if asked == ("PUT", "regha/gc-untagged") and
+                                           self.store.asked.count(asked) == 1 else None)
+        self.store.image(self.image)
+        self.deletes(self.garbage)
+        self.assertEqual(self.store.objects["regha/gc-untagged"][0], "")
+
     def test_no_working_lock(self):
         for self.store.ignored in ("If-None-Match", "If-Match"):
             self.refuses(f"ignores {self.store.ignored}")
