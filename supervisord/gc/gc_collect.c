@@ -169,10 +169,11 @@ static int rest(struct collection *collection, int64_t span_ns)
     return failed;
 }
 
-static void plan(struct collection *collection)
+static int plan(struct collection *collection)
 {
     gc_plan_make(collection->mark.blobs, &collection->job->settings, collection->begun_ns,
                  collection->report);
+    return gc_mark_check_tagged(&collection->mark);
 }
 
 static bool has_garbage(const struct collection *collection)
@@ -358,10 +359,10 @@ static int sweep_once(struct collection *collection)
     int failed = close_nodes(collection);
     if (failed == 0)
         failed = update_closed(collection);
-    if (failed == 0) {
-        plan(collection);
+    if (failed == 0)
+        failed = plan(collection);
+    if (failed == 0)
         failed = keep_closed(collection, collection->end);
-    }
     if (failed == 0 && delete_garbage(collection) < 0)
         failed = -EIO; /* never another close: the marks no longer say what is in the store */
     const int64_t closed_ns = monotime_since(begun, monotime_now());
@@ -379,12 +380,11 @@ static int sweep_once(struct collection *collection)
 /* With the registries open, so that the next close has little to read. */
 static int catch_up(struct collection *collection)
 {
-    const int failed = gc_mark_update(&collection->mark, false);
+    int failed = gc_mark_update(&collection->mark, false);
 
-    if (failed < 0)
-        return failed;
-    plan(collection);
-    return gc_mark_audit(&collection->mark);
+    if (failed == 0)
+        failed = plan(collection);
+    return failed < 0 ? failed : gc_mark_audit(&collection->mark);
 }
 
 static int sweep(struct collection *collection)
@@ -432,11 +432,10 @@ static int collect(struct collection *collection)
         failed = gc_mark_all(&collection->mark);
     if (failed == 0)
         failed = gc_untagged_load(&collection->mark);
-    if (failed < 0)
+    if (failed == 0)
+        failed = plan(collection);
+    if (failed < 0 || collection->job->dry_run)
         return failed;
-    plan(collection);
-    if (collection->job->dry_run)
-        return 0;
     collection->report->phase = GC_PHASE_SWEEPING;
     failed = tell(collection);
     if (failed == 0)

@@ -247,7 +247,10 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
     char digest[DIGEST_TEXT_BYTES];
     struct err why;
 
-    /* An old link without data, as list and read agree, is no image. Each update asks for it again. */
+    /*
+     * An old link without data, as list and read agree, is no image, unless gc_mark_check_tagged() finds
+     * a tag. Each update asks for it again.
+     */
     if (!bytes && !manifest->is_stored && !manifest->is_fresh)
         return 0;
     if (!bytes)
@@ -357,6 +360,15 @@ int gc_mark_update(struct gc_mark *mark, bool is_closed)
     if (failed == 0)
         failed = check_unlisted(mark);
     return failed < 0 ? failed : read_manifests(mark);
+}
+
+int gc_mark_check_tagged(const struct gc_mark *mark)
+{
+    for (const struct gc_blob *blob = mark->blobs; blob; blob = blob->next)
+        if (blob->is_manifest && !blob->is_read && !blob->is_untagged)
+            return refuse_manifest(
+                mark, blob, "has no data, but a tag leads to it; push it again, or move that tag");
+    return 0;
 }
 
 static bool is_missed(const struct gc_blob *blob)

@@ -49,6 +49,9 @@ int gc_mark_all(struct gc_mark *mark);
  */
 int gc_mark_update(struct gc_mark *mark, bool is_closed);
 
+/* After a plan. Fails if a tag leads to a manifest whose data is missing: its layers are not known. */
+int gc_mark_check_tagged(const struct gc_mark *mark);
+
 /* Fails if a blob that was deleted is needed by the plan, and has not been pushed again. */
 int gc_mark_audit(struct gc_mark *mark);
 

@@ -107,6 +107,14 @@ class Either:
         self.store.remove(data(self.store.image(self.garbage)))
         self.deletes(on=self.at_close(lambda: self.store.image(self.garbage)))
 
+    def test_a_tag_leads_to_a_manifest_without_data(self):
+        child = self.store.image(self.garbage)
+        index = self.store.index(child, tag="both")
+        for missing in (child, index):
+            self.store.remove(data(missing))
+            self.refuses(f"a/b@sha256:{missing} has no data")
+            self.refuses("has no data", dry_run=True)
+
     def test_a_tag_counts_without_the_link_of_its_manifest(self):
         self.store.remove(revision(self.image))
         self.deletes(self.garbage)
