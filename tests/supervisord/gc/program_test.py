@@ -91,6 +91,10 @@ class Either:
         self.store.put(f"repositories/c/_layers/sha256/{self.garbage}/link", "")
         self.assertEqual(self.deletes().spared, 2)
 
+    def test_a_mount_after_marking_does_not_spare_garbage(self):
+        mount = f"repositories/c/_layers/sha256/{self.garbage}/link"
+        self.deletes(self.garbage, on=self.at_close(lambda: self.store.put(mount, "")))
+
     def test_a_layer_of_many_repositories(self):
         for number in range(70):
             self.store.layer("garbage", f"r{number}")
