@@ -175,6 +175,25 @@ static void closed_when_the_process_is_gone_and_until_the_deadline(void **state)
     assert_int_equal(world->gc_close.effects, 0);
 }
 
+static void read_only_when_the_registry_says_so(void **state)
+{
+    (void)state;
+    order.readonly = true;
+    registry->status.read_serial = UINT32_MAX;
+    assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
+    assert_int_equal(world->gc_close.effects, WORLD_GC_READONLY);
+    WHILE(registry->status.readonly, true, step(0), WAITS); /* the launcher is not told yet */
+    registry->sent.readonly = true;
+    assert_string_equal(step(0), WAITS); /* the process that writes still runs */
+    registry->status.readonly = true;
+    WHILE(registry->status.draining_pid, 1, step(0), WAITS);
+    assert_string_equal(step(0), "");
+    WHILE(registry->status.readonly, false, give(GC_ORDER_KEEP), "not stayed closed");
+    assert_string_equal(keep(), "");
+    give(GC_ORDER_OPEN);
+    assert_int_equal(world->gc_close.effects, 0);
+}
+
 static void a_killed_registry_is_no_close(void **state)
 {
     (void)state;
@@ -231,6 +250,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_doubt_refuses),
         TEST(closed_when_the_process_is_gone_and_until_the_deadline),
+        TEST(read_only_when_the_registry_says_so),
         TEST(a_killed_registry_is_no_close),
         TEST(the_next_reghad_stays_closed),
         TEST(a_round_needs_every_node),
