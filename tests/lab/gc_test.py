@@ -125,11 +125,20 @@ def retention(cluster, _):
 def by_schedule(cluster, _):
     client, gone = make_garbage(cluster)
     freed = lambda: sum(node.metric("regha_gc_freed_bytes_total") for node in cluster.nodes)
-    before = freed()
+    ended = lambda: {node.name: node.metric("regha_gc_collections_total") for node in cluster.nodes}
+    elected = lambda: {node.name: node.metric("regha_vrrp_transitions_total", to="active") for node in cluster.nodes}
+    before, ended_before, elected_before = freed(), ended(), elected()
+    active = cluster.primary()
     cluster.reload('every = "2s";')
     wait_for("a collection by the schedule", lambda: freed() > before, SECONDS, every=0.3)
     cluster.reload()
+    wait_for("the last one to end", lambda: not any(shown(node)["running"] for node in cluster.nodes), SECONDS, every=0.3)
+    collectors = {name for name, count in ended().items() if count > ended_before[name]}
+    # On a busy machine the address may move meanwhile.
+    actives = {active.name, *(name for name, count in elected().items() if count > elected_before[name])}
+    require(collectors and collectors <= actives, f"{sorted(collectors)} have collected, and {sorted(actives)} were Active")
     is_swept(cluster, client, gone)
+    return f"only {', '.join(sorted(collectors))} collected"
 
 
 def refused(cluster, _):

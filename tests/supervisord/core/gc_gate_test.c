@@ -13,9 +13,14 @@
 
 #include "supervisord/commands/command.h"
 #include "supervisord/core/gc_consent.h"
+#include "supervisord/core/gc_lead.h"
 #include "supervisord/core/gc_round.h"
 #include "supervisord/core/holds.h"
+#include "supervisord/core/launcher.h"
 #include "tests/supervisord/core_fixture.h"
+#include "tests/supervisord/replace.h"
+
+REPLACE(launcher_ask_with);
 
 #define CLOSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
 #define WAITS  "(waits)"
@@ -27,6 +32,18 @@ static struct gc_gate *gate;
 static struct gc_order order;
 static struct monotime now;
 static char said[ERR_TEXT_BYTES], folder[32], note[48];
+static int collectors; /* that the launcher was asked for */
+
+int __wrap_launcher_ask_with(struct core *asker, const struct wire_layout *layout, const void *goal,
+                             int fd)
+{
+    (void)asker;
+    (void)layout;
+    (void)goal;
+    (void)fd;
+    collectors++;
+    return 0;
+}
 
 static void take_result(void *owner, const char *refusal)
 {
@@ -82,6 +99,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
+    gc_lead_free(core);
     gc_gate_free(gate);
     loop_free(core->loop);
     unlink(note);
@@ -243,6 +261,52 @@ static void a_round_needs_every_node(void **state)
     }
 }
 
+static void schedule_hourly(void)
+{
+    struct err err;
+
+    collectors = 0;
+    registry->gc = (struct world_gc){.is_running = false};
+    registry->settings.gc = (struct settings_gc){.every_ns = NS_PER_HOUR};
+    assert_int_equal(gc_lead_new(core, &err), 0);
+    gc_lead_tick(core, now);
+    assert_true(registry->gc.next_wall_ns > world->wall_ns);
+}
+
+/* Returns why the collection is postponed. */
+static const char *tick_at(int64_t wall_ns)
+{
+    world->wall_ns = wall_ns;
+    gc_lead_tick(core, now);
+    return registry->gc.postponed;
+}
+
+static void only_the_active_node_follows_the_schedule(void **state)
+{
+    (void)state;
+    schedule_hourly();
+    const int64_t due_ns = registry->gc.next_wall_ns;
+    WHILE(registry->follows->lead->status.state, VRRP_BACKUP, tick_at(due_ns), "");
+    tick_at(due_ns + NS_PER_HOUR - 1); /* a node that is Active now does not make up for it */
+    assert_int_equal(collectors, 0);
+    tick_at(due_ns + NS_PER_HOUR);
+    tick_at(due_ns + NS_PER_HOUR + NS_PER_S);
+    assert_int_equal(collectors, 1);
+}
+
+static void a_collection_that_is_due_waits_for_the_storage(void **state)
+{
+    (void)state;
+    schedule_hourly();
+    const int64_t due_ns = registry->gc.next_wall_ns;
+    WHILE(world->breakers.peers[0].is_refusing, true, tick_at(due_ns), "degraded");
+    WHILE(world->operator.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S), "paused");
+    assert_int_equal(collectors, 0);
+    assert_string_equal(tick_at(due_ns + NS_PER_MINUTE), "");
+    assert_int_equal(collectors, 1);
+    assert_int_equal(registry->gc.next_wall_ns, due_ns + NS_PER_HOUR);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -254,6 +318,8 @@ int main(void)
         TEST(a_killed_registry_is_no_close),
         TEST(the_next_reghad_stays_closed),
         TEST(a_round_needs_every_node),
+        TEST(only_the_active_node_follows_the_schedule),
+        TEST(a_collection_that_is_due_waits_for_the_storage),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
