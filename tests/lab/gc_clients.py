@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clients that push, reuse, mount, delete and pull, never try again, and remember each tag that was accepted."""
+"""Clients that push, reuse, mount, delete and pull, try again only in revive(), and remember each tag that was accepted."""
 import collections
 import hashlib
 import http.client
@@ -14,6 +14,7 @@ from lab import VIP
 from machine import LabError
 
 IMAGE = "application/vnd.oci.image.manifest.v1+json"
+REPEATED = "refused on garbage and repeated"
 Image = collections.namedtuple("Image", "repository tag digest blobs")
 
 
@@ -21,11 +22,23 @@ def digest_of(content):
     return "sha256:" + hashlib.sha256(content).hexdigest()
 
 
+class Refused(LabError):
+    def __init__(self, method, path, answer):
+        super().__init__(f"{method} {path[:40]}: {answer.status} {answer.body[:400]}")
+        self.method, self.path, self.answer = method, path, answer
+
+    def lacks_only(self, digest):
+        """Whether a manifest was refused for this blob, and for nothing else."""
+        if (self.method, self.answer.status) != ("PUT", 400) or "/manifests/" not in self.path or b"BLOB_UNKNOWN" not in self.answer.body:
+            return False
+        return [error.get("detail") for error in json.loads(self.answer.body)["errors"] if error["code"] != "DIGEST_INVALID"] == [digest]
+
+
 class Client:
     def __init__(self, cluster):
         self.cluster = cluster
         self.images, self.deleted, self.failed = [], [], []
-        self.counts, self.longest_s = collections.Counter(), 0
+        self.counts, self.longest_s = collections.Counter({REPEATED: 0}), 0
 
     def ask(self, method, path, statuses, body=None):
         begun, connection = time.monotonic(), http.client.HTTPConnection(VIP, 5000)
@@ -43,7 +56,7 @@ class Client:
             connection.close()
             self.longest_s = max(self.longest_s, time.monotonic() - begun)
         if answer.status not in statuses:
-            raise LabError(f"{method} {path[:40]}: {answer.status} {answer.body[:400]}")
+            raise Refused(method, path, answer)
         return answer
 
     def put_blob(self, repository, content, source=None):
@@ -83,14 +96,18 @@ class Client:
         self.counts["deleted"] += 1
 
     def revive(self):
-        """Build on a layer that is garbage. A close in the middle must refuse the manifest: see CAVEATS of regha-gc(8)."""
+        """Build on a layer that is garbage. A close in the middle must refuse the manifest: see CAVEATS of regha-gc(8).
+
+        That alone is excused: only this layer is missing, no image has it, and the same push works at once."""
+        base, repository = random.choice(self.deleted[-20:]), f"gc/r{random.randrange(3)}"
         try:
-            self.push(random.choice(self.deleted[-20:]))
+            self.push(base, repository)
             self.counts["pushed on garbage"] += 1
-        except LabError as error:
-            if "BLOB_UNKNOWN" not in str(error):
+        except Refused as error:
+            if not error.lacks_only(digest_of(base.blobs[1])) or any(base.blobs[1] in image.blobs for image in self.images):
                 raise
-            self.counts["refused on garbage"] += 1
+            self.pull(self.push(base, repository))
+            self.counts[REPEATED] += 1
 
     def work(self, stop):
         while not stop.is_set():
@@ -136,6 +153,6 @@ class Clients:
 
     def verify(self):
         """Every tag that was accepted and not deleted pulls whole; only whole ones were deleted. Returns figures."""
-        counts = sum((client.counts for client in self.each), collections.Counter())
+        counts = {what: sum(client.counts[what] for client in self.each) for each in self.each for what in each.counts}
         pulled = [client.pull(image) for client in self.each for image in client.images]
         return f"all {len(pulled)} tags whole; " + ", ".join(f"{count} {what}" for what, count in sorted(counts.items()))

@@ -43,11 +43,12 @@ class Flaky(Faulty):
 
 
 def collect_beside(clients, cluster, repeat, every_s):
-    """Returns how many collections went well, and figures."""
+    """Returns how many collections went well, how many blobs were deleted, and figures."""
     rows = []
     collect(cluster.nodes[0])
     for _ in range(8):
         patiently("a first push", Client(cluster).push)
+    make_garbage(cluster)  # slow clients may leave none that is older than the grace
     with clients:
         begun = time.monotonic()
         for number in range(1, repeat + 1):
@@ -57,21 +58,22 @@ def collect_beside(clients, cluster, repeat, every_s):
             say(f"{text}; clients: {len(clients.failed)} failed, longest {clients.longest_s:.1f} s")
             rows += [shown(node)] if status in (0, 1) else []
     done = sum(row["phase"] == "done" for row in rows)
+    deleted = sum(row["deleted_blobs"] for row in rows)
     closes = [1000 * row["longest_close_seconds"] for row in rows if row["closes"]] or [0]
-    return done, (f"{done} of {repeat} collections done, {sum(row['deleted_blobs'] for row in rows)} blobs, closed {spread(closes)}; "
-                  f"{len(clients.failed)} requests failed, longest {clients.longest_s:.1f} s; {clients.verify()}")
+    return done, deleted, (f"{done} of {repeat} collections done, {deleted} blobs, closed {spread(closes)}; "
+                           f"{len(clients.failed)} requests failed, longest {clients.longest_s:.1f} s; {clients.verify()}")
 
 
 def load(cluster, repeat):
     clients = Clients(cluster, 2)
-    done, text = collect_beside(clients, cluster, repeat, EVERY_S)
-    require(done and not clients.failed and clients.longest_s <= 4, f"{text} {clients.failed[:3]}")
+    done, deleted, text = collect_beside(clients, cluster, repeat, EVERY_S)
+    require(done == repeat and deleted and not clients.failed and clients.longest_s <= 4, f"{text} {clients.failed[:3]}")
     return text
 
 
 def flaky(cluster, repeat):
-    done, text = collect_beside(Clients(cluster, 1), cluster, repeat, 4)
-    require(done, text)
+    done, deleted, text = collect_beside(Clients(cluster, 1), cluster, repeat, 4)
+    require(done and deleted, text)
     return text
 
 

@@ -141,22 +141,29 @@ def by_schedule(cluster, _):
     return f"only {', '.join(sorted(collectors))} collected"
 
 
+def stop_one(node):
+    command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
+    wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
+    gc(node, "--stop")
+    status, text = command.wait(SECONDS), node.log_text("gc").strip().rpartition("\n")[2]
+    assert status != 0, f"gc --stop has not ended it: {text}"  # no LabError, for another try would hide it
+    require("stopped by" in text, text)
+    return text
+
+
 def refused(cluster, _):
     client, gone = make_garbage(cluster)
     node = cluster.primary()
     for words in (("--untagged",), ("--untagged", "0s"), ("--dryrun",), ("nothing",), ("--stop", "--dry-run")):
         require(gc(node, *words)[0] == 2, f"gc {words} is taken")
     cluster.reload("rate = 2;")
-    command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
-    wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
-    gc(node, "--stop")
-    require(command.wait(SECONDS) != 0, "gc --stop has not ended it")
+    stopped = patiently("a collection to be stopped", lambda: stop_one(node))
     away = next(each for each in cluster.nodes if each is not node)
     away.stop(60)
     status, text = gc(node)
     require(status != 0 and text.startswith("nothing was deleted"), text)
     patiently("the layer", lambda: require(is_offered(client, gone), "it is gone"))
-    return f"{node.log_text('gc').strip()} | {text}"
+    return f"{stopped} | {text}"
 
 
 if __name__ == "__main__":
