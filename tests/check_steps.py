@@ -183,7 +183,10 @@ def debian_kernel():
 
 
 def lab():
-    return [scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/*_test.py")]
+    """All of hosts.py and edges.py is in tests/lab/long."""
+    return [*(scenario(path, 600, REGHA_LAB_SECONDS="30") for path in files("tests/lab/*_test.py")),
+            *(scenario(ROOT / "tests/lab" / name, 300, words=("--only", part))
+              for name, part in (("hosts.py", "renamed"), ("edges.py", "damaged_words")))]
 
 
 def distribution_lab():
