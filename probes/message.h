@@ -145,7 +145,7 @@ void probe_set_patience(struct probe_set *set, const char *name, struct monotime
  */
 void probe_set_hurry(struct probe_set *set, const char *name, struct monotime now);
 
-/* Before probe_set_apply(), which asks it for all keys anew. */
+/* Before probe_set_apply(). It is asked for the keys at each attempt. */
 void probe_set_keys(struct probe_set *set, struct probe_keys keys);
 
 /* Without a runner the results of exec probes are unknown. */

@@ -254,6 +254,39 @@ static enum probe_http_method method_of(const struct web *web)
                                                                             : PROBE_HTTP_GET;
 }
 
+static int read_secret(struct web *web, struct err *err)
+{
+    const struct probe_params *const params = web->asker.params;
+    const struct probe_keys *const keys = web->asker.keys;
+
+    if (params->keys_of[0] == '\0')
+        return probe_credential_read(params->credentials, &web->credential, err);
+    if (keys->find != NULL && keys->find(keys->owner, params->keys_of, &web->credential) == 0)
+        return 0;
+    return err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
+}
+
+/*
+ * Without its credentials a store or a web page is not asked at all; a registry can still prove
+ * that it is one. Credentials that cannot be read any more stay as they were.
+ */
+static void renew(struct probe_asker *asker)
+{
+    struct web *const web = (struct web *)asker;
+    const struct probe_params *const params = asker->params;
+    struct err err = {.text = ""};
+
+    drop_token(web->token);
+    if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
+        return;
+    if (read_secret(web, &err) == 0)
+        web->known.access = PROBE_WEB_HELD;
+    else if (web->known.access != PROBE_WEB_HELD)
+        web->known.access = PROBE_WEB_UNREADABLE;
+    if (params->type != PROBE_TYPE_REGISTRY)
+        (void)snprintf(web->why, sizeof(web->why), "%.*s", (int)sizeof(web->why) - 1, err.text);
+}
+
 static int start(struct probe_asker *asker, unsigned step, struct monotime now)
 {
     struct web *const web = (struct web *)asker;
@@ -267,6 +300,9 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
     web->step = step;
     web->http =
         step == PROBE_REQUEST_TOKEN || step == PROBE_REQUEST_REDIRECT ? web->other : web->own;
+    /* A registry gets other keys with a bundle, also while no settings can be applied. */
+    if (step == PROBE_REQUEST_PING && asker->params->keys_of[0] != '\0')
+        renew(asker);
     if (step == PROBE_REQUEST_PING) {
         web->known = (struct probe_web){.access = web->known.access,
                                         .token = token_state(web->token, now),
@@ -326,39 +362,6 @@ static void close_web(struct probe_asker *asker, struct monotime now)
     free(web->location);
     if (web->has_pattern)
         regfree(&web->pattern);
-}
-
-static int read_secret(struct web *web, struct err *err)
-{
-    const struct probe_params *const params = web->asker.params;
-    const struct probe_keys *const keys = web->asker.keys;
-
-    if (params->keys_of[0] == '\0')
-        return probe_credential_read(params->credentials, &web->credential, err);
-    if (keys->find != NULL && keys->find(keys->owner, params->keys_of, &web->credential) == 0)
-        return 0;
-    return err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
-}
-
-/*
- * Without its credentials a store or a web page is not asked at all; a registry can still prove
- * that it is one. Credentials that cannot be read any more stay as they were.
- */
-static void renew(struct probe_asker *asker)
-{
-    struct web *const web = (struct web *)asker;
-    const struct probe_params *const params = asker->params;
-    struct err err = {.text = ""};
-
-    drop_token(web->token);
-    if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
-        return;
-    if (read_secret(web, &err) == 0)
-        web->known.access = PROBE_WEB_HELD;
-    else if (web->known.access != PROBE_WEB_HELD)
-        web->known.access = PROBE_WEB_UNREADABLE;
-    if (params->type != PROBE_TYPE_REGISTRY)
-        (void)snprintf(web->why, sizeof(web->why), "%.*s", (int)sizeof(web->why) - 1, err.text);
 }
 
 static int open_web(struct probe_asker *asker)

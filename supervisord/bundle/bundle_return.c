@@ -34,6 +34,22 @@ static bool is_down(const struct world *world, const struct world_registry *regi
             monotime_since(started, now) >= registry->settings.start_timeout_ns);
 }
 
+/*
+ * The registry answers, which says nothing of its storage: the probe of its bucket must agree. That
+ * has the keys of a bundle from before the registry is started with it, so only later attempts count.
+ */
+static void add_bucket(const struct probe_state *bucket, const struct registry_status *status,
+                       struct bundle_trial_evidence *evidence)
+{
+    const bool fails =
+        bucket->started.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
+
+    evidence->serves = bucket->success_started.ns > status->started_ns;
+    evidence->has_errors |= fails && has_errors(bucket);
+    evidence->is_unproven = !evidence->serves && !fails;
+    evidence->is_down |= fails && bucket->health == PROBE_DOWN;
+}
+
 struct bundle_trial_evidence bundle_return_gather(const struct agreement *agreement,
                                                   struct monotime now)
 {
@@ -42,8 +58,8 @@ struct bundle_trial_evidence bundle_return_gather(const struct agreement *agreem
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_ready_probe(world, registry);
     const bool is_asked = probe && probe->started.ns > status->started_ns;
-
-    return (struct bundle_trial_evidence){
+    const struct probe_state *bucket = world_ready_bucket(world, registry);
+    struct bundle_trial_evidence evidence = {
         .is_known = registry->known && world->processes[WORLD_LAUNCHER].connected,
         .serves = status->pid != 0 && world_ready_is_alive(registry) &&
                   world_ready_serves(world, registry),
@@ -55,15 +71,29 @@ struct bundle_trial_evidence bundle_return_gather(const struct agreement *agreem
         .starts = status->starts,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
+
+    if (bucket && evidence.serves)
+        add_bucket(bucket, status, &evidence);
+    return evidence;
 }
 
-/* The file that is another one than in the former bundle, and the last word of the ready probe. */
+/* The probe whose last word says why the registry does not serve; NULL: there is none. */
+static const struct probe_state *find_witness(const struct world *world,
+                                              const struct world_registry *registry)
+{
+    const struct probe_state *bucket = world_ready_bucket(world, registry);
+
+    return bucket && world_ready_serves(world, registry) ? bucket
+                                                         : world_ready_probe(world, registry);
+}
+
+/* The file that is another one than in the former bundle, and the last word of that probe. */
 static void explain(const struct agreement *agreement, const struct blob *former, char *reason,
                     size_t size_bytes)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
-    const struct probe_state *probe = world_ready_probe(agreement->bundles->world, registry);
+    const struct probe_state *probe = find_witness(agreement->bundles->world, registry);
     const struct blob *blob = agreement->current;
     struct bundle current, before;
     char name[96] = "";

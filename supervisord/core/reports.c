@@ -395,6 +395,8 @@ static void note_ready(struct core *core, struct world_registry *registry,
      */
     const bool counts = registry->ready_pid != registry->status.pid &&
                         registry->status.started_ns >= core->world.started.ns;
+    if (registry->ready_pid != registry->status.pid)
+        store_watch_ready(core, registry, state->ended);
     registry->ready_pid = registry->status.pid;
     if (counts)
         histogram_add(&registry->ready, state->ended.ns - registry->status.started_ns);

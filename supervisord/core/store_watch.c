@@ -2,6 +2,7 @@
 #include "supervisord/core/store_watch.h"
 
 #include "supervisord/policy/role_store.h"
+#include "supervisord/world/world_ready.h"
 
 #define DOWN_INTERVAL_NS (2 * NS_PER_S)
 
@@ -36,6 +37,15 @@ void store_watch_hurry(struct core *core, struct monotime now)
         if (is_shared(state))
             probe_set_hurry(probes, state->params.name, now);
     }
+}
+
+void store_watch_ready(struct core *core, const struct world_registry *registry,
+                       struct monotime now)
+{
+    const struct probe_state *bucket = world_ready_bucket(&core->world, registry);
+
+    if (bucket)
+        probe_set_hurry(core->world.probes, bucket->params.name, now);
 }
 
 void store_watch_news(struct core *core, const struct peers_news *before,

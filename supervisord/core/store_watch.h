@@ -19,6 +19,10 @@ void store_watch_open(struct core *core);
 /* Ask all shared probes now. */
 void store_watch_hurry(struct core *core, struct monotime now);
 
+/* A new process of the registry answers: the trial of its bundle may wait for its bucket. */
+void store_watch_ready(struct core *core, const struct world_registry *registry,
+                       struct monotime now);
+
 /* Another node told how these are there. */
 void store_watch_news(struct core *core, const struct peers_news *before,
                       const struct peers_news *news, struct monotime now);

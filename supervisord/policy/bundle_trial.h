@@ -53,7 +53,10 @@ bool bundle_trial_has_failed(const struct bundle_order_report *report, const cha
 /* Take what other nodes know of the trial of our current generation. */
 void bundle_trial_learn(const struct bundle_order *order, struct bundle_order_report *own);
 
-/* The registry of this node, as its ready probe and the launcher see it. */
+/*
+ * The registry of this node, as its ready probe and the launcher see it. Where that probe reads
+ * nothing from the storage, the probe of the bucket speaks with it.
+ */
 struct bundle_trial_evidence {
     bool is_known;    /* the launcher reports it */
     bool serves;      /* it has answered its ready probe since it was started */

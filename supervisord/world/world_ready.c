@@ -56,6 +56,24 @@ const struct probe_state *world_ready_probe(const struct world *world,
                : NULL;
 }
 
+const struct probe_state *world_ready_bucket(const struct world *world,
+                                             const struct world_registry *registry)
+{
+    const struct probe_state *ready = world_ready_probe(world, registry);
+
+    if (!ready || (ready->params.type == PROBE_TYPE_REGISTRY && !ready->shallow))
+        return NULL;
+    for (size_t at = 0; at < probe_set_count(world->probes); at++) {
+        const struct probe_state *probe = probe_set_state(world->probes, at);
+
+        if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
+            strcmp(probe->params.keys_of, registry->settings.params.config) == 0 &&
+            !operator_probe(&world->operator, probe->params.name))
+            return probe;
+    }
+    return NULL;
+}
+
 bool world_ready_serves(const struct world *world, const struct world_registry *registry)
 {
     const struct probe_state *probe = world_ready_probe(world, registry);

@@ -30,6 +30,13 @@ const char *world_ready_health(const struct world *world, const struct probe_sta
 const struct probe_state *world_ready_probe(const struct world *world,
                                             const struct world_registry *registry);
 
+/*
+ * The probe that reads the registry's bucket with the keys that it runs with, where the ready probe
+ * is not known to read from there; else NULL.
+ */
+const struct probe_state *world_ready_bucket(const struct world *world,
+                                             const struct world_registry *registry);
+
 /* It has answered its ready probe since it was started. */
 bool world_ready_serves(const struct world *world, const struct world_registry *registry);
 

@@ -10,14 +10,16 @@ from machine import wait_for
 from scenario import Skip, require
 
 FAILS_S = 20  # at most, in all
+PASSWORDS = "/etc/docker/registry/htpasswd"
+AUTH = f"auth: {{htpasswd: {{realm: lab, path: {PASSWORDS}}}}}\n"
 
 
 def write_text(cluster, text):
     cluster.write(f"/etc/{CONFIGURATION}", text, 0o640, "docker-registry")
 
 
-def write_secret(cluster, secret):
-    write_text(cluster, registry.configuration().replace(f"secretkey: {minio.PASSWORD}", f"secretkey: {secret}"))
+def write_secret(cluster, secret, more=""):
+    write_text(cluster, registry.configuration().replace(f"secretkey: {minio.PASSWORD}", f"secretkey: {secret}") + more)
 
 
 def has(cluster, generation, words):
@@ -113,6 +115,39 @@ def people_insist(cluster, _):
     return f"generation {generation + 1} stayed until people went back to {former}"
 
 
+def wait_settled(cluster, generation):
+    wait_for(f"generation {generation} to stay",
+             lambda: all(each["generation"] == generation and not each["trial"] for each in map(bundle, cluster.nodes)), 30)
+
+
+def behind_passwords(cluster, _):
+    """The ready probe gets 401 whatever the secret is, so the probe of the bucket decides."""
+    if not cluster.minio.real:
+        raise Skip("needs a real MinIO, which checks signatures")
+    primary = cluster.wait_primary()
+    wait_for("a bundle", lambda: bundle(primary)["generation"], SECONDS)
+    cluster.write(PASSWORDS, "# nobody\n")
+    write_secret(cluster, minio.PASSWORD, AUTH)
+    wait_settled(cluster, publish(primary))
+    cluster.configure(extra='policy = { forget = "6m"; };\n')  # not reloaded: the probe's keys follow all the same
+    write_secret(cluster, "wrong", AUTH)
+    since, wrong = kernel.now_ns(), publish(primary)
+    wait_for("the former bundle to be back", lambda: has(cluster, wrong + 1, f"came back; did not serve generation {wrong}"), 30)
+    took = (kernel.now_ns() - since) / 1e9
+    health = primary.ctl("show", "health", check=False).stdout
+    require(f"{registry.PATH}: 403" in health and "SignatureDoesNotMatch" in health, f"health: {health}")
+    require(took < FAILS_S, f"it came back after {took:.1f} s")
+    wait_settled(cluster, publish(primary))  # people insist: now the former one does not serve either
+    wait_for("the bucket to be down", lambda: primary.metric("regha_probe_up", probe="bucket") == 0, 30)
+    write_secret(cluster, "wrong-too", AUTH)
+    wait_settled(cluster, publish(primary))
+    cluster.configure()
+    wait_settled(cluster, publish(primary))
+    require(cluster.holders() == [primary], "the address moved")
+    return f"a wrong secret: back and serving {took:.1f} s after bundle publish; after one that did not serve, another stayed"
+
+
 if __name__ == "__main__":
     scenario.main([("lab/trial ends at once", ends_at_once), ("lab/trial wrong secret", wrong_secret)],
-                  only_named=[("lab/trial silent store", silent_store), ("lab/trial people insist", people_insist)])
+                  only_named=[("lab/trial silent store", silent_store), ("lab/trial people insist", people_insist),
+                              ("lab/trial htpasswd", behind_passwords)])
