@@ -162,6 +162,14 @@ static void collection(struct trouble_report *report, const struct world_registr
                            "the last gc of registry %s failed", name);
 }
 
+/* A cache ends at its start if its remote does not answer, and the launcher sees only the status. */
+static const char *hint_of(const struct world_registry *registry)
+{
+    return registry->settings.is_cache && registry->status.cause == REGISTRY_CAUSE_EXITED
+               ? "; a pull-through cache starts only while its proxy.remoteurl answers"
+               : "";
+}
+
 static void wanted_registry(struct trouble_report *report, const struct world_registry *registry,
                             const char *look)
 {
@@ -193,9 +201,10 @@ static void wanted_registry(struct trouble_report *report, const struct world_re
         trouble_report_add(report, TROUBLE_DEGRADED, look,
                            "registry %s has been started and does not serve yet", name);
     else
-        trouble_report_add(report, TROUBLE_DOWN, look, "registry %s is to run here and is %s: %s",
+        trouble_report_add(report, TROUBLE_DOWN, look, "registry %s is to run here and is %s: %s%s",
                            name, registry_message_state_name((enum registry_state)status->state),
-                           status->detail[0] ? status->detail : "it has not been started");
+                           status->detail[0] ? status->detail : "it has not been started",
+                           hint_of(registry));
 }
 
 /* An operator's settings hold until they are taken back, and are easily forgotten. */
@@ -246,8 +255,8 @@ static void idle_registry(struct trouble_report *report, const struct world_regi
     const char *name = registry->settings.params.name;
 
     if (status->state == REGISTRY_FAILED)
-        trouble_report_add(report, TROUBLE_DEGRADED, look, "registry %s failed: %s", name,
-                           status->detail);
+        trouble_report_add(report, TROUBLE_DEGRADED, look, "registry %s failed: %s%s", name,
+                           status->detail, hint_of(registry));
     else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_CAUSE_PORT_TAKEN ||
                                                    status->cause == REGISTRY_CAUSE_REFUSED))
         trouble_report_add(report, TROUBLE_DEGRADED, look,

@@ -211,6 +211,39 @@ static void test_registry_could_not_start(void **state)
                       "regha-launcher may not start units");
 }
 
+/* All that a cache leaves when its remote is away is an exit status. */
+static void test_cache_exits(void **state)
+{
+    static const struct {
+        bool is_cache, wanted;
+        enum registry_state state;
+        enum registry_cause cause;
+        bool is_told;
+    } rows[] = {
+        {true, true, REGISTRY_BACKOFF, REGISTRY_CAUSE_EXITED, true},
+        {true, true, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, true},
+        {true, false, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, true},
+        {true, true, REGISTRY_FAILED, REGISTRY_CAUSE_PORT_TAKEN, false},
+        {false, true, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, false},
+    };
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+        world_fixture_init_well(&fixture);
+        registry->settings.is_cache = rows[at].is_cache;
+        registry->wanted = rows[at].wanted;
+        registry->status.state = rows[at].state;
+        registry->status.cause = rows[at].cause;
+        snprintf(registry->status.detail, sizeof(registry->status.detail), "exited with status 2");
+        expect_trouble(
+            rows[at].wanted ? 2 : 1,
+            rows[at].is_told
+                ? "exited with status 2; a pull-through cache starts only while its proxy.remoteurl answers; look at"
+                : "exited with status 2; look at");
+    }
+}
+
 /* Where it shows why, not always at the probes. */
 static void test_router_is_not_eligible(void **state)
 {
@@ -624,6 +657,7 @@ int main(void)
         cmocka_unit_test(test_registry_is_not_known_yet),
         cmocka_unit_test(test_configuration_did_not_serve),
         cmocka_unit_test(test_registry_could_not_start),
+        cmocka_unit_test(test_cache_exits),
         cmocka_unit_test(test_router_is_not_eligible),
         cmocka_unit_test(test_registry_serves_nothing),
         cmocka_unit_test(test_reads_fail),
