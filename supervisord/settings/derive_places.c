@@ -131,6 +131,28 @@ static bool is_decided(const struct settings_registry *registry)
     return false;
 }
 
+/* Whether clients are, or may be, sent to the redirectendpoint instead of the storage. */
+static bool judge_redirect_endpoint(const struct judged *judged)
+{
+    const struct settings_host *host = judged->derive->host;
+    const struct registry_params *params = &judged->registry->params;
+    const int release = host->find_release ? host->find_release(host->owner, params->argv) : 0;
+
+    if (release == 2)
+        derive_warn(
+            judged->derive, params->config,
+            "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
+            "middleware named redirect, with a baseurl, instead",
+            params->config);
+    if (release == 0 && !judged->facts->redirect_written)
+        derive_warn(
+            judged->derive, params->config,
+            "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
+            "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
+            params->config, judged->facts->redirect.host);
+    return release != 2;
+}
+
 /* Without a word on it a registry sends its clients to the storage for images. */
 static void judge_redirects(const struct judged *judged)
 {
@@ -139,6 +161,8 @@ static void judge_redirects(const struct judged *judged)
     const char *config = params->config;
 
     if (store->kind == REGISTRY_PLACE_NONE || is_decided(judged->registry))
+        return;
+    if (judged->facts->has_redirect_endpoint && judge_redirect_endpoint(judged))
         return;
     if (!registry_place_is_loopback(store->host)) {
         if (!judged->facts->redirect_written)

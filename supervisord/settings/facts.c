@@ -120,6 +120,7 @@ static void combine(struct facts_entry *entry)
     memcpy(entry->both.files, entry->facts.files, sizeof(entry->both.files));
     entry->both.redirect = entry->facts.redirect; /* which decides on the environment */
     entry->both.redirect_written = entry->facts.redirect_written;
+    entry->both.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
 }
 
 int facts_take(struct facts *facts, const char *path, int fd, size_t length_bytes, struct err *err)

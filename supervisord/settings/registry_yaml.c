@@ -326,7 +326,7 @@ static void take_storage(struct work *work)
 
 /*
  * Clients are sent to the storage by default. A middleware has an address for them, and so has the
- * redirectendpoint of s3.
+ * redirectendpoint of s3, but not with every release.
  */
 static void take_redirects(struct work *work)
 {
@@ -337,7 +337,7 @@ static void take_redirects(struct work *work)
     struct registry_facts *facts = &work->facts;
     const size_t stores = facts->place_count;
 
-    (void)registry_section_driver(&work->reading, &options);
+    const bool is_s3 = strncmp(registry_section_driver(&work->reading, &options), "s3", 2) == 0;
     facts->redirect_written = redirect;
     if (registry_option_truth(redirect, "disable", false))
         return;
@@ -347,10 +347,13 @@ static void take_redirects(struct work *work)
         add_place(work, yaml_tree_find(wanted, "baseurl"), REGISTRY_PLACE_PULL);
         add_place(work, yaml_tree_find(wanted, "host"), REGISTRY_PLACE_PULL);
     }
-    add_place(work, yaml_tree_find(options, "redirectendpoint"), REGISTRY_PLACE_PULL);
     for (size_t at = 0; at < stores && facts->place_count == stores; at++)
         if (facts->places[at].kind == REGISTRY_PLACE_STORE)
             facts->redirect = facts->places[at];
+    if (is_s3)
+        add_place(work, yaml_tree_find(options, "redirectendpoint"), REGISTRY_PLACE_PULL);
+    facts->has_redirect_endpoint =
+        facts->redirect.kind != REGISTRY_PLACE_NONE && facts->place_count > stores;
 }
 
 /* A middleware's files, whether it sends clients anywhere or not. */

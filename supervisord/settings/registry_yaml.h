@@ -42,8 +42,9 @@ struct registry_facts {
     bool endpoint_verify;               /* not s3.skipverify */
     char bucket[64];
     struct registry_place
-        redirect;          /* the storage's endpoint if clients are sent there for images */
-    bool redirect_written; /* somebody has decided so */
+        redirect;               /* the storage's endpoint if clients are sent there for images */
+    bool redirect_written;      /* somebody has decided so */
+    bool has_redirect_endpoint; /* Distribution 3 sends them there instead, 2.8 does not know it */
     bool redis_tls;
     uint8_t place_count;
     struct registry_place places[REGISTRY_YAML_PLACES_MAX];

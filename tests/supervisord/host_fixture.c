@@ -167,6 +167,14 @@ static int find_binary(void *owner, const char *path)
                : -ENOENT;
 }
 
+static int find_release(void *owner, const char *path)
+{
+    const struct host_fixture *fixture = owner;
+
+    (void)path;
+    return fixture->release;
+}
+
 static bool may_run(void *owner, const char *user, const char *path)
 {
     (void)owner;
@@ -195,6 +203,7 @@ struct settings_host host_fixture_settings(struct host_fixture *fixture)
                                   .look_at = look_at,
                                   .find_user = find_user,
                                   .find_binary = find_binary,
+                                  .find_release = find_release,
                                   .may_run = may_run,
                                   .find_sysctl = find_sysctl};
 }

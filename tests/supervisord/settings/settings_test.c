@@ -80,6 +80,9 @@ static struct host_fixture fixture_for(const char *path)
     return (struct host_fixture){.folder = ".",
                                  .is_no_node = strstr(path, "elsewhere") != NULL,
                                  .facts_are_unknown = strstr(path, "early") != NULL,
+                                 .release = strstr(path, "release-2")   ? 2
+                                            : strstr(path, "release-3") ? 3
+                                                                        : 0,
                                  .key_result = strstr(path, "keyless")      ? -ENOENT
                                                : strstr(path, "hidden-key") ? -EACCES
                                                : strstr(path, "open-key")   ? -EPERM
