@@ -472,6 +472,17 @@ void world_fixture_init_down(struct world_fixture *fixture)
     world->operator.probe_count = 1;
 }
 
+void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_health health)
+{
+    struct world_node *node = &fixture->peers[at];
+
+    NAME(fixture->registries[0].settings.clients, "registry-vip");
+    node->news_at = fixture->now;
+    node->news.probe_count = 1;
+    node->news.probes[0] =
+        (struct peers_news_probe){peers_news_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
+}
+
 /* Every `from` in `text` becomes `to`; heap. */
 static char *replace(const char *text, const char *from, const char *to)
 {

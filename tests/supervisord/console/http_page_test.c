@@ -155,6 +155,8 @@ static void test_page(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
+    world_fixture_ask(&fixture, 0, PROBE_DOWN);
+    world_fixture_ask(&fixture, 3, PROBE_UP);
     answer = ask("GET", "/", NULL);
     assert_int_equal(answer.status, 200);
     golden_check("page.html", answer.body);

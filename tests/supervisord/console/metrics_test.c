@@ -38,12 +38,14 @@ static void test_golden(void **state)
 
     (void)state;
     start();
+    world_fixture_ask(&fixture, 0, PROBE_DOWN);
     fixture.settings.metrics.compat = 0;
     text = written(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
     assert_null(strstr(text, "keepalived"));
     free(text);
     start();
+    world_fixture_ask(&fixture, 0, PROBE_UP);
     text = written(true);
     golden_check_parts("metrics_open.txt", text, "# HELP ");
     free(text);
@@ -149,17 +151,7 @@ MOVE(wanted, REGISTRY.wanted = false)
 MOVE(starts, REGISTRY.status.starts++)
 
 /* Another node is not answered at the virtual address. */
-static void move_clients(void)
-{
-    struct world_node *node = &fixture.peers[0];
-
-    snprintf(REGISTRY.settings.clients, sizeof(REGISTRY.settings.clients), "registry-vip");
-    node->news_at = fixture.now;
-    node->news.probe_count = 1;
-    node->news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("registry-vip"), PROBE_DOWN, 0, 0, 0};
-}
-
+MOVE(clients, world_fixture_ask(&fixture, 0, PROBE_DOWN))
 MOVE(exits, REGISTRY.status.exits[REGISTRY_CAUSE_PORT_TAKEN]++)
 MOVE(ready, histogram_add(&REGISTRY.ready, 50 * NS_PER_MS))
 MOVE(digest, REGISTRY.status.digest[0] = '0')

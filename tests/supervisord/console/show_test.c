@@ -77,6 +77,8 @@ static void test_golden(void **state)
                                                          .max_open = 1,
                                                          .watch_count = 3};
     check(&show, SHOW_TIMERS, "timers");
+    world_fixture_ask(&fixture, 0, PROBE_DOWN);
+    check(&show, SHOW_REGISTRIES, "registries_refused");
 }
 
 /* Before anybody has reported, and with nothing configured, there is still an answer. */
