@@ -112,24 +112,6 @@ static void add_word(struct import_tree *tree, struct statement *statement, cons
         statement->words[statement->count++] = kept;
 }
 
-/* A word that is not in quotes: it may be a brace, or end with one. */
-static void add_plain(struct import_tree *tree, struct statement *statement, char *word)
-{
-    const size_t length_bytes = strlen(word);
-    const bool opens = word[length_bytes - 1] == '{';
-
-    if (strcmp(word, "}") == 0) {
-        close_block(tree, statement);
-        return;
-    }
-    if (opens)
-        word[length_bytes - 1] = '\0';
-    if (word[0] != '\0')
-        add_word(tree, statement, word);
-    if (opens)
-        open_block(tree, statement);
-}
-
 /* The rest of the line is a program and its arguments, with the quotes of a shell. */
 static bool is_command(const struct statement *statement)
 {
@@ -146,22 +128,51 @@ static enum import_word_kind next_word(const struct statement *statement, const 
                                  : import_word_plain(line, word, IMPORT_TREE_WORD_BYTES);
 }
 
-void import_tree_add(struct import_tree *tree, struct import_place place, const char *line)
+static void add_words(struct import_tree *tree, struct statement *statement, const char *text)
 {
-    struct statement statement = {.place = place};
     char word[IMPORT_TREE_WORD_BYTES];
     enum import_word_kind kind;
 
-    while ((kind = next_word(&statement, &line, word)) != IMPORT_WORD_END) {
+    while ((kind = next_word(statement, &text, word)) != IMPORT_WORD_END) {
         if (kind == IMPORT_WORD_TOO_LONG)
-            complain(tree, place, "", "a word of more than 1023 characters: cut");
+            complain(tree, statement->place, "", "a word of more than 1023 characters: cut");
         if (kind == IMPORT_WORD_UNCLOSED)
-            complain(tree, place, "", "a quote that is not closed");
-        if (kind == IMPORT_WORD_PLAIN)
-            add_plain(tree, &statement, word);
-        else
-            add_word(tree, &statement, word);
+            complain(tree, statement->place, "", "a quote that is not closed");
+        add_word(tree, statement, word);
     }
+}
+
+/* What follows such a brace is a secret, and must not become a statement that a note shows. */
+static bool is_in_password(const struct statement *statement, const char *brace)
+{
+    return statement->count > 0 && strcmp(statement->words[0], "auth_pass") == 0 &&
+           (*brace == '{' || strchr("} \t", brace[1]) == NULL);
+}
+
+void import_tree_add(struct import_tree *tree, struct import_place place, const char *line)
+{
+    struct statement statement = {.place = place};
+    const char *brace;
+
+    while ((brace = import_word_find_brace(line)) != NULL) {
+        const size_t before_bytes = (size_t)(brace - line);
+        char *const before = arena_allocate(tree->arena, before_bytes + 1, 1);
+        if (before == NULL)
+            return;
+        add_words(tree, &statement, memcpy(before, line, before_bytes));
+        line = brace + 1;
+        if (is_in_password(&statement, brace)) {
+            complain(tree, place, "auth_pass",
+                     "a brace ends it for keepalived, which may misread the lines behind it: "
+                     "write only what is before the brace, in every keepalived.conf");
+            line = "";
+        } else if (*brace == '{') {
+            open_block(tree, &statement);
+        } else {
+            close_block(tree, &statement);
+        }
+    }
+    add_words(tree, &statement, line);
     end_statement(tree, &statement);
 }
 

@@ -44,6 +44,20 @@ void import_word_cut_comment(char *line)
     *end = '\0';
 }
 
+/* A parameter that nothing defines, as ${NAME}, stays one word: so its note can show it. */
+const char *import_word_find_brace(const char *text)
+{
+    while ((text = strpbrk(text, "{}\"$")) != NULL && *text != '{' && *text != '}') {
+        const char *const end = *text == '"'     ? strchr(text + 1, '"')
+                                : text[1] == '{' ? strchr(text, '}')
+                                                 : text;
+        if (end == NULL)
+            return *text == '"' ? NULL : text + 1;
+        text = end + 1;
+    }
+    return text;
+}
+
 static unsigned digit_of(char byte)
 {
     if (is_digit(byte))

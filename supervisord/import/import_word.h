@@ -15,13 +15,16 @@
 enum import_word_kind {
     IMPORT_WORD_END,
     IMPORT_WORD_PLAIN,
-    IMPORT_WORD_QUOTED,   /* some of it was in quotes or escaped, so a brace in it is none */
+    IMPORT_WORD_QUOTED,   /* some of it was in quotes or escaped */
     IMPORT_WORD_UNCLOSED, /* the line ends within quotes */
     IMPORT_WORD_TOO_LONG,
 };
 
 /* End `line` where a comment begins, and before trailing white space. */
 void import_word_cut_comment(char *line);
+
+/* The first brace that is not within double quotes, even in the midst of a word; NULL: none. */
+const char *import_word_find_brace(const char *text);
 
 /* Take the next word off `*rest`, without its quotes, into `word` of `size_bytes`. */
 enum import_word_kind import_word_next(const char **rest, char *word, size_t size_bytes);

@@ -7,7 +7,7 @@ purity.py OBJECT... prints object: message, one per finding; exit status 1 if an
 import re, subprocess, sys
 
 # What compilers put in: bcmp is clang's memcmp() == 0, _chk comes of _FORTIFY_SOURCE.
-ALLOWED = re.compile(r"(__)?(memcpy|memmove|memset|memcmp|strlen|str(n?cmp|c?spn|chr|str))(_chk)?|bcmp|__stack_chk_fail|__assert_fail"
+ALLOWED = re.compile(r"(__)?(memcpy|memmove|memset|memcmp|strlen|str(n?cmp|c?spn|pbrk|chr|str))(_chk)?|bcmp|__stack_chk_fail|__assert_fail"
                      r"|__(asan|ubsan|tsan|msan|sanitizer|sancov)_\w+")
 # Not .data.rel.ro: constants that hold addresses.
 VARIABLES = re.compile(r"^(\.t?(?:data|bss)(?!\.rel\.ro)\S*) +([1-9]\d*) ", re.M)
