@@ -26,18 +26,16 @@ const char *import_word_skip_blanks(const char *text)
 
 void import_word_cut_comment(char *line)
 {
-    char quote = '\0';
+    bool is_quoted = false;
     char *end = line;
 
     for (char *at = line; *at != '\0'; at++) {
-        if (quote == '\0' && (*at == '#' || *at == '!'))
+        if (!is_quoted && (*at == '#' || *at == '!'))
             break;
         if (*at == '\\' && at[1] != '\0')
             at++;
-        else if (quote != '\0')
-            quote = *at == quote ? '\0' : quote;
-        else if (*at == '"' || *at == '\'')
-            quote = *at;
+        else if (*at == '"')
+            is_quoted = !is_quoted;
         if (!is_blank(*at))
             end = at + 1;
     }

@@ -22,7 +22,7 @@ static void test_comments(void **state)
         {"from ! on", "state MASTER! why", "state MASTER"},
         {"within a word", "auth_pass a#b", "auth_pass a"},
         {"not within quotes", "script \"a # b ! c\" # d", "script \"a # b ! c\""},
-        {"not within single quotes", "script 'a # b'", "script 'a # b'"},
+        {"within single quotes, too", "auth_pass 'a!b'", "auth_pass 'a"},
         {"another quote ends nothing", "script \"it's # one\"", "script \"it's # one\""},
         {"not after a backslash", "pass a\\#b", "pass a\\#b"},
         {"a whole line", "  ! all of it", ""},
