@@ -37,6 +37,8 @@ static const struct import_rule group_rules[] = {
      .why = "put it to the members: what one of them requires counts for its group"},
     {"track_script track_process", .kind = IMPORT_NOTE_BY_HAND,
      .why = "put the probe to requires of a member: it counts for its group"},
+    {"track_file track_bfd", .kind = IMPORT_NOTE_BY_HAND,
+     .why = "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
     {"notify*", .kind = IMPORT_NOTE_BY_HAND,
      .why =
          "on_transition of a member tells the same, with INSTANCE and its name in place of GROUP"},

@@ -59,12 +59,17 @@ static bool may_be_secret(const struct import_node *node)
 static void note_unknown(struct import_source *source, const struct import_node *node)
 {
     const bool is_word = is_plain(node->words[0]);
-    const enum import_note_kind kind = is_word ? IMPORT_NOTE_LEFT_OUT : IMPORT_NOTE_BROKEN;
-    const char *const why =
-        is_word ? "has no counterpart"
-                : "left out, as by keepalived: its first word has a character that is no "
-                  "plain letter, as a no-break space copied from a page: write the line anew";
+    const bool is_inner_block = node->is_block && node->parent->parent != NULL;
+    const enum import_note_kind kind =
+        is_word && !is_inner_block ? IMPORT_NOTE_LEFT_OUT : IMPORT_NOTE_BROKEN;
+    const char *why = "has no counterpart";
 
+    if (!is_word)
+        why = "left out, as by keepalived: its first word has a character that is no plain "
+              "letter, as a no-break space copied from a page: write the line anew";
+    else if (is_inner_block)
+        why = "left out: there is no such block here, and for keepalived its \"}\" ends the block "
+              "around it, so it may have ignored lines that are carried: mend the file";
     if (may_be_secret(node))
         import_note_add(source->notes, kind, node->place, "authentication", why);
     else
