@@ -141,10 +141,28 @@ static void add_peer(struct import_config *config, const struct import_source *s
                     "priority, or give its file, too");
 }
 
+/* In each network a machine has another address, and one file does not say which belong together. */
+static void judge_peer(const struct import_source *source, const struct import_router *own,
+                       const struct import_item *peer)
+{
+    const struct import_router *other = source->routers;
+
+    while (other != NULL && (other->peers.count == 0 || other->family != own->family ||
+                             import_model_has(&other->peers, peer->text)))
+        other = other->next;
+    if (other != NULL)
+        import_note_add(source->notes, IMPORT_NOTE_BY_HAND, peer->place, peer->text,
+                        "is not a peer of every instance, but each node runs all virtual routers: "
+                        "if it is a further address of another node, move it to the addresses of "
+                        "that one");
+}
+
 void import_nodes_add_peers(struct import_config *config, const struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
         for (const struct import_item *peer = router->peers.first; peer; peer = peer->next)
-            if (!is_node(config, peer->text))
+            if (!is_node(config, peer->text)) {
                 add_peer(config, source, peer);
+                judge_peer(source, router, peer);
+            }
 }

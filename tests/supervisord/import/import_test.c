@@ -173,6 +173,7 @@ static const struct row {
     {"people/returns", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE "returns.conf"}},
     {"people/secure", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "secure.conf"}},
     {"people/odd", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "odd.conf"}},
+    {"people/lanes", IMPORT_INCOMPLETE, TAKEN, 1, {PEOPLE "lanes.conf"}},
     {"people/misspelt", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "misspelt.conf"}},
     {"people/pair", IMPORT_INCOMPLETE, TAKEN, 2, {PEOPLE "pair1.conf", PEOPLE "pair2.conf"}},
 };
