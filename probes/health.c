@@ -46,8 +46,10 @@ static void keep_result(struct probe_state *state, const struct probe_verdict *v
     state->reason = verdict->reason;
     memcpy(state->text, verdict->text, sizeof(state->text));
     state->cause_at = verdict->cause_at;
-    if (verdict->outcome == PROBE_OUTCOME_FAILURE)
+    if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->fault = verdict->fault;
+        state->is_full = verdict->is_full;
+    }
     state->started = started;
     state->ended = ended;
     state->duration_ns = monotime_since(started, ended);

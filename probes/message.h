@@ -64,6 +64,7 @@ struct probe_state {
      */
     enum probe_ability readable, writable;
     struct monotime readable_changed; /* to what it is; meaningless while it is UNKNOWN */
+    bool is_full; /* the last failure: a registry's own bucket or folder has no room for writes */
     /*
      * The outcomes of the last attempts, the latest one at history_at - 1 (modulo PROBE_HISTORY).
      */

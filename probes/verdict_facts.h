@@ -126,6 +126,7 @@ struct probe_verdict {
     int write_quorum, read_quorum, healing_drives;
     char server_status[PROBE_REPLY_WORD_BYTES];
     enum probe_ability readable, writable; /* UNKNOWN: this attempt did not test it */
+    bool is_full;                          /* see struct probe_state */
 };
 
 #endif

@@ -107,6 +107,7 @@ static bool judge_room(const struct probe_facts *facts, struct probe_verdict *ve
 
     verdict->readable = PROBE_ABILITY_YES;
     verdict->writable = file->is_full || file->is_readonly ? PROBE_ABILITY_NO : PROBE_ABILITY_YES;
+    verdict->is_full = file->is_full;
     if (file->is_full)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "its file system is full");
     if (file->is_readonly)

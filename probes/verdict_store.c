@@ -31,6 +31,7 @@ static const struct {
     {"XMinioBucketMetadataNotInitialized", "the store is starting"},
     {"XMinioStorageFull", "the store is full"},
     {"QuotaExceeded", "the quota is used up"},
+    {"XMinioAdminBucketQuotaExceeded", "the quota is used up"},
     {"RequestTimeTooSkewed", "this host's clock and the store's are too far apart"},
     {"SignatureDoesNotMatch", "the secret key is wrong"},
     {"InvalidAccessKeyId", "the access key is unknown"},
@@ -136,6 +137,12 @@ static void add_read(const struct probe_facts *facts, struct probe_verdict *verd
     probe_outcome_add(verdict, ", ");
 }
 
+static bool is_full(const struct probe_reply *reply, const char *code)
+{
+    return reply->status == 507 || probe_text_is(code, "QuotaExceeded") ||
+           probe_text_is(code, "XMinioAdminBucketQuotaExceeded");
+}
+
 static bool judge_write(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
@@ -157,6 +164,7 @@ static bool judge_write(const struct probe_facts *facts, struct probe_verdict *v
     probe_outcome_add(verdict, "but write %d in %jd", reply->status, spent_ns);
     add_code(verdict, code);
     verdict->writable = judge_bad(facts, code, verdict);
+    verdict->is_full = facts->params->keys_of[0] != '\0' && is_full(reply, code);
     return true;
 }
 

@@ -219,7 +219,7 @@ static void add_store(struct gather *gather, const char *name, unsigned uses,
 
 /*
  * The probe of a bucket is DOWN as soon as writes fail. If it knows how reads are, they count as a
- * store of their own.
+ * store of their own. A full store turns no registry read-only, for that would refuse deletions, too.
  */
 static void gather_store(const struct core *core, struct gather *gather,
                          const struct probe_state *state, struct monotime now)
@@ -232,7 +232,7 @@ static void gather_store(const struct core *core, struct gather *gather,
         add_store(gather, state->params.name, uses, &shared);
         return;
     }
-    add_store(gather, state->params.name, ROLE_STORE_WRITE, &shared);
+    add_store(gather, state->params.name, state->is_full ? 0 : ROLE_STORE_WRITE, &shared);
     shared.health = PROBE_DOWN;
     shared.changed = shared.failure_started = state->readable_changed;
     if (state->readable == PROBE_ABILITY_YES) {

@@ -17,8 +17,6 @@ from scenario import require
 from store_test import moves, settle, since_s
 
 PORT = 9100
-HOLD_S, DEFAULT_HOLD_S = 2, 10  # readonly_hold: a registry is read-write again so long after the cure is seen
-LONG_S = 30  # faults that last so long meet the defaults
 PROMISED_S, SPARE_S = 10, 4
 SECONDS = int(os.environ.get("REGHA_LAB_SECONDS", "24"))
 # The word of the mock, and what health says; "": nothing may be said.
@@ -52,9 +50,7 @@ class FaultyCluster(Cluster):
 
 
 def make():
-    is_long = scenario.arguments(repeat=USUAL_S).repeat >= LONG_S
-    extra = "" if is_long else f'policy = {{ readonly_hold = "{HOLD_S}s"; }};\n'
-    return FaultyCluster(configuration={"endpoint": f"http://127.0.0.1:{PORT}", "interval": "1s", "extra": extra})
+    return FaultyCluster(configuration={"endpoint": f"http://127.0.0.1:{PORT}", "interval": "1s"})
 
 
 def troubles(node):
@@ -104,33 +100,26 @@ def fault(kind):
                      lambda: any(cause in line for node in cluster.holders() for line in troubles(node)), 60, every=0.2)
             named_s = since_s(begun)
         wait_for("the fault to have lasted", is_over, seconds + 5, every=0.3)
-        moved, replaced = (moves(cluster) - before) / 2, watch.replaced()
         said = [line for node in cluster.holders() for line in troubles(node)]
         cured = cluster.fail("well")
         wait_for("the holder to be well", is_well, 60, every=0.2)
         well_s = since_s(cured)
-        after = watch.replaced() - replaced
-        # Read-only and back are a start each, and health is not well before the second.
-        turns = kind == "full"
-        held_s = DEFAULT_HOLD_S if turns and seconds >= LONG_S else 0
+        moved, replaced = (moves(cluster) - before) / 2, watch.replaced()
         require(moved <= 1, f"the address moved {moved:g} times, over {sorted(watch.holders)}")
         require(replaced <= 1, f"a registry was replaced {replaced} times")
-        require(replaced + after <= 1 + turns, f"a registry was replaced {replaced} times, and {after} times after the cure")
         require(cause or not said, f"health says of a store without MinIO's pages: {said}")
         require(not cause or any(cause in line for line in said), f"at the end health said {said}")
         require((named_s or 0) <= PROMISED_S + SPARE_S, f"the cause was named after {named_s} s")
-        require(well_s <= max(PROMISED_S, held_s + SPARE_S) + SPARE_S, f"it was well again after {well_s:.1f} s")
+        require(well_s <= PROMISED_S + SPARE_S, f"it was well again after {well_s:.1f} s")
         cluster.wait_serving(20)
         named = f"named after {named_s:.1f} s, " if cause else "nothing said, "
-        return (f"{seconds} s: {named}{moved:g} moves, {replaced} replaced before the cure and {after} after it, "
-                f"well {well_s:.1f} s after the cure")
+        return f"{seconds} s: {named}{moved:g} moves, {replaced} replaced, well {well_s:.1f} s after the cure"
     return part
 
 
 PARTS = [(f"storage/{kind}", fault(kind)) for kind in CAUSES]
 USUAL = ("storage/bucket", "storage/full")
-USUAL_S = SECONDS // len(USUAL)
 
 if __name__ == "__main__":
-    scenario.main([part for part in PARTS if part[0] in USUAL], repeat=USUAL_S, make=make,
+    scenario.main([part for part in PARTS if part[0] in USUAL], repeat=SECONDS // len(USUAL), make=make,
                   only_named=[part for part in PARTS if part[0] not in USUAL])

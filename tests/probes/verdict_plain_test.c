@@ -174,6 +174,7 @@ static void test_room(void **unused)
         assert_string_equal(verdict.text, rooms[at].text);
         assert_int_equal(verdict.readable, rooms[at].readable);
         assert_int_equal(verdict.writable, rooms[at].writable);
+        assert_int_equal(verdict.is_full, rooms[at].file.is_full);
     }
 }
 

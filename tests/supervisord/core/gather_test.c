@@ -73,6 +73,19 @@ static void test_reads_change(void **unused)
     assert_int_equal(got.evidence.stores[3].shared.failure_started.ns, bucket->readable_changed.ns);
 }
 
+static void test_full(void **unused)
+{
+    struct world_fixture fixture;
+    struct gather got;
+
+    (void)unused;
+    world_fixture_init(&fixture);
+    fixture.probes.states[fixture.probes.count - 1].is_full = true;
+    gather(&rows[1], &fixture, &got);
+    assert_int_equal(got.evidence.stores[2].uses, 0);
+    assert_int_equal(got.evidence.stores[3].uses, ROLE_STORE_READ);
+}
+
 /* A registry that has served for some time without a failure has not failed here any more. */
 static void test_mended(void **unused)
 {
@@ -262,8 +275,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_mended),  cmocka_unit_test(test_trial),
         cmocka_unit_test(test_buckets), cmocka_unit_test(test_reads_change),
-        cmocka_unit_test(test_groups),  cmocka_unit_test(test_words),
-        cmocka_unit_test(test_holder),  cmocka_unit_test(test_disabled)};
+        cmocka_unit_test(test_full),    cmocka_unit_test(test_groups),
+        cmocka_unit_test(test_words),   cmocka_unit_test(test_holder),
+        cmocka_unit_test(test_disabled)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
