@@ -142,7 +142,7 @@ static void add_words(struct import_tree *tree, struct statement *statement, con
     }
 }
 
-/* What follows such a brace is a secret, and must not become a statement that a note shows. */
+/* The text behind such a brace is a secret, and must not become a statement that a note shows. */
 static bool is_in_password(const struct statement *statement, const char *brace)
 {
     return statement->count > 0 && strcmp(statement->words[0], "auth_pass") == 0 &&

@@ -24,13 +24,20 @@ const char *import_word_skip_blanks(const char *text)
     return text;
 }
 
+/* keepalived takes a backslash before the sign away, and then reads the line once more. */
+static bool begins_comment(const char *text)
+{
+    text += *text == '\\';
+    return *text == '#' || *text == '!';
+}
+
 void import_word_cut_comment(char *line)
 {
     bool is_quoted = false;
     char *end = line;
 
     for (char *at = line; *at != '\0'; at++) {
-        if (!is_quoted && (*at == '#' || *at == '!'))
+        if (!is_quoted && begins_comment(at))
             break;
         if (*at == '\\' && at[1] != '\0')
             at++;
