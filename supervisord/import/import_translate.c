@@ -38,7 +38,12 @@ static void take_security(struct import_source *source, const struct import_node
 static void take_strict(struct import_source *source, const struct import_node *node, void *target)
 {
     (void)target;
-    source->is_strict = import_word_is_on(import_tree_word(node, 1));
+    source->is_strict = true;
+    if (!import_word_is_on(import_tree_word(node, 1)))
+        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+                         "taken as on, as by keepalived 2.2.7, which then sends no password; for "
+                         "2.3.0 and later it is off: if yours is one of them, delete the line and "
+                         "import again, else write vrrp_strict alone");
 }
 
 #define NO_LVS                                                                                     \

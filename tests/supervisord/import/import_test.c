@@ -61,9 +61,8 @@ struct outcome {
     char *out, *err;
 };
 
-static struct outcome run(const char *const *requests, size_t count)
+static struct outcome run_on(struct import_host host, const char *const *requests, size_t count)
 {
-    const struct import_host host = fixture();
     struct outcome outcome = {0};
     size_t out_bytes = 0, err_bytes = 0;
     FILE *streams[2] = {open_memstream(&outcome.out, &out_bytes),
@@ -73,6 +72,11 @@ static struct outcome run(const char *const *requests, size_t count)
     fclose(streams[0]);
     fclose(streams[1]);
     return outcome;
+}
+
+static struct outcome run(const char *const *requests, size_t count)
+{
+    return run_on(fixture(), requests, count);
 }
 
 static void free_outcome(struct outcome *outcome)
@@ -192,6 +196,50 @@ static void test_golden(void **state)
     }
 }
 
+static int read_text(void *owner, const char *path, struct file *ret_file, struct err *err)
+{
+    const char *const text = *(const char **)owner;
+
+    (void)path;
+    (void)err;
+    *ret_file = (struct file){.bytes = strdup(text), .length_bytes = strlen(text)};
+    return 0;
+}
+
+#define BODY         "virtual_router_id 61\nvirtual_ipaddress {\n10.0.0.90/24\n}\n"
+#define FRONT(lines) "vrrp_instance front {\ninterface eth0\n" BODY lines "}\n"
+#define AUTH(lines)  "authentication {\n" lines "\n}\n"
+
+static const struct text_row {
+    const char *rule, *text;
+    int status;
+    const char *printed, *not_printed; /* NULL: not asked */
+} text_rows[] = {
+    {"vrrp_strict off",
+     "global_defs {\nvrrp_strict off\n}\n" FRONT(AUTH("auth_type PASS\nauth_pass fern")),
+     IMPORT_INCOMPLETE, "vrrp_strict off: taken as on", "fern"},
+    {"vrrp_strict on", "global_defs {\nvrrp_strict on\n}\n" FRONT(""), IMPORT_DONE, "vrid = 61",
+     "taken as on"},
+};
+
+static void test_texts(void **state)
+{
+    static const char *const requests[] = {"n1@10.0.0.11=text.conf"};
+    struct import_host host = fixture();
+
+    (void)state;
+    host.read_file = read_text;
+    for (size_t at = 0; at < sizeof(text_rows) / sizeof(text_rows[0]); at++) {
+        struct text_row row = text_rows[at];
+        host.owner = &row.text;
+        struct outcome outcome = run_on(host, requests, 1);
+        if (outcome.status != row.status || strstr(outcome.out, row.printed) == NULL ||
+            (row.not_printed != NULL && strstr(outcome.out, row.not_printed) != NULL))
+            fail_msg("%s: status %d\n%s", row.rule, outcome.status, outcome.out);
+        free_outcome(&outcome);
+    }
+}
+
 /* Each line of what a terminal shows is in the file, too. */
 static void test_notes(void **state)
 {
@@ -242,9 +290,8 @@ static void test_requests(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_golden),
-        cmocka_unit_test(test_notes),
-        cmocka_unit_test(test_no_secret_in_notes),
+        cmocka_unit_test(test_golden),   cmocka_unit_test(test_texts),
+        cmocka_unit_test(test_notes),    cmocka_unit_test(test_no_secret_in_notes),
         cmocka_unit_test(test_requests),
     };
 
