@@ -88,7 +88,7 @@ static void include(struct text *text, struct import_place place, const char *pa
 }
 
 /* Keep a line that goes on in the next one. */
-static void join(struct text *text, struct import_place place, const char *line, char separator)
+static void join(struct text *text, struct import_place place, const char *line)
 {
     const size_t line_bytes = strlen(line);
 
@@ -99,7 +99,7 @@ static void join(struct text *text, struct import_place place, const char *line,
         return;
     }
     if (text->joined_bytes > 0)
-        text->joined[text->joined_bytes++] = separator;
+        text->joined[text->joined_bytes++] = '\n';
     memcpy(text->joined + text->joined_bytes, line, line_bytes + 1);
     text->joined_bytes += line_bytes;
 }
@@ -111,41 +111,47 @@ static void end_joined(struct text *text)
     text->joined_bytes = 0;
 }
 
-/* The line without its last backslash, if it ends with one that is not escaped. */
-static bool cut_backslash(char *line)
+/* Whether the line ends with a backslash that is not escaped. */
+static bool has_backslash(const char *line)
 {
+    const size_t length_bytes = strlen(line);
     size_t backslashes = 0;
-    size_t length_bytes = strlen(line);
 
     while (backslashes < length_bytes && line[length_bytes - 1 - backslashes] == '\\')
         backslashes++;
-    if (backslashes % 2 == 0)
-        return false;
-    line[length_bytes - 1] = '\0';
-    return true;
+    return backslashes % 2 == 1;
+}
+
+static void read_definition(struct text *text, struct import_place place, char *line)
+{
+    const bool goes_on = has_backslash(line);
+
+    if (*line == '\0')
+        return; /* such a line does not end a definition */
+    if (goes_on)
+        line[strlen(line) - 1] = '\0';
+    join(text, place, line);
+    if (!goes_on)
+        end_joined(text);
 }
 
 static void read_line(struct text *text, struct import_place place, char *line)
 {
     import_word_cut_comment(line);
-    const bool goes_on = cut_backslash(line);
-    const char *const pattern = text->joined_bytes > 0 ? NULL : included(line);
+    const char *const pattern = included(line);
 
-    if (pattern != NULL) {
-        include(text, place, pattern);
-    } else if (text->joined_bytes > 0) {
-        const bool is_empty = *import_word_skip_blanks(line) == '\0' && !goes_on;
-        const bool defines = import_expand_is_definition(text->joined);
-        if (is_empty && defines)
-            return; /* such a line does not end a definition */
-        join(text, place, line, defines ? '\n' : ' ');
-        if (!goes_on)
-            end_joined(text);
-    } else if (goes_on) {
-        join(text, place, line, ' ');
-    } else {
-        import_expand_line(&text->expand, place, line);
+    if (text->joined_bytes > 0 || (has_backslash(line) && import_expand_is_definition(line))) {
+        read_definition(text, place, line);
+        return;
     }
+    if (has_backslash(line))
+        complain(text, place, "\\",
+                 "joins lines only in a definition: keepalived takes it for a part of the word "
+                 "before it, and reads the next line by itself; so it is here: mend the file");
+    if (pattern != NULL)
+        include(text, place, pattern);
+    else
+        import_expand_line(&text->expand, place, line);
 }
 
 static void read_lines(struct text *text, const char *path, char *bytes)

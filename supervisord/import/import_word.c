@@ -31,19 +31,29 @@ static bool begins_comment(const char *text)
     return *text == '#' || *text == '!';
 }
 
+/* Blanks may follow it, but not in a comment. */
+static bool is_last_backslash(const char *text, bool is_comment)
+{
+    return *text == '\\' && text[1 + strspn(text + 1, is_comment ? "\r" : " \t\r")] == '\0';
+}
+
 void import_word_cut_comment(char *line)
 {
-    bool is_quoted = false;
+    bool is_quoted = false, is_comment = false;
     char *end = line;
 
     for (char *at = line; *at != '\0'; at++) {
-        if (!is_quoted && begins_comment(at))
+        if (is_last_backslash(at, is_comment)) {
+            if (end > line)
+                *end++ = '\\';
             break;
-        if (*at == '\\' && at[1] != '\0')
+        }
+        is_comment |= !is_quoted && begins_comment(at);
+        if (*at == '\\')
             at++;
         else if (*at == '"')
             is_quoted = !is_quoted;
-        if (!is_blank(*at))
+        if (!is_comment && !is_blank(*at))
             end = at + 1;
     }
     *end = '\0';

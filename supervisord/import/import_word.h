@@ -20,7 +20,10 @@ enum import_word_kind {
     IMPORT_WORD_TOO_LONG,
 };
 
-/* End `line` where a comment begins, even in single quotes, and before trailing white space. */
+/*
+ * End `line` where a comment begins, even in single quotes, and before trailing white space. A
+ * backslash that ends the line, even behind a comment, is put to its last word, as by keepalived.
+ */
 void import_word_cut_comment(char *line);
 
 /* The first brace that is not within double quotes, even in the midst of a word; NULL: none. */

@@ -29,7 +29,7 @@ static void test_comments(void **state)
         {"but not within quotes", "auth_pass \"a\\#b\"", "auth_pass \"a\\#b\""},
         {"a whole line", "  ! all of it", ""},
         {"white space at the end", "a b \t\r", "a b"},
-        {"a backslash at the end stays", "$A= \\", "$A= \\"},
+        {"a backslash at the end stays", "$A= \\", "$A=\\"},
         {"nothing", "", ""},
     };
 
