@@ -33,11 +33,11 @@ static void take_members(struct import_source *source, const struct import_node 
 
 static const struct import_rule group_rules[] = {
     {"group", .take = take_members, .has_block = true},
-    {"track_interface", .kind = IMPORT_NOTE_BY_HAND,
+    {"track_interface", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
      .why = "put it to the members: what one of them requires counts for its group"},
-    {"track_script track_process", .kind = IMPORT_NOTE_BY_HAND,
+    {"track_script track_process", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
      .why = "put the probe to requires of a member: it counts for its group"},
-    {"track_file track_bfd", .kind = IMPORT_NOTE_BY_HAND,
+    {"track_file track_bfd", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
      .why = "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
     {"notify*", .kind = IMPORT_NOTE_BY_HAND,
      .why =

@@ -56,18 +56,22 @@ static bool may_be_secret(const struct import_node *node)
            (node->parent->word_count > 0 && strcmp(node->parent->words[0], "authentication") == 0);
 }
 
+static bool is_inner_block(const struct import_node *node)
+{
+    return node->is_block && node->parent->parent != NULL;
+}
+
 static void note_unknown(struct import_source *source, const struct import_node *node)
 {
     const bool is_word = is_plain(node->words[0]);
-    const bool is_inner_block = node->is_block && node->parent->parent != NULL;
     const enum import_note_kind kind =
-        is_word && !is_inner_block ? IMPORT_NOTE_LEFT_OUT : IMPORT_NOTE_BROKEN;
+        is_word && !is_inner_block(node) ? IMPORT_NOTE_LEFT_OUT : IMPORT_NOTE_BROKEN;
     const char *why = "has no counterpart";
 
     if (!is_word)
         why = "left out, as by keepalived: its first word has a character that is no plain "
               "letter, as a no-break space copied from a page: write the line anew";
-    else if (is_inner_block)
+    else if (is_inner_block(node))
         why = "left out: there is no such block here, and for keepalived its \"}\" ends the block "
               "around it, so it may have ignored lines that are carried: mend the file";
     if (may_be_secret(node))
@@ -87,6 +91,9 @@ void import_rule_apply(const struct import_rule *rules, struct import_source *so
         note_unknown(source, node);
         return;
     }
+    const bool is_stray = is_inner_block(node) && !rule->has_block && !rule->may_have_block;
+    if (is_stray)
+        note_unknown(source, node);
     if (rule->has_block && !node->is_block)
         import_rule_note(
             source, IMPORT_NOTE_BROKEN, node,
@@ -95,7 +102,7 @@ void import_rule_apply(const struct import_rule *rules, struct import_source *so
         rule->take(source, node, target);
     if (rule->read != NULL)
         rule->read(source, node, &((struct import_router *)target)->values[rule->key]);
-    if (rule->why != NULL)
+    if (rule->why != NULL && !is_stray)
         import_rule_note(source, rule->kind, node, rule->why);
 }
 

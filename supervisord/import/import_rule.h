@@ -25,8 +25,9 @@ struct import_rule {
         *read; /* into values[key] of the virtual router that is the target, or NULL */
     enum import_key key;
     enum import_note_kind kind;
-    const char *why; /* NULL: nothing is said */
-    bool has_block;  /* nothing without its "{ ... }" */
+    const char *why;     /* NULL: nothing is said */
+    bool has_block;      /* nothing without its "{ ... }" */
+    bool may_have_block; /* it may have one, or none */
 };
 
 void import_rule_apply(const struct import_rule *rules, struct import_source *source,

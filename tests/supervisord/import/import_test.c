@@ -220,6 +220,17 @@ static const struct text_row {
      IMPORT_INCOMPLETE, "vrrp_strict off: taken as on", "fern"},
     {"vrrp_strict on", "global_defs {\nvrrp_strict on\n}\n" FRONT(""), IMPORT_DONE, "vrid = 61",
      "taken as on"},
+    {"a misspelt block that begins as keywords do",
+     "global_defs {\nnotification_emails {\na@b\n}\n}\n" FRONT(""), IMPORT_INCOMPLETE,
+     "ends the block around it", "no mail"},
+    {"a block behind a keyword that has none", FRONT("priority 120 {\n}\n"), IMPORT_INCOMPLETE,
+     "ends the block around it", NULL},
+    {"the block of mail addresses", "global_defs {\nnotification_email {\na@b\n}\n}\n" FRONT(""),
+     IMPORT_DONE, "no mail", NULL},
+    {"blocks that are not carried",
+     FRONT("virtual_routes {\n}\nvirtual_rules {\n}\ntrack_file {\n}\ntrack_bfd {\n}\n"
+           "auth_hmac {\n}\n"),
+     IMPORT_INCOMPLETE, "trailer", "Not understood"},
 };
 
 static void test_texts(void **state)
