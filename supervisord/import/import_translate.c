@@ -150,11 +150,37 @@ static const struct import_rule third_rules[] = {
     {.keyword = NULL},
 };
 
+static bool is_carried_block(const struct import_node *node)
+{
+    static const char *const keywords[] = {"global_defs", "vrrp_instance", "vrrp_sync_group",
+                                           "vrrp_script", "vrrp_track_process"};
+
+    for (size_t at = 0; at < sizeof(keywords) / sizeof(keywords[0]); at++)
+        if (strcmp(node->words[0], keywords[at]) == 0)
+            return true;
+    return false;
+}
+
+/* keepalived skips only the first line of a block that it does not know. */
+static void note_wrapped(struct import_source *source, const struct import_node *block)
+{
+    for (const struct import_node *node = block->first; node != NULL; node = node->next) {
+        if (!is_carried_block(node))
+            note_wrapped(source, node);
+        else if (block->parent != NULL)
+            import_rule_note(
+                source, IMPORT_NOTE_BROKEN, node,
+                "left out, for it stands within another block; keepalived reads it "
+                "all the same if it does not know that one: move it out, and import again");
+    }
+}
+
 void import_translate_all(struct import_source *source, const struct import_node *root)
 {
     import_rule_apply_all(first_rules, source, root, NULL);
     import_rule_apply_all(second_rules, source, root, NULL);
     import_rule_apply_all(third_rules, source, root, NULL);
+    note_wrapped(source, root);
     import_judge_weights(source);
     import_user_judge(source);
     if (source->routers == NULL)

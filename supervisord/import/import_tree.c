@@ -180,7 +180,9 @@ void import_tree_end(struct import_tree *tree)
 {
     if (tree->open->parent == NULL && tree->too_deep == 0)
         return;
-    complain(tree, tree->open->place, import_tree_word(tree->open, 0), "its block is not closed");
+    complain(tree, tree->open->place, import_tree_word(tree->open, 0),
+             "its block is not closed: keepalived takes what follows for it, even the lines of "
+             "another instance, which are left out here: add the \"}\" where it belongs");
     while (tree->open->parent != NULL) {
         tree->open->last_line =
             tree->open->last ? tree->open->last->last_line : tree->open->place.line;

@@ -231,6 +231,12 @@ static const struct text_row {
      FRONT("virtual_routes {\n}\nvirtual_rules {\n}\ntrack_file {\n}\ntrack_bfd {\n}\n"
            "auth_hmac {\n}\n"),
      IMPORT_INCOMPLETE, "trailer", "Not understood"},
+    {"an instance that is not closed", "vrrp_instance back {\ninterface eth0\n" BODY FRONT(""),
+     IMPORT_INCOMPLETE, "not closed: keepalived takes what follows for it", NULL},
+    {"an instance in an unknown block", "site {\nrack {\n" FRONT("") "}\n}\n", IMPORT_INCOMPLETE,
+     "vrrp_instance front (to line 9): left out, for it stands within", NULL},
+    {"global_defs in an unknown block", "site {\nglobal_defs {\nvrrp_version 3\n}\n}\n" FRONT(""),
+     IMPORT_INCOMPLETE, "global_defs (to line 4): left out, for it stands within", NULL},
 };
 
 static void test_texts(void **state)
