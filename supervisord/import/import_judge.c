@@ -158,9 +158,10 @@ static void judge(struct import_source *source, struct import_router *router,
         password->text = NULL;
     }
     if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->peers.count == 0)
-        import_rule_note(source, IMPORT_NOTE_CHANGED, node,
-                         "names no interface, and keepalived does not start with it: here it is on "
-                         "the one whose network has its first address");
+        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+                         "names no interface, and keepalived does not start with it: see that this "
+                         "is the file in use, with the node's name as in its @ lines, and name the "
+                         "interface; else it is the one whose network has the first address");
     if (router->vrid.text == NULL)
         import_rule_note(source, IMPORT_NOTE_BY_HAND, node, "has no virtual_router_id");
     if (router->has_ipv6 && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0)

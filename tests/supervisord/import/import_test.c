@@ -176,7 +176,7 @@ static const struct row {
     {"people/wide", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE "wide.conf"}},
     {"people/returns", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE "returns.conf"}},
     {"people/secure", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "secure.conf"}},
-    {"people/odd", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "odd.conf"}},
+    {"people/odd", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "odd.conf"}},
     {"people/lanes", IMPORT_INCOMPLETE, TAKEN, 1, {PEOPLE "lanes.conf"}},
     {"people/misspelt", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "misspelt.conf"}},
     {"people/pair", IMPORT_INCOMPLETE, TAKEN, 2, {PEOPLE "pair1.conf", PEOPLE "pair2.conf"}},
@@ -237,6 +237,8 @@ static const struct text_row {
      "vrrp_instance front (to line 9): left out, for it stands within", NULL},
     {"global_defs in an unknown block", "site {\nglobal_defs {\nvrrp_version 3\n}\n}\n" FRONT(""),
      IMPORT_INCOMPLETE, "global_defs (to line 4): left out, for it stands within", NULL},
+    {"no interface for this node", "vrrp_instance front {\n@other interface eth0\n" BODY "}\n",
+     IMPORT_INCOMPLETE, "names no interface", NULL},
 };
 
 static void test_texts(void **state)
