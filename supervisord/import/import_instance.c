@@ -151,19 +151,22 @@ static void take_password(struct import_source *source, const struct import_node
 static void take_auth_type(struct import_source *source, const struct import_node *node,
                            void *target)
 {
+    struct import_router *const router = target;
     const char *const word = import_tree_word(node, 1);
 
-    (void)target;
-    if (word == NULL || strcmp(word, "PASS") == 0)
+    if (word == NULL)
         return;
+    if (router->auth_type == NULL || strcmp(word, "PASS") == 0 || strcmp(word, "AH") == 0)
+        router->auth_type = word;
     if (strcmp(word, "AH") == 0)
         import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
                          "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
                          "change every keepalived.conf to PASS or to none before you migrate, else "
                          "two nodes are Active");
-    else
-        import_rule_note(source, IMPORT_NOTE_LEFT_OUT, node,
-                         "neither PASS nor AH, so keepalived sends no password");
+    else if (strcmp(word, "PASS") != 0)
+        import_rule_note(
+            source, IMPORT_NOTE_LEFT_OUT, node,
+            "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
 }
 
 static void take_authentication(struct import_source *source, const struct import_node *node,
@@ -174,14 +177,20 @@ static void take_authentication(struct import_source *source, const struct impor
         {"auth_pass", .take = take_password},
         {.keyword = NULL},
     };
-    struct import_router *const router = target;
 
-    const char *type = NULL;
+    import_rule_apply_all(rules, source, node, target);
+}
 
-    import_rule_apply_all(rules, source, node, router);
-    for (const struct import_node *line = node->first; line != NULL; line = line->next)
-        if (strcmp(line->words[0], "auth_type") == 0 && line->word_count > 1)
-            type = line->words[1];
+/* Type and password may stand in different blocks; the last block gets the note. */
+static void judge_authentication(struct import_source *source, const struct import_node *instance,
+                                 struct import_router *router)
+{
+    const char *const type = router->auth_type;
+    const struct import_node *node = instance;
+
+    for (const struct import_node *line = instance->first; line != NULL; line = line->next)
+        if (strcmp(line->words[0], "authentication") == 0)
+            node = line;
     if (type == NULL && router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL)
         import_rule_note(source, IMPORT_NOTE_LEFT_OUT, node,
                          "its password: without an auth_type keepalived sends none");
@@ -419,6 +428,7 @@ void import_instance_take(struct import_source *source, const struct import_node
     if (router->name == NULL)
         return;
     import_rule_apply_all(instance_rules, source, node, router);
+    judge_authentication(source, node, router);
     import_judge_instance(source, router, node);
     import_model_add_router(&source->routers, router);
 }

@@ -78,6 +78,7 @@ struct import_router {
     struct import_value scripts[IMPORT_STATES];
     const char *script_user[IMPORT_STATES]; /* NULL: that of all scripts */
     uint8_t family;                         /* of its first address; 0: none yet */
+    const char *auth_type;                  /* the one that counts; NULL: not said */
     bool has_ipv6;
     bool has_state, is_master;     /* "state", and "state MASTER" */
     bool is_owner;                 /* priority 255 */

@@ -239,6 +239,14 @@ static const struct text_row {
      IMPORT_INCOMPLETE, "global_defs (to line 4): left out, for it stands within", NULL},
     {"no interface for this node", "vrrp_instance front {\n@other interface eth0\n" BODY "}\n",
      IMPORT_INCOMPLETE, "names no interface", NULL},
+    {"auth_type holds for a second block",
+     FRONT(AUTH("auth_type PASS\nauth_pass moss") AUTH("auth_pass fern")), IMPORT_DONE,
+     "legacy_password = \"fern\"", "sends none"},
+    {"auth_pass holds for a second block", FRONT(AUTH("auth_pass fern") AUTH("auth_type PASS")),
+     IMPORT_DONE, "legacy_password = \"fern\"", "sends none"},
+    {"an unknown auth_type takes nothing back",
+     FRONT(AUTH("auth_type PASS\nauth_pass fern") AUTH("auth_type none")), IMPORT_DONE,
+     "legacy_password = \"fern\"", "sends no"},
 };
 
 static void test_texts(void **state)
