@@ -72,8 +72,9 @@ static void note_unknown(struct import_source *source, const struct import_node 
         why = "left out, as by keepalived: its first word has a character that is no plain "
               "letter, as a no-break space copied from a page: write the line anew";
     else if (is_inner_block(node))
-        why = "left out: there is no such block here, and for keepalived its \"}\" ends the block "
-              "around it, so it may have ignored lines that are carried: mend the file";
+        why =
+            "left out: there is no such block here, and for keepalived its lines count for the block around it and its \"}\" ends the block "
+            "around it, so it may have ignored lines that are carried: mend the file";
     if (may_be_secret(node))
         import_note_add(source->notes, kind, node->place, "authentication", why);
     else

@@ -247,6 +247,8 @@ static const struct text_row {
     {"an unknown auth_type takes nothing back",
      FRONT(AUTH("auth_type PASS\nauth_pass fern") AUTH("auth_type none")), IMPORT_DONE,
      "legacy_password = \"fern\"", "sends no"},
+    {"an instance in an instance", FRONT("vrrp_instance back {\nvirtual_router_id 62\n}\n"),
+     IMPORT_INCOMPLETE, "its lines count for the block around it", NULL},
 };
 
 static void test_texts(void **state)
