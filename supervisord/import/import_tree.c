@@ -25,6 +25,17 @@ static void complain(struct import_tree *tree, struct import_place place, const 
     import_note_add(tree->notes, IMPORT_NOTE_BROKEN, place, what, why);
 }
 
+/* keepalived reads the lines of an instance whose "{" is missing, or lost in a comment. */
+static void open_bare_instance(struct import_tree *tree)
+{
+    struct import_node *const node = tree->ended;
+
+    if (node == NULL || node->parent != tree->root || strcmp(node->words[0], "vrrp_instance") != 0)
+        return;
+    node->is_block = true;
+    tree->open = node;
+}
+
 /* The statement becomes a node of the innermost block, and the next one begins. */
 static void end_statement(struct import_tree *tree, struct statement *statement)
 {
@@ -34,6 +45,7 @@ static void end_statement(struct import_tree *tree, struct statement *statement)
     statement->count = 0;
     if (count == 0 || tree->too_deep > 0)
         return;
+    open_bare_instance(tree);
     node = arena_allocate(tree->arena, 1, sizeof(*node));
     const char **const words = arena_allocate(tree->arena, count, sizeof(*words));
     if (node == NULL || words == NULL)

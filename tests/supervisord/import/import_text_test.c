@@ -100,6 +100,8 @@ static const struct row rows[] = {
     {"a brace in quotes", "a \"{\"\nb", "a {;b;", 0},
     {"blocks in blocks", "a {\nb {\nc\n}\nd\n}", "a{b{c;}d;}", 0},
     {"a brace too many", "}\na", "a;", 1},
+    {"an instance does without its first brace", "vrrp_instance a#1 {\nb\n}\nc",
+     "vrrp_instance a{b;}c;", 0},
     {"a brace too few", "a {\nb", "a{b;}", 1},
     {"no name", "{\na\n}", "{a;}", 1},
     {"a block right after a block has no name", "a {\n}\n{\nb\n}", "a{}{b;}", 1},
