@@ -8,6 +8,7 @@
 import collections
 import contextlib
 import random
+import re
 import shutil
 import sys
 import time
@@ -147,6 +148,8 @@ def with_fault(fault):
 def former(cluster, _):
     client, gone = make_garbage(cluster)
     shutil.copytree(upgrade.build("536d5bb") / "bin", cluster.shared / "former")
+    path = cluster.nodes[3].etc / "regha/regha.conf"
+    path.write_text(re.sub(r"gc = \{.*?\};", "", path.read_text()))  # a key that it does not know
     upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
     wait_for("the refusal", lambda: "n4: its version" in gc(cluster.nodes[0])[1], SECONDS, every=1)
     require(is_offered(client, gone), "the layer is gone")

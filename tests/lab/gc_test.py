@@ -24,11 +24,6 @@ class Collected(Cluster):
         text = registry.configuration(self.endpoint).replace("  delete:", "  cache:\n    blobdescriptor: inmemory\n  delete:")
         self.write(registry.PATH, text, 0o640, "docker-registry")
 
-    def start_and_wait(self):
-        """An upload to a MinIO that has not found all its drives yet may hang for a minute."""
-        self.wait_whole()
-        return super().start_and_wait()
-
     def reload(self, more=""):
         self.configure(more)
         for node in self.nodes:
