@@ -126,8 +126,6 @@ static void read_definition(struct text *text, struct import_place place, char *
 {
     const bool goes_on = has_backslash(line);
 
-    if (*line == '\0')
-        return; /* such a line does not end a definition */
     if (goes_on)
         line[strlen(line) - 1] = '\0';
     join(text, place, line);
@@ -137,9 +135,18 @@ static void read_definition(struct text *text, struct import_place place, char *
 
 static void read_line(struct text *text, struct import_place place, char *line)
 {
+    const char *const backslash = strrchr(line, '\\');
+    const bool goes_on = backslash != NULL && *import_word_skip_blanks(backslash + 1) == '\0';
+
     import_word_cut_comment(line);
     const char *const pattern = included(line);
 
+    if (*line == '\0' && goes_on)
+        return; /* an empty line or a comment ends a definition, unless a backslash follows */
+    if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
+        complain(text, place, "auth_pass",
+                 "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
+                 "which one it sends, and write that");
     if (text->joined_bytes > 0 || (has_backslash(line) && import_expand_is_definition(line))) {
         read_definition(text, place, line);
         return;
