@@ -209,7 +209,7 @@ def configtest(stage):
     assert says("-c /etc/regha/taken.conf") == (True, False)
     config, good = stage.folder / FILES[2].lstrip("/"), stage.read(FILES[2])
     assert "cannot be read" not in stage.machine.run("reghad", "-t").stderr
-    for wrong, cause in ((good.replace(SECRET, "mistyped-secret"), "the secret key is wrong"),
+    for wrong, cause in ((re.sub("secretkey: .*", "secretkey: mistyped", good), "the secret key is wrong"),
                          (re.sub("bucket: .*", "bucket: other", good), "there is no such bucket")):
         config.write_text(wrong)
         told = stage.machine.run("reghad", "-t").stderr
