@@ -5,7 +5,8 @@
   mended.py [--former TREE] [--only WORD]
 
 TREE is that commit with its programs in build/; without it they are built. A line for each fault, with the reason why
-the former build fails. Exit status 1: a test fails here, or passes there. OPEN lists what no test shows.
+the former build fails. Exit status 1: a test fails here, or passes there. The cost of 5,100 addresses at rest is
+measured by tests/bench/address_scale.py.
 """
 import argparse
 import concurrent.futures
@@ -109,9 +110,6 @@ FAULTS = {
     "import/two files behind one flag": imported("pair1 pair2", "vrid = 61", flag=""),
     "import/health with two holders": lab("hosts", "other_password"),
 }
-OPEN = {
-    "edges/rest with 5,100 addresses": "the kernel walks all addresses of the interface at each renewal; see tests/bench/address_scale.py",
-}
 
 
 def build_former(tree):
@@ -140,9 +138,6 @@ def main():
     with tempfile.TemporaryDirectory(prefix="regha-former-") as folder:
         former = (options.former or build_former(pathlib.Path(folder))).resolve()
         shown = [compare(name, former) for name in FAULTS if options.only in name]
-    for name, why in OPEN.items():
-        if options.only in name:
-            print(f"OPEN {name}: {why}")
     return 0 if all(shown) else 1
 
 
