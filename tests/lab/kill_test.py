@@ -10,7 +10,7 @@ import scenario
 from cluster import Cluster
 from lab import VIP
 from machine import wait_for
-from meter import PATIENT_MS, Asker
+from meter import Asker
 from node import DAEMONS
 from scenario import require, spread
 
@@ -32,7 +32,7 @@ class Watch:
         self.cluster = cluster
         self.primary = cluster.wait_primary()
         cluster.wait_serving(10)
-        self.api = cluster.meter_api(every_ms=every_ms, deadline_ms=PATIENT_MS)
+        self.api = cluster.meter_api(every_ms=every_ms, is_patient=True)
         self.address = cluster.meter_address()
         self.begun = kernel.now_ns()
         self.api.wait_good(0, 10, count=50)
@@ -49,8 +49,7 @@ class Watch:
         require(holders == [self.primary.name], f"the address moved from {self.primary.name} to {holders}")
 
     def require_no_failure(self):
-        failed = self.api.failures(self.begun)
-        require(not failed, f"{len(failed)} requests failed: {sorted(set(failed))}")
+        self.api.require_no_failure(self.begun)
 
 
 def registry(cluster, repeat):

@@ -6,7 +6,7 @@ import signal
 
 import kernel
 from lab import CLIENT
-from machine import FOLDER, PYTHON, LabError, wait_for
+from machine import FOLDER, PATIENCE_S, PYTHON, LabError, wait_for
 
 GOOD = {"200", "401"}
 
@@ -56,6 +56,12 @@ class Meter:
         return [result for start, _, result in self.records(since_ns)
                 if result not in GOOD and start >= since_ns and (until_ns is None or start < until_ns)]
 
+    def require_no_failure(self, since_ns=0):
+        failed = [f"{result} at {(start - since_ns) / 1e9:.2f} s" for start, _, result in self.records(since_ns)
+                  if result not in GOOD and start >= since_ns]
+        if failed:
+            raise LabError(f"{len(failed)} requests failed: {', '.join(failed[:5])}")
+
     def slowest_ms(self, since_ns):
         return max((end - start for start, end, _ in self.records(since_ns)), default=0) / 1e6
 
@@ -78,13 +84,14 @@ class Meter:
         return Outage(gap / 1e6, (ended - fault_ns) / 1e6, len(self.failures(fault_ns - 1, until_ns)), ended)
 
 
-# For "no request failed": below the second after which a lost SYN is sent again, so that an address that was away
-# for a moment is seen; far above the pauses of a busy machine.
-PATIENT_MS = 900
+# Deadlines for "no request failed". The kernel alone makes a connection, and sends a lost SYN again after a second:
+# so an address that was away for a moment is seen. The answer needs the registry, which takes a quarter of a
+# processor for 100 requests a second, and falls behind by seconds where a busy machine gives it less.
+PATIENT_MS = (900, 1000 * PATIENCE_S)
 
 
-def of_api(lab, address, every_ms=10, deadline_ms=150, name="api"):
-    return Meter(lab, name, "get", address, 5000, "/v2/", every_ms, deadline_ms)
+def of_api(lab, address, every_ms=10, is_patient=False, name="api"):
+    return Meter(lab, name, "get", address, 5000, "/v2/", every_ms, *(PATIENT_MS if is_patient else (150,)))
 
 
 def of_manifest(lab, address, image, every_ms=500, deadline_ms=60000, name="manifest"):

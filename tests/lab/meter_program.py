@@ -2,7 +2,7 @@
 """
 A client that asks all the time, run inside the client's network namespace by meter.py.
 
-  meter_program.py get  ADDRESS PORT PATH EVERY_MS DEADLINE_MS
+  meter_program.py get  ADDRESS PORT PATH EVERY_MS DEADLINE_MS [ANSWER_MS]
   meter_program.py pull ADDRESS PORT NAME DIGEST EVERY_MS DEADLINE_MS
   meter_program.py ping ADDRESS EVERY_MS
 
@@ -11,7 +11,8 @@ manifest by its digest, which is reported as begun, and all that it names, compa
 of its own. Requests start
 on an absolute grid whether or not earlier ones were answered, each on a connection of its own with a deadline
 of its own, so that one stall hides nothing. Time in which the meter itself stood still does not count towards the
-deadline of a GET: it could neither send nor read. One thread, no blocking call; but for pulls, a thread each.
+deadline of a GET: it could neither send nor read. A GET that has its connection by the deadline waits ANSWER_MS
+longer. One thread, no blocking call; but for pulls, a thread each.
 """
 import hashlib
 import heapq
@@ -46,7 +47,7 @@ class Request:
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self.socket.connect_ex(target)
-        self.sent = False
+        self.sent = self.is_prolonged = False
 
     def advance(self):
         """A word about how it ended, or None while it goes on."""
@@ -64,7 +65,7 @@ class Request:
         return None if data else "closed"
 
 
-def get(address, port, path, every_ns, deadline_ns):
+def get(address, port, path, every_ns, deadline_ns, answer_ns=0):
     words = (f"GET {path} HTTP/1.1\r\nHost: {address}:{port}\r\nConnection: close\r\n"
              "Accept: application/vnd.oci.image.manifest.v1+json, */*\r\n\r\n").encode()
     poll, running, deadlines = select.epoll(), {}, []
@@ -87,9 +88,14 @@ def get(address, port, path, every_ns, deadline_ns):
             poll.register(fd, select.EPOLLOUT)
             due += every_ns * (1 + (now - due) // every_ns)
         while deadlines and (deadlines[0][0] <= now or running.get(deadlines[0][1]) is not deadlines[0][2]):
-            _, fd, request = heapq.heappop(deadlines)
-            if running.get(fd) is request:
-                end(fd, "timeout")
+            deadline, fd, request = heapq.heappop(deadlines)
+            if running.get(fd) is not request:
+                continue
+            if request.sent and not request.is_prolonged:
+                request.is_prolonged = True
+                heapq.heappush(deadlines, (deadline + answer_ns, fd, request))
+            else:
+                end(fd, "timeout" if request.sent else "no-connection")
         wakes = min(due, deadlines[0][0], now + STILL_NS) if deadlines else due
         for fd, _ in poll.poll(max(0, wakes - now_ns()) / 1e9):
             request = running[fd]
@@ -189,7 +195,7 @@ def main():
     elif kind == "pull":
         pull(address, int(rest[0]), rest[1], rest[2], int(rest[3]) * MILLION, int(rest[4]) * MILLION)
     else:
-        get(address, int(rest[0]), rest[1], int(rest[2]) * MILLION, int(rest[3]) * MILLION)
+        get(address, int(rest[0]), rest[1], *(int(word) * MILLION for word in rest[2:]))
 
 
 main()

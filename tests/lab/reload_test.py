@@ -8,7 +8,7 @@ import time
 import scenario
 from cluster import Cluster, regha_configuration
 from machine import wait_for
-from meter import PATIENT_MS, Adverts
+from meter import Adverts
 from node import DAEMONS
 from scenario import require
 
@@ -51,7 +51,7 @@ def counters(node):
 
 def one_probe(cluster, _):
     primary = cluster.wait_primary()
-    api = cluster.meter_api(deadline_ms=PATIENT_MS)
+    api = cluster.meter_api(is_patient=True)
     adverts = Adverts(cluster)
     pids = {name: primary.pid_of(name) for name in DAEMONS}
     registry = primary.registry_pid()
@@ -76,7 +76,7 @@ def one_probe(cluster, _):
         lost = before[name] - sockets(pids[name])
         require(not lost, f"{name} lost the sockets {sorted(lost)}")
     require(cluster.holders() == [primary], "the address moved")
-    require(not api.failures(0), "requests failed")
+    api.require_no_failure()
     require(gap < 1000, f"the largest gap between adverts was {gap:.0f} ms")
     shown = primary.ctl("show", "config").stdout
     require(f"{900 + RELOADS - 1}ms" in shown, "the new interval is not in force")

@@ -82,17 +82,45 @@ def meter_stands_still(lab, _):
         server = socket.create_server(("127.0.0.1", 5001))
     with server:
         server.settimeout(PATIENCE_S)
-        meter = Meter(lab, "still", "get", "127.0.0.1", 5001, "/", 60_000, PATIENT_MS)
+        meter = Meter(lab, "still", "get", "127.0.0.1", 5001, "/", 60_000, 900)
         with server.accept()[0] as connection:
             os.kill(meter.pid, signal.SIGSTOP)
             stopped = kernel.now_ns()
             connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
-            wait_for("the deadline to pass", lambda: kernel.now_ns() - stopped > (PATIENT_MS + 300) * 1_000_000, 5)
+            wait_for("the deadline to pass", lambda: kernel.now_ns() - stopped > 1_200_000_000, 5)
             os.kill(meter.pid, signal.SIGCONT)
             result = wait_for("the result", meter.records, 10)[0][2]
     meter.stop()
     require(result == "200", f"a request that was answered ended as {result}")
     return "an answer that waited for the meter is no timeout"
+
+
+def slow_or_away(lab, _):
+    """A patient meter bears a server that gets no processor, but not a single lost SYN."""
+    def first_result(name, meanwhile):
+        meter = Meter(lab, name, "get", "127.0.0.1", 5002, "/", 60_000, *PATIENT_MS)
+        meanwhile()
+        result = wait_for("the result", meter.records, 10)[0][2]
+        meter.stop()
+        return result
+
+    def answer_late():
+        with server.accept()[0] as connection:
+            connection.recv(4096)
+            asked = kernel.now_ns()
+            wait_for("the first deadline to pass", lambda: kernel.now_ns() - asked > 1_500_000_000, 5)
+            connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+
+    with lab.client.inside_network():
+        server = socket.create_server(("127.0.0.1", 5002))
+    with server:
+        server.settimeout(PATIENCE_S)
+        slow = first_result("slow", answer_late)
+        lab.nft(lab.client, "table ip lose {\nchain first {\ntype filter hook input priority 0\n"
+                            "tcp dport 5002 quota until 100 bytes drop\n}\n}\n")
+        away = first_result("away", lambda: None)
+    require((slow, away) == ("200", "no-connection"), f"a late answer ended as {slow}, a lost SYN as {away}")
+    return "an answer after 1.5 s is good, a request whose first SYN is lost has failed"
 
 
 def switched_off(lab, _):
@@ -114,7 +142,8 @@ def switched_off(lab, _):
 
 PARTS = [("lab/self killed with -9", end_by(signal.SIGKILL)), ("lab/self Ctrl-C", end_by(signal.SIGINT)),
          ("lab/self terminated", end_by(signal.SIGTERM)), ("lab/self known outage", outage),
-         ("lab/self meter stands still", meter_stands_still), ("lab/self switched off", switched_off)]
+         ("lab/self meter stands still", meter_stands_still), ("lab/self slow or away", slow_or_away),
+         ("lab/self switched off", switched_off)]
 
 if __name__ == "__main__":
     scenario.main(PARTS, make=Lab, regha=False)

@@ -18,7 +18,6 @@ from gc_clients import Client
 from lab import say
 from load import Load
 from machine import wait_for
-from meter import PATIENT_MS
 from node import DAEMONS
 from pullers import Everywhere, Pullers
 from scenario import median, require, spread
@@ -40,7 +39,7 @@ def switchovers(cluster, repeat, is_favoured=False):
     """`is_favoured`: the meter and the registries get a processor before the clients and MinIO, which fill both."""
     read, = cluster.stock({"read": [MB, MB // 10]})
     load = Load(cluster, read, cluster.make_images({"pushed": [MB]}), pullers=1, readers=1)
-    api, gaps, calm = cluster.meter_api(every_ms=5, deadline_ms=20 * PATIENT_MS), [], []
+    api, gaps, calm = cluster.meter_api(every_ms=5, is_patient=True), [], []
     for pid in (api.pid, *(node.registry_pid() for node in cluster.nodes)) if is_favoured else ():
         subprocess.run(["chrt", "--all-tasks", "--rr", "--pid", "1", str(pid)], check=True)
     try:
@@ -56,7 +55,7 @@ def switchovers(cluster, repeat, is_favoured=False):
         load.stop()
         api.stop()
     require(not load.failed and set(load.results()) == {"ok"}, f"{load.failed[:2]}, readers: {load.results()}")
-    require(not api.failures(0), f"/v2/: {api.failures(0)[:5]}")
+    api.require_no_failure()
     require(not any("to=empties" in node.log_text() for node in cluster.nodes), "connections were held")
     return (f"{load.pulls} pulls, {load.pushes} pushes, none cut; longest gap of /v2/ {spread(gaps)}, "
             f"between the moves {spread(calm)}; slowest answer {api.slowest_ms(0):.0f} ms")

@@ -7,7 +7,6 @@ import kernel
 import scenario
 from load import Load
 from machine import PYTHON, wait_for
-from meter import PATIENT_MS
 from scenario import require, spread
 
 SECONDS = 30
@@ -195,7 +194,7 @@ def rolled_back(cluster, _):
     primary = cluster.wait_primary()
     target = next(node for node in cluster.nodes if node is not primary)
     listener = take_port(target)
-    api = cluster.meter_api(deadline_ms=PATIENT_MS)
+    api = cluster.meter_api(is_patient=True)
     api.wait_good(0, 10, count=20)
     begun = kernel.now_ns()
     done = ask(primary, "switchover", "registry", "to", target.name)
