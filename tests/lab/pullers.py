@@ -31,6 +31,10 @@ class Everywhere(Cluster):
         self.wait_serving(30)
         return self.wait_primary()
 
+    def move_to(self, node):
+        wait_for(f"a switchover to {node.name}", lambda: self.holders() == [node] or node.ctl(
+            "switchover", "registry", "to", node.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
+
     def stock(self, sizes):
         found = self.make_images(sizes)
         for image in found:
@@ -48,6 +52,7 @@ class Pull:
     got: int = 0
     gap_s: float = 0
     end: str = ""  # "ok", or why not
+    last_s: float = 0  # when it last got something: bytes, or their end
 
 
 class Pullers(contextlib.AbstractContextManager):
@@ -75,14 +80,15 @@ class Pullers(contextlib.AbstractContextManager):
         digest, found = max(image.blobs, key=image.blobs.get), hashlib.sha256()
         connection.request("GET", f"/v2/lab/{image.name}/blobs/sha256:{digest}")
         pull.port = connection.sock.getsockname()[1]
-        answer, last = connection.getresponse(), None
+        answer = connection.getresponse()
         while data := answer.read1(65536):
             found.update(data)
             pull.got += len(data)
-            pull.gap_s = max(pull.gap_s, time.monotonic() - last if last else 0)
+            pull.gap_s = max(pull.gap_s, time.monotonic() - pull.last_s if pull.last_s else 0)
             if self._stop.wait(self._pause_s):
                 return "ok"
-            last = time.monotonic()
+            pull.last_s = time.monotonic()
+        pull.last_s = time.monotonic()
         return "ok" if found.hexdigest() == digest else "FIN" if answer.status == 200 else f"status {answer.status}"
 
     def receiving(self):

@@ -2,15 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A registry on every node of a real MinIO: nothing that people or regha do cuts a pull.
 
---repeat: switchovers. --only engines: power-offs under docker, containerd and podman, so many of each kind.
+--repeat: switchovers. Power-offs are in share_power.py.
 """
 import functools
-import itertools
-import re
-import subprocess
+import os
+import pathlib
 import time
 
-import engines
 import kernel
 import scenario
 from bundle_test import bundle
@@ -20,45 +18,52 @@ from load import Load
 from machine import wait_for
 from node import DAEMONS
 from pullers import Everywhere, Pullers
-from scenario import median, require, spread
+from scenario import require, spread
 from sharing import wait_states
 
 MB = 1_000_000
 
 
 def move_on(cluster):
-    move_to(cluster, cluster.nodes[(cluster.nodes.index(cluster.wait_primary()) + 1) % len(cluster.nodes)])
+    cluster.move_to(cluster.nodes[(cluster.nodes.index(cluster.wait_primary()) + 1) % len(cluster.nodes)])
 
 
-def move_to(cluster, target):
-    wait_for(f"a switchover to {target.name}", lambda: cluster.holders() == [target] or target.ctl(
-        "switchover", "registry", "to", target.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
+def favour(meter, cluster):
+    """The clients and MinIO fill the processors of this one machine. No real-time priority for a registry: threads of
+    Go that wait for each other by spinning would stand still for a time slice of 100 ms."""
+    os.sched_setscheduler(meter.pid, os.SCHED_FIFO, os.sched_param(1))
+    for node in cluster.nodes:
+        group = pathlib.Path(f"/proc/{node.registry_pid()}/autogroup")
+        if group.exists():
+            group.write_text("-20")
+        os.setpriority(os.PRIO_PGRP, os.getpgid(node.registry_pid()), -20)
 
 
 def switchovers(cluster, repeat, is_favoured=False):
-    """`is_favoured`: the meter and the registries get a processor before the clients and MinIO, which fill both."""
+    """The gap of a move is the longest while its command runs. Beside it: the longest in as much time just before."""
     read, = cluster.stock({"read": [MB, MB // 10]})
     load = Load(cluster, read, cluster.make_images({"pushed": [MB]}), pullers=1, readers=1)
     api, gaps, calm = cluster.meter_api(every_ms=5, is_patient=True), [], []
-    for pid in (api.pid, *(node.registry_pid() for node in cluster.nodes)) if is_favoured else ():
-        subprocess.run(["chrt", "--all-tasks", "--rr", "--pid", "1", str(pid)], check=True)
+    if is_favoured:
+        favour(api, cluster)
     try:
+        first = api.wait_good(0, 30)
         for _ in range(repeat):
-            for found, act in ((calm, lambda: None), (gaps, lambda: move_on(cluster))):
-                api.wait_good(kernel.now_ns(), 30)
-                begun = kernel.now_ns()
-                act()
-                load.wait_flowing()
-                api.wait_good(kernel.now_ns(), 30)
-                found.append(api.outage(begun).gap_ms)
+            load.wait_flowing()
+            begun = kernel.now_ns()
+            move_on(cluster)
+            ended = api.wait_good(kernel.now_ns(), 30)
+            gaps.append(api.outage(begun, ended).gap_ms)
+            calm.append(api.outage(max(first, 2 * begun - ended), begun).gap_ms)
+        load.wait_flowing()
     finally:
         load.stop()
         api.stop()
     require(not load.failed and set(load.results()) == {"ok"}, f"{load.failed[:2]}, readers: {load.results()}")
     api.require_no_failure()
     require(not any("to=empties" in node.log_text() for node in cluster.nodes), "connections were held")
-    return (f"{load.pulls} pulls, {load.pushes} pushes, none cut; longest gap of /v2/ {spread(gaps)}, "
-            f"between the moves {spread(calm)}; slowest answer {api.slowest_ms(0):.0f} ms")
+    return (f"{load.pulls} pulls, {load.pushes} pushes, none cut; longest gap of /v2/ in a move {spread(gaps)}, "
+            f"before it {spread(calm)}, in the whole run {api.outage(first).gap_ms:.0f} ms")
 
 
 def leave_and_join(cluster, node):
@@ -133,90 +138,7 @@ def life(cluster, _):
     return f"{len(pullers.pulls)} pulls, none cut"
 
 
-def pull_all(clients, image, meanwhile=lambda processes: None):
-    """{name: seconds}"""
-    for client in clients:
-        require(client.forget(), f"{client.name} keeps its images")
-    begun, running, taken = time.monotonic(), {client: client.pull(image) for client in clients}, {}
-    meanwhile(running.values())
-
-    def have_ended():
-        for client, process in running.items():
-            require(not process.poll(), f"{client.name} failed: {client.log.read_text()[-300:]}")
-            if process.poll() == 0:
-                taken.setdefault(client.name, time.monotonic() - begun)
-        return len(taken) == len(clients)
-    wait_for("the pulls of the engines", have_ended, 180, every=0.05)
-    return taken
-
-
-def receives(client, node):
-    return any(int(count) > MB // 4 for count in re.findall(r"bytes_acked:(\d+)", "".join(client.connections_at(node))))
-
-
-def power_off(cluster, clients, image, pullers, victim):
-    """Returns what the engines took, and the longest gap in the pulls of the other nodes."""
-    others, its = [], []
-
-    def cut(processes):
-        def is_late():
-            return any(process.poll() is not None for process in processes)
-        wait_for("each engine to receive its layer", lambda: is_late() or all(receives(each, victim) for each in clients), 120)
-        if is_late():
-            return
-        others.extend(pull for node in cluster.nodes if node is not victim for pull in pullers.at(node))
-        its.extend(pullers.at(victim))
-        for pull in others:
-            pull.gap_s = 0
-        victim.power_off()
-    for _ in range(5):  # an engine is served elsewhere if a frame of the victim is late just then
-        taken = pull_all(clients, image, cut)
-        if victim.init is None:
-            break
-    require(victim.init is None, f"the engines never received from {victim.name} all at once")
-    pullers.wait_ended(others + its)
-    require(all(pull.end == "ok" for pull in others), f"pulls of other nodes: {others}; of {victim.name}: {its}")
-    require(all(pull.end in ("ok", "FIN") for pull in its), f"pulls of {victim.name}: {its}")
-    return taken, max((pull.gap_s for pull in others), default=0)
-
-
-def under_engines(count):
-    def part(cluster, repeat):
-        if not hasattr(cluster, "clients"):
-            cluster.clients = engines.start(cluster)
-            cluster.layers = cluster.stock({f"layer{at}": [8 * MB] for at in range(8)})
-        clients, stock, told = cluster.clients, cluster.layers, []
-        for kind, step in (("the holder", 0), ("another node", 1)):
-            runs, calm, calm_gaps = [], [], []
-            # In turn: a storage node that falls silent again and again is cut off ever later, up to a minute.
-            for victim in itertools.islice(itertools.cycle(cluster.nodes), repeat):
-                move_to(cluster, cluster.nodes[cluster.nodes.index(victim) - step])
-                cluster.limit_links()
-                for client in clients:
-                    client.aim_at(victim)
-                with Pullers(cluster, stock, count) as pullers:
-                    wait_for("the pulls to flow", lambda: len(pullers.receiving()) > count // 2, 60)
-                    if len(calm) < 3:
-                        calm.append(pull_all(clients, stock[0]))
-                        calm_gaps.append(1000 * max(pull.gap_s for pull in pullers.pulls))
-                    runs.append(power_off(cluster, clients, stock[0], pullers, victim))
-                say(f"{kind}: {runs[-1]}")
-                cluster.revive(victim)
-                wait_states(cluster.nodes)
-            told.append(f"{kind}: longest gap in the pulls of other nodes {spread([1000 * gap for _, gap in runs])}; "
-                        f"without a fault {spread(calm_gaps)}")
-            for name in sorted(calm[0]):
-                plain = median([taken[name] for taken in calm])
-                later = sorted(taken[name] - plain for taken, _ in runs)
-                told.append(f"{kind}: {name} {plain:.1f} s without a fault; with it {median(later):+.1f} s, "
-                            f"at worst {later[-1]:+.1f} s")
-        return "each engine completed each pull\n  " + "\n  ".join(told)
-    return part
-
-
 if __name__ == "__main__":
     scenario.main([("lab/shared registry: switchovers", switchovers), ("lab/shared registry: life", life),
-                   ("lab/shared registry: read-only", readonly)], repeat=4,
-                  make=Everywhere, only_named=[
-                      ("lab/shared registry: favoured", functools.partial(switchovers, is_favoured=True)),
-                      *((f"lab/shared registry: engines-{count}", under_engines(count)) for count in (12, 48))])
+                   ("lab/shared registry: read-only", readonly)], repeat=4, make=Everywhere,
+                  only_named=[("lab/shared registry: favoured", functools.partial(switchovers, is_favoured=True))])
