@@ -46,11 +46,6 @@ static int64_t step_ns(const struct probe_params *params, bool pending)
     return half_ns > least_ns ? half_ns : least_ns;
 }
 
-static struct monotime later(struct monotime a, struct monotime b)
-{
-    return a.ns > b.ns ? a : b;
-}
-
 /* Those that are due at almost the same time are asked in one pass of the loop. */
 static struct monotime on_grid(struct monotime at)
 {
@@ -69,7 +64,7 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
         span_ns = spread(wanted_ns, PARTS / 2, PARTS, chance);
     else
         span_ns = spread(wanted_ns, PARTS - JITTER_PARTS, PARTS + JITTER_PARTS, chance);
-    return later(on_grid(monotime_add(last->started, span_ns)), earliest);
+    return monotime_later(on_grid(monotime_add(last->started, span_ns)), earliest);
 }
 
 static int64_t greater(int64_t a, int64_t b)
@@ -94,5 +89,5 @@ struct monotime probe_schedule_hurry(const struct probe_params *params, struct m
 {
     if (last_ended.ns == 0)
         return now;
-    return later(monotime_add(last_ended, params->interval_ns / PAUSE_DIVISOR), now);
+    return monotime_later(monotime_add(last_ended, params->interval_ns / PAUSE_DIVISOR), now);
 }

@@ -52,4 +52,9 @@ static inline struct monotime monotime_earlier(struct monotime a, struct monotim
     return a.ns < b.ns ? a : b;
 }
 
+static inline struct monotime monotime_later(struct monotime a, struct monotime b)
+{
+    return a.ns > b.ns ? a : b;
+}
+
 #endif

@@ -61,7 +61,7 @@ static void other_active(struct trouble_report *report, const struct world_route
     const struct vrrp_params *params = &router->settings.params;
     const struct monotime theirs = world_node_active_since(node, params);
     const struct monotime here = {router->status.since_ns};
-    const struct monotime both = theirs.ns > here.ns ? theirs : here;
+    const struct monotime both = monotime_later(theirs, here);
     char ago[WORDS_SPAN_BYTES + 8], look[256];
 
     if (router->status.state != VRRP_ACTIVE || theirs.ns == 0 ||

@@ -267,7 +267,7 @@ static void move_purging(struct core *core, struct world_registry *registry, str
         .hands_over = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
-        .since = moved.ns > since.ns ? moved : since,
+        .since = monotime_later(moved, since),
     };
     struct monotime again;
 

@@ -103,7 +103,7 @@ static bool has_spoken(const struct breaker_peer *peer, struct monotime since)
 
 static struct monotime spoken_at(const struct breaker_peer *peer)
 {
-    return peer->answered.ns > peer->refused.ns ? peer->answered : peer->refused;
+    return monotime_later(peer->answered, peer->refused);
 }
 
 /*

@@ -34,8 +34,7 @@ bool role_store_in_doubt(const struct role_store_behind *behind, struct monotime
 {
     if (behind->health != PROBE_UP || behind->success_started.ns < failure_started.ns)
         return true;
-    const struct monotime healed =
-        behind->changed.ns > behind->failed.ns ? behind->changed : behind->failed;
+    const struct monotime healed = monotime_later(behind->changed, behind->failed);
     /*
      * A probe that failed with the store may succeed once, and fail again by an attempt from
      * before.
@@ -102,7 +101,7 @@ static struct monotime silenced(const struct role_evidence *evidence, enum role_
             continue;
         if (store->shared.health != PROBE_NOT_APPLICABLE)
             return (struct monotime){0};
-        last = store->shared.changed.ns > last.ns ? store->shared.changed : last;
+        last = monotime_later(store->shared.changed, last);
     }
     return last;
 }
@@ -203,8 +202,7 @@ void role_store_judge(const struct role_evidence *evidence, struct role_memory *
         return;
     }
     if (write.is_down) {
-        judge_readonly(evidence, memory, write.since.ns > read.since.ns ? write.since : read.since,
-                       now, ret_again);
+        judge_readonly(evidence, memory, monotime_later(write.since, read.since), now, ret_again);
         return;
     }
     /* UNKNOWN turns nothing back: what was read-only stays so until writes are seen to work. */

@@ -21,7 +21,7 @@ enum share_state share_judge(const struct share_evidence *evidence)
 
 struct monotime share_leave_end(const struct share_leave *leave)
 {
-    const struct monotime last = leave->busy.ns > leave->since.ns ? leave->busy : leave->since;
+    const struct monotime last = monotime_later(leave->busy, leave->since);
 
     if (leave->since.ns == 0)
         return leave->since;

@@ -191,7 +191,7 @@ static struct monotime announce_some(struct kernel_announce *announce, struct ke
     if (batch.count > 0)
         send_batch(&batch);
     const struct monotime soon = monotime_add(now, first ? FIRST_EACH_NS : REPEAT_EACH_NS);
-    return batch.next.ns > soon.ns ? batch.next : soon;
+    return monotime_later(batch.next, soon);
 }
 
 struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,

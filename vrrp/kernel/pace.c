@@ -58,7 +58,7 @@ static struct monotime following(const struct kernel_pace *pace, struct monotime
         return spaced;
 
     const struct monotime next = monotime_add(pace->start, bursts_ns[burst]);
-    return next.ns > spaced.ns ? next : spaced;
+    return monotime_later(next, spaced);
 }
 
 bool kernel_pace_take(struct kernel_pace *pace, struct kernel_pace_limits *limits,
@@ -87,5 +87,5 @@ struct monotime kernel_pace_next(const struct kernel_pace *pace,
     const struct monotime ready =
         pace->sent == 0 ? bucket_ready(&limits->first, NS_PER_S / KERNEL_PACE_FIRST_RATE)
                         : bucket_ready(&limits->repeat, NS_PER_S / KERNEL_PACE_REPEAT_RATE);
-    return ready.ns > pace->due.ns ? ready : pace->due;
+    return monotime_later(ready, pace->due);
 }
