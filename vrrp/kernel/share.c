@@ -44,6 +44,7 @@ struct kernel_share {
     struct port ports[KERNEL_SHARES]; /* of the place with the same index */
     struct kernel_share_table tables[FAMILIES][KERNEL_SHARE_RULES_KINDS];
     struct monotime renew;
+    struct monotime askable; /* before it a client would not answer another challenge */
     struct loop_timer tick, challenge;
 };
 
@@ -277,13 +278,15 @@ static bool is_served(const struct kernel_share_goal *goal)
 
 /* containerd connects again once, and at once: so its connection is not ended before a node serves. */
 static void challenge(struct kernel_share *share, const struct kernel_share_place *place,
-                      struct port *port)
+                      struct port *port, struct monotime now)
 {
     const struct kernel_share_table *table = find_table(share, place);
 
     if (port->challenges == 0 || table == NULL || !is_served(&place->goal))
         return;
     const size_t asked = kernel_share_clients_challenge(table, &place->goal, &share->raw);
+    if (asked > 0)
+        share->askable = monotime_add(now, CHALLENGE_AGAIN_NS);
     if (port->challenges-- == CHALLENGE_ROUNDS && asked > 0)
         log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
                  place->goal.port, asked);
@@ -294,7 +297,7 @@ static void handle_challenge(struct loop_timer *timer, struct monotime now)
     struct kernel_share *share = timer->owner;
 
     for (size_t at = 0; at < share->count; at++) {
-        challenge(share, &share->places[at], &share->ports[at]);
+        challenge(share, &share->places[at], &share->ports[at], now);
         if (share->ports[at].challenges > 0) /* -ENOMEM: they have their keepalive */
             (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_AGAIN_NS));
     }
@@ -343,7 +346,8 @@ static struct port carry_port(struct kernel_share *share, const struct kernel_sh
             port.challenges++;
         else
             return port;
-        (void)loop_timer_set(share->loop, &share->challenge, monotime_add(now, CHALLENGE_FIRST_NS));
+        (void)loop_timer_set(share->loop, &share->challenge,
+                             monotime_later(monotime_add(now, CHALLENGE_FIRST_NS), share->askable));
         return port;
     }
     return (struct port){.status.id = goal->id};
