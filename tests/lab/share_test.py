@@ -11,7 +11,7 @@ from lab import ADDRESSES, CLIENT, VIP
 from machine import LabError, wait_for
 from node import DAEMONS
 from scenario import require
-from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, wait_states
+from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, ipv6_of, wait_states
 
 IP_MTU_DISCOVER = 10  # 0: routers may cut its packets into fragments
 STRICT_NAT = """table inet strict {
@@ -116,6 +116,28 @@ def stay(cluster, _):
             wait_states(cluster.nodes)
             talk.goes_on(f"kill -9 of {daemon} on all nodes")
     return f"{len(connections)} connections, each asked {talk.rounds} times"
+
+
+def from_a_resting_node(cluster, _):
+    """Its programs and containers are served by other nodes, and then the address moves to it."""
+    for node, number in ((cluster.node("n2"), 4), (cluster.node("n4"), 5)):
+        others = [name for name in ADDRESSES if name != node.name]
+        box = cluster.behind(node, f"guest{number}", number)
+        cluster.nft(node, STRICT_NAT.replace("oifname eth0", f"iifname {box.name}").replace("masquerade", "masquerade random"))
+        cluster.move_to(cluster.node("n1"))
+        node.run("rm", "/tmp/serves")
+        wait_states(cluster.nodes, **{node.name: "rests"})
+        connections = connect(node, others, 1) + connect(box, others, 1)
+        with Talk(connections[1:]) as talk:
+            for serves, holder in ((False, node), (True, node), (True, cluster.node("n1"))):
+                if serves:
+                    node.run("sh", "-c", "echo 0 >/tmp/serves")
+                    wait_states(cluster.nodes)
+                cluster.move_to(holder)
+                talk.goes_on(f"a move to {holder.name}")
+                connections[0].socket.sendall(bytes(1_000_000))
+                require(connections[0].ask() == connections[0].node, f"an upload from {node.name} was cut")
+        node.run("nft", "delete table inet strict")
 
 
 def flooded(cluster, _):
@@ -256,19 +278,22 @@ def at_switch(cluster, rules):
 def two_holders(cluster, _):
     """The client reaches both sides."""
     at_switch(cluster, "iifname { n1, n2 } oifname { n3, n4 } drop\niifname { n3, n4 } oifname { n1, n2 } drop\n"
-              f"ip saddr {CLIENT} tcp flags == syn iifname != client counter")
+              "iifname != client tcp dport 7000 tcp flags == syn jump handed\n}\n"
+              f"chain handed {{\nip saddr != {CLIENT} return\nip6 saddr != {ipv6_of(CLIENT)} return\ncounter")
     wait_states(cluster.nodes[:2], n3="lost", n4="lost")
     wait_states(cluster.nodes[2:], n1="lost", n2="lost")
     wait_for("two holders", lambda: len(cluster.holders()) == 2, 30)
     asked = 0
     for side in (cluster.nodes[:2], cluster.nodes[2:]):
-        mac = side[1].run("ip", "-br", "link", "show", "eth0").stdout.split()[2]
-        cluster.ip(cluster.client, f"neigh replace {VIP} lladdr {mac} dev eth0")
-        seen = count(cluster)
+        # A holder solicits from the virtual address, and an entry set by hand would not follow it.
+        for address, node in ((VIP, side[1]), (VIP6, next(each for each in side if each.holds_vip()))):
+            mac = node.run("ip", "-br", "link", "show", "br0" if node.name == "n3" else "eth0").stdout.split()[2]
+            cluster.ip(cluster.client, f"neigh replace {address} lladdr {mac} dev eth0")
+        seen = count(cluster, VIP, 100) + count(cluster, VIP6, 100)
         asked += seen.total()
-        require(set(seen) <= {node.name for node in side}, f"by {side[1].name}: {seen}")
+        require(set(seen) <= {node.name for node in side}, f"on the side of {side[1].name}: {seen}")
     handed = int(cluster.switch.run("nft", "list table bridge partition").stdout.partition("packets ")[2].split()[0])
-    cluster.ip(cluster.client, f"neigh delete {VIP} dev eth0")
+    cluster.ip(cluster.client, *(f"neigh delete {address} dev eth0" for address in (VIP, VIP6)))
     cluster.heal()
     wait_states(cluster.nodes)
     require(0 < handed < asked, f"{asked} SYNs were handed on {handed} times")
@@ -344,7 +369,7 @@ def nothing_left(cluster, _):
 
 
 PARTS = (("spread by weights", spread), ("all else is the holder's", others_stay), ("connections stay", stay),
-         ("a flooding switch", flooded),
+         ("clients on a node that rests", from_a_resting_node), ("a flooding switch", flooded),
          ("no listener", no_listener), ("answers that are no silence", no_firewall), ("drained", drained),
          ("MTU of 1300, fragments", small_mtu), ("power-off", lost),
          ("two holders", two_holders), ("a partition heals", healed), ("a firewall", firewall),

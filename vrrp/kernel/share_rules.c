@@ -142,16 +142,22 @@ static void write_keep(const struct writer *writer)
 
 /*
  * Connections that come by another interface, as from containers, are served here or left to the routes.
- * On the holder one that is not known may have begun on the former holder.
+ * On the holder one that is not known may have begun on the former holder. One that is known and has no
+ * socket began here while another node held the address: it goes on with the source that it left with.
  */
 static void write_inner(const struct writer *writer)
 {
     put(writer,
         "chain stray_$id {\n"
-        " tcp flags & syn == 0 ct state != established fib daddr type local $ttl set %d goto next_$id\n"
+        " tcp flags & syn != 0 accept\n"
+        " fib daddr type != local accept\n"
+        " ct state established ct status dnat accept\n"
+        " ct state established $ip saddr set ct reply $ip daddr tcp sport set ct reply proto-dst\n"
+        " $ttl set %d goto next_$id\n"
         "}\n"
         "chain inner_$id {\n"
-        " iiftype loopback accept\n",
+        " iiftype loopback $syn accept\n"
+        " iiftype loopback $ip saddr $virtual accept\n",
         TTL_LAST + writer->place->goal.node_count);
     if (serves_here(writer))
         put(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n", TTL_LAST);
@@ -303,6 +309,31 @@ static void hook_deliver(const struct writer *writer)
     hook_reply(writer);
 }
 
+/* Another node's answer on a connection that left this node for the virtual address. */
+#define FROM_ELSEWHERE                                                                             \
+    " tcp sport $port iif $link ct direction reply ct status & dnat == 0"                          \
+    " ct original $ip daddr $virtual"
+
+/*
+ * IPv4 routes no packet whose source is a local address, as the virtual one is once it has moved here. So
+ * such an answer bears a neighbour's address while it is routed.
+ */
+static void hook_disguise(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->place->goal, false);
+    char text[ADDRESS_TEXT_BYTES];
+
+    if (writer->rules->family == AF_INET && next != NULL)
+        put(writer, FROM_ELSEWHERE " fib saddr type local ip saddr set %s\n",
+            address_format_host(&next->address, text));
+}
+
+static void hook_reveal(const struct writer *writer)
+{
+    if (writer->rules->family == AF_INET)
+        put(writer, FROM_ELSEWHERE " ip saddr set ct original ip daddr\n");
+}
+
 /* An answer may leave by another interface; behind a port mapping a refusal is an answer, too. */
 static void hook_answer(const struct writer *writer)
 {
@@ -332,8 +363,10 @@ static const struct hook {
     {"detour", "nat hook prerouting", -110, "", hook_detour},
     {"unmapped", "filter hook prerouting", -98, "", hook_unmapped},
     {"deliver", "filter hook prerouting", 300, ONLY_SHARED, hook_deliver},
+    {"disguise", "filter hook prerouting", 310, "", hook_disguise},
     {"unmark", "filter hook input", -310,
-     " meta mark " VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n", NULL},
+     " meta mark " VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n", hook_reveal},
+    {"reveal", "filter hook forward", -310, "", hook_reveal},
     {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
     {"ask", "filter hook output", -110, ONLY_SHARED, hook_ask},
     {"ask_nat", "nat hook output", -90, "", hook_ask_nat},

@@ -22,7 +22,8 @@
  * second copy of the table leaves alone what the first one has decided.
  *
  * Programs of this node are served here, by NAT to its own address: so their connections do not depend
- * on which node holds the virtual one.
+ * on which node holds the virtual one. While it does not serve they go to the holder like any client's,
+ * and if the address then moves here, `stray` sends them along the ring.
  *
  * Source: nft(8); nf_dup_ipv4.c and nft_fwd_netdev.c in Linux, which count the TTL down.
  */
