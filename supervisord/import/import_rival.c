@@ -92,6 +92,23 @@ static void take_statement(const struct import_node *node, struct import_vrid *v
     }
 }
 
+/* The statement after `node` in the file, while that is within `block`; else NULL. */
+static const struct import_node *find_next(const struct import_node *node,
+                                           const struct import_node *block)
+{
+    if (node->first != NULL)
+        return node->first;
+    while (node != block && node->next == NULL)
+        node = node->parent;
+    return node != block ? node->next : NULL;
+}
+
+static bool is_instance(const struct import_node *node)
+{
+    return node->word_count > 0 && strcmp(node->words[0], "vrrp_instance") == 0;
+}
+
+/* keepalived reads the lines of a block that it does not know, so statements count at any depth. */
 int import_rival_read(const struct import_host *host, const char *path,
                       struct import_vrids *ret_vrids, struct err *err)
 {
@@ -104,12 +121,13 @@ int import_rival_read(const struct import_host *host, const char *path,
         return err_set(err, ENOMEM, "no memory");
     const struct import_node *const root = import_text_read(&params, err);
     ret_vrids->count = 0;
-    for (const struct import_node *node = root ? root->first : NULL;
-         node != NULL && ret_vrids->count < IMPORT_RIVAL_VRIDS; node = node->next) {
+    for (const struct import_node *node = root;
+         node != NULL && ret_vrids->count < IMPORT_RIVAL_VRIDS; node = find_next(node, root)) {
         struct import_vrid vrid = {.family = AF_INET};
-        if (strcmp(node->words[0], "vrrp_instance") != 0)
+        if (!is_instance(node))
             continue;
-        for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        for (const struct import_node *line = node->first; line != NULL && !is_instance(line);
+             line = find_next(line, node))
             take_statement(line, &vrid);
         if (vrid.vrid != 0)
             ret_vrids->list[ret_vrids->count++] = vrid;

@@ -92,6 +92,8 @@ static void test_vrids(void **state)
         {"another VRID", 52, "eth0", false, AF_INET},
         {"an instance without an interface is on each", 7, "eth3", true, AF_INET},
         {"of another node, by its id", 9, "eth0", false, AF_INET},
+        {"keepalived reads on in a block that it does not know", 10, "eth0", true, AF_INET},
+        {"also in one within an instance", 11, "eth0", true, AF_INET},
     };
     const struct import_host host = {
         .name = "n1", .read_file = read_file, .find_program = find_nothing};
@@ -101,7 +103,9 @@ static void test_vrids(void **state)
     (void)state;
     text = "vrrp_instance a {\nvirtual_router_id 51\ninterface eth0\n}\n"
            "vrrp_instance b {\nvirtual_router_id 7\n}\nvrrp_instance broken {\n}\n"
-           "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n";
+           "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
+           "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
+           "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
     assert_int_equal(import_rival_read(&host, "k", &rival.vrids, &err), 0);
     rival.is_read = true;
     for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
