@@ -119,24 +119,32 @@ def stay(cluster, _):
 
 
 def from_a_resting_node(cluster, _):
-    """Its programs and containers are served by other nodes, and then the address moves to it."""
-    for node, number in ((cluster.node("n2"), 4), (cluster.node("n4"), 5)):
+    """Its programs and containers are served by other nodes. The address moves to it, away, and back again."""
+    n1, n2, n3, n4 = cluster.nodes
+    for node, number in ((n2, 4), (n4, 5)):
         others = [name for name in ADDRESSES if name != node.name]
         box = cluster.behind(node, f"guest{number}", number)
-        cluster.nft(node, STRICT_NAT.replace("oifname eth0", f"iifname {box.name}").replace("masquerade", "masquerade random"))
-        cluster.move_to(cluster.node("n1"))
+        cluster.nft(node, STRICT_NAT.replace("oifname eth0 masquerade", f"iifname {box.name} masquerade random"))
+        cluster.move_to(n1)
         node.run("rm", "/tmp/serves")
         wait_states(cluster.nodes, **{node.name: "rests"})
-        connections = connect(node, others, 1) + connect(box, others, 1)
-        with Talk(connections[1:]) as talk:
-            for serves, holder in ((False, node), (True, node), (True, cluster.node("n1"))):
-                if serves:
-                    node.run("sh", "-c", "echo 0 >/tmp/serves")
-                    wait_states(cluster.nodes)
+        pushes, pulls, talkers = (connect(node, names, 1) + connect(box, names, 1) for names in (["n1"], ["n3"], others))
+        with Talk(talkers) as talk:
+            for at, holder in enumerate((node, n1, node)):
                 cluster.move_to(holder)
                 talk.goes_on(f"a move to {holder.name}")
-                connections[0].socket.sendall(bytes(1_000_000))
-                require(connections[0].ask() == connections[0].node, f"an upload from {node.name} was cut")
+                for push in pushes:
+                    push.socket.sendall(bytes(1_000_000))
+                    require(push.ask() == "n1", f"an upload of {push.what} was cut")
+                if at == 0:
+                    node.run("sh", "-c", "echo 0 >/tmp/serves")
+                    wait_states(cluster.nodes)
+        if node is n4:
+            n3.power_off()
+            ends = [(pull.what, end) for pull in pulls if (end := pull.read(1)) != "FIN"]
+            cluster.revive(n3)
+            wait_states(cluster.nodes)
+            require(not ends, f"when n3 lost power: {ends}")
         node.run("nft", "delete table inet strict")
 
 

@@ -323,9 +323,11 @@ static void hook_disguise(const struct writer *writer)
     const struct kernel_share_node *next = find_next(&writer->place->goal, false);
     char text[ADDRESS_TEXT_BYTES];
 
-    if (writer->rules->family == AF_INET && next != NULL)
-        put(writer, FROM_ELSEWHERE " fib saddr type local ip saddr set %s\n",
-            address_format_host(&next->address, text));
+    if (writer->rules->family != AF_INET || next == NULL)
+        return;
+    write_foreign(writer);
+    put(writer, FROM_ELSEWHERE " fib saddr type local ip saddr set %s\n",
+        address_format_host(&next->address, text));
 }
 
 static void hook_reveal(const struct writer *writer)
