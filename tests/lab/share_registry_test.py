@@ -63,7 +63,7 @@ def switchovers(cluster, repeat, is_favoured=False):
     api.require_no_failure()
     require(not any("to=empties" in node.log_text() for node in cluster.nodes), "connections were held")
     return (f"{load.pulls} pulls, {load.pushes} pushes, none cut; longest gap of /v2/ in a move {spread(gaps)}, "
-            f"before it {spread(calm)}, in the whole run {api.outage(first).gap_ms:.0f} ms")
+            f"before it {spread(calm)}; 20 ms or more: {sum(gap >= 20 for gap in gaps)} and {sum(gap >= 20 for gap in calm)}")
 
 
 def leave_and_join(cluster, node):
