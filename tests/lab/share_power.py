@@ -78,8 +78,8 @@ def run_once(cluster, clients, pullers, victim, has_fault):
 
 
 def tell(runs, calm):
-    yield (f"longest gap in the pulls of other nodes {spread([run.gap_ms for run in runs])}; "
-           f"without a fault {spread([run.gap_ms for run in calm])}")
+    yield (f"longest gap in the pulls of other nodes {spread([run.gap_ms for run in runs])}, "
+           f"{sum(run.gap_ms >= 1000 for run in runs)} of 1 s or more; without a fault {spread([run.gap_ms for run in calm])}")
     if ended := [run.ended_ms for run in runs if run.ended_ms]:
         yield f"its own pulls were ended after {spread(ended)}"
     for name in sorted(calm[0].taken):
