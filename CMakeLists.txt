@@ -112,7 +112,7 @@ function(regha_test path)
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests
     EXCLUDE_FROM_ALL ${REGHA_FUZZ}) # there only the fuzz targets run
   add_test(NAME ${path} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/${folder})
-  set_tests_properties(${path} PROPERTIES TIMEOUT 120)
+  set_tests_properties(${path} PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS package)
 endfunction()
 
 add_subdirectory(supervisord/base)

@@ -459,5 +459,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_released, setup, teardown),
     };
 
+    if (geteuid() != 0)
+        return 77; /* skipped: it opens a packet socket */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

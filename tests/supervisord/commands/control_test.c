@@ -382,8 +382,6 @@ static void test_root_has_a_place(void **state)
     char byte;
 
     (void)state;
-    if (geteuid() != 0)
-        skip();
     assert_int_equal(chmod(folder, 0755) | chmod(path, 0666), 0);
     assert_int_equal(pipe2(release, O_CLOEXEC) | pipe2(ready, O_CLOEXEC), 0);
     const pid_t child = crowd_of_strangers(release[0], ready[1]);
@@ -511,8 +509,6 @@ static void test_stranger(void **state)
     int status;
 
     (void)state;
-    if (geteuid() != 0)
-        skip();
     assert_int_equal(chmod(folder, 0755), 0);
     assert_int_equal(chmod(path, 0666), 0);
     child = fork();
@@ -576,5 +572,7 @@ int main(void)
         TEST(test_moves),       cmocka_unit_test(test_who), TEST(test_stranger),
     };
 
+    if (geteuid() != 0)
+        return 77; /* skipped: its commands are root's */
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

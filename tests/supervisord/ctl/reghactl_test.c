@@ -259,8 +259,6 @@ static void test_silent_daemon(void **state)
 static void test_denied(void **state)
 {
     (void)state;
-    if (geteuid() != 0)
-        skip();
     CTL("show", "info");
     expect(0, "node", "");
     /* Without the right to open the socket the kernel says no before reghad does. */
@@ -308,5 +306,7 @@ int main(void)
         cmocka_unit_test(test_silent_daemon),
     };
 
+    if (geteuid() != 0)
+        return 77; /* skipped: its commands are root's */
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

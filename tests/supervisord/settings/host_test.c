@@ -45,6 +45,7 @@ static int tear_down(void **state)
 
 static void write_key(const struct stage *stage, const char *text, mode_t mode)
 {
+    (void)unlink(stage->path); /* only root could write to a former one of mode 0400 */
     FILE *out = fopen(stage->path, "w");
 
     assert_non_null(out);
