@@ -96,12 +96,13 @@ def meter_stands_still(lab, _):
 
 
 def slow_or_away(lab, _):
-    """A patient meter bears a server that gets no processor, but not a single lost SYN."""
+    """A patient meter bears a server that gets no processor, but does not wait for a connection."""
     def first_result(name, meanwhile):
         meter = Meter(lab, name, "get", "127.0.0.1", 5002, "/", 60_000, *PATIENT_MS)
         meanwhile()
-        result = wait_for("the result", meter.records, 10)[0][2]
+        start, end, result = wait_for("the result", meter.records, 10)[0]
         meter.stop()
+        require(end - start < PATIENT_MS[1] * 1_000_000, f"{result} after {(end - start) / 1e9:.0f} s")
         return result
 
     def answer_late():
@@ -117,10 +118,10 @@ def slow_or_away(lab, _):
         server.settimeout(PATIENCE_S)
         slow = first_result("slow", answer_late)
         lab.nft(lab.client, "table ip lose {\nchain first {\ntype filter hook input priority 0\n"
-                            "tcp dport 5002 quota until 100 bytes drop\n}\n}\n")
+                            "tcp dport 5002 drop\n}\n}\n")
         away = first_result("away", lambda: None)
     require((slow, away) == ("200", "no-connection"), f"a late answer ended as {slow}, a lost SYN as {away}")
-    return "an answer after 1.5 s is good, a request whose first SYN is lost has failed"
+    return "an answer after 1.5 s is good, a request whose SYN is lost fails by the short deadline"
 
 
 def switched_off(lab, _):
