@@ -12,6 +12,7 @@ from lab import ADDRESSES, VIP
 from machine import LabError, Machine, wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher")
+NOT_RUNNING = 3  # the exit status of reghactl
 SANITIZER = {"ASAN_OPTIONS": "detect_leaks=1:abort_on_error=1", "UBSAN_OPTIONS": "print_stacktrace=1"}
 
 
@@ -38,6 +39,7 @@ class Node(Machine):
                    ["tmpfs", "/tmp", "mode=1777,size=256m"]]
         super().__init__(name, mounts)
         self.init = None
+        self._is_starting = False  # the lab has started or killed reghad, and has had no answer since
 
     def power_on(self):
         self._lab.switch_on(self, self.address)
@@ -71,6 +73,7 @@ class Node(Machine):
         """regha-init and, through it, the four daemons, each as its own user."""
         self.init = self.spawn("/usr/local/sbin/regha-init", *options, log=self.log("regha"),
                                environment=SANITIZER)
+        self._is_starting = True
 
     def stop(self, seconds=20):
         """Orderly: what systemctl stop does. Returns the instant it was asked for."""
@@ -99,6 +102,7 @@ class Node(Machine):
             raise LabError(f"{self.name}: no {process} to kill")
         instant = kernel.now_ns()
         os.kill(pid, number)
+        self._is_starting |= process == "reghad"
         return instant, pid
 
     def registry_pid(self):
@@ -108,6 +112,13 @@ class Node(Machine):
         return self.is_on and self.has_address(address)
 
     def ctl(self, *words, check=True, seconds=10):
+        """A command that must succeed waits for a reghad that is starting: it has a pid before it has its socket."""
+        def answers():
+            return self.run("/usr/local/sbin/reghactl", "show", "info", check=False).returncode != NOT_RUNNING
+
+        if check and self._is_starting and self.init is not None:
+            wait_for(f"reghad on {self.name} to answer", answers, 10)
+            self._is_starting = False
         return self.run("/usr/local/sbin/reghactl", *words, check=check, seconds=seconds)
 
     def ctl_json(self, *words):
