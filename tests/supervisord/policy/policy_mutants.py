@@ -33,7 +33,7 @@ MUTANTS = (
      "if (wanted == ROLE_ON_STORE_KEEP || !has_lasted(evidence, since, now, ret_again))",
      "if (wanted == ROLE_ON_STORE_KEEP)", "read-only only"),
     ("reads that have just come back count as working", "role_store.c",
-     "write.since.ns > read.since.ns ? write.since : read.since", "write.since", "read-only only"),
+     "monotime_later(write.since, read.since)", "write.since", "read-only only"),
     ("read-write at once", "role_store.c",
      "!write.is_up || !memory->readonly || !has_lasted(evidence, write.since, now, ret_again)",
      "!write.is_up || !memory->readonly", "back only"),
