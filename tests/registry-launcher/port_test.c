@@ -17,25 +17,52 @@
 
 #include <cmocka.h>
 
-/* On 127.0.0.1, at a port that the kernel chooses. */
-static int open_listener(struct registry_listen *ret_listen)
+static void allow_reuse(int fd)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    socklen_t length = sizeof(address);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
+}
+
+/*
+ * A port that is free at every address, and that the kernel gives to no other program while this socket
+ * is open. It does not listen, so it keeps nobody with SO_REUSEADDR from binding.
+ */
+static int reserve_port(uint16_t *ret_port)
+{
+    struct sockaddr_in6 any = {.sin6_family =
+                                   AF_INET6}; /* as sockaddr_in: 0.0.0.0, the same port */
+    socklen_t length = sizeof(any);
+    int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        any.sin6_family = AF_INET;
+        fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    }
+    assert_int_equal(bind(fd, (struct sockaddr *)&any, sizeof(any)), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&any, &length), 0);
+    allow_reuse(fd);
+    *ret_port = ntohs(any.sin6_port);
+    return fd;
+}
+
+/* On 127.0.0.1. */
+static int open_listener(uint16_t port)
+{
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    allow_reuse(fd);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(fd, 1), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &length), 0);
-    *ret_listen = (struct registry_listen){.port = ntohs(address.sin_port)};
     return fd;
 }
 
 static void expect_noticed(void)
 {
     static const char *const hosts[] = {"", "127.0.0.1", "localhost", "0.0.0.0"};
-    struct registry_listen listen;
-    const int fd = open_listener(&listen);
+    struct registry_listen listen = {.port = 0};
+    const int reserved = reserve_port(&listen.port);
+    const int fd = open_listener(listen.port);
 
     for (size_t at = 0; at < sizeof(hosts) / sizeof(hosts[0]); at++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
@@ -46,6 +73,7 @@ static void expect_noticed(void)
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
         assert_false(registry_port_is_bound(&listen));
     }
+    close(reserved);
 }
 
 static void taken_is_noticed(void **state)
