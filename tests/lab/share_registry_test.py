@@ -50,6 +50,7 @@ def switchovers(cluster, repeat, is_favoured=False):
         first = api.wait_good(0, 30)
         for _ in range(repeat):
             load.wait_flowing()
+            api.wait_good(kernel.now_ns(), 30)  # so the time before the move has an answer, however slow the machine
             begun = kernel.now_ns()
             move_on(cluster)
             ended = api.wait_good(kernel.now_ns(), 30)
