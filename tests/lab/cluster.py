@@ -34,6 +34,7 @@ class Cluster(Lab):
     """`with Cluster() as cluster:` has four nodes under power with MinIO serving; regha is not yet started."""
 
     make_minio = Minio
+    router_name = "registry"
 
     def __init__(self, storage=True, configuration=None, **options):
         super().__init__(**options)
@@ -115,6 +116,11 @@ class Cluster(Lab):
         """Another holder, whether or not `node` still has the address, too."""
         return wait_for(f"a holder other than {node.name}",
                         lambda: next((each for each in self.holders() if each is not node), None), seconds, every=0.005)
+
+    def move_to(self, node):
+        """A node that has just started, or has just handed over, is refused for a moment."""
+        wait_for(f"a switchover to {node.name}", lambda: self.holders() == [node] or node.ctl(
+            "switchover", self.router_name, "to", node.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
 
     def serves(self, path="/v2/"):
         done = self.client.run("curl", "-s", "-m", "2", "-o", "/dev/null", "-w", "%{http_code}",

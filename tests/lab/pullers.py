@@ -31,10 +31,6 @@ class Everywhere(Cluster):
         self.wait_serving(30)
         return self.wait_primary()
 
-    def move_to(self, node):
-        wait_for(f"a switchover to {node.name}", lambda: self.holders() == [node] or node.ctl(
-            "switchover", "registry", "to", node.name, check=False, seconds=60).returncode == 0, 60, every=0.2)
-
     def stock(self, sizes):
         found = self.make_images(sizes)
         for image in found:

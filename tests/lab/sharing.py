@@ -48,6 +48,8 @@ def wait_states(nodes, **others):
 
 
 class Sharing(Cluster):
+    router_name = "both"
+
     def __init__(self):
         super().__init__(storage=False)
         self.services = {}
@@ -115,11 +117,6 @@ probes = ( {{ name = "here"; type = "file"; url = "file:///tmp/serves"; scope = 
         super().revive(node, regha=False)
         self.equip(node)
         self.start([node])
-
-    def move_to(self, node):
-        """A node that has just started, or has just handed over, is refused for a moment."""
-        wait_for(f"a switchover to {node.name}", lambda: self.holders() == [node] or node.ctl(
-            "switchover", "both", "to", node.name, check=False, seconds=40).returncode == 0, 60, every=0.2)
 
 
 class Connection:
