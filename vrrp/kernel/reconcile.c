@@ -27,6 +27,7 @@ struct output {
     struct monotime now;
     struct monotime next;
     bool orphaned;
+    size_t settled; /* routes that were found to be replaced */
 };
 
 static void wait_for(struct output *output, struct monotime deadline)
@@ -229,7 +230,7 @@ static void renew(const struct kernel_observed_entry *entry, uint32_t want, stru
 /* A few at a time: each takes the kernel 0.1 ms, and announcements wait meanwhile. */
 static void settle(const struct kernel_observed_entry *entry, struct output *output)
 {
-    if (output->count < SETTLED_AT_ONCE)
+    if (output->settled++ < SETTLED_AT_ONCE)
         change(output, KERNEL_CHANGE_ADD, entry, entry->want);
     else
         wait_for(output, output->now);
@@ -252,6 +253,26 @@ static void reconcile_entry(const struct kernel_reconcile *reconcile,
         wait_for(output, reconcile->strays_not_before);
 }
 
+/*
+ * Begins where the last call ran out of room. On a machine too busy to renew all addresses in a period,
+ * the first ones would be due again before the last ones had their turn.
+ */
+static void reconcile_entries(struct kernel_reconcile *reconcile, struct output *output)
+{
+    const struct kernel_observed *observed = reconcile->observed;
+    const size_t first = reconcile->first_entry;
+
+    for (size_t passed = 0; passed < observed->size; passed++) {
+        const size_t at = (first + passed) & (observed->size - 1);
+
+        if (observed->entries[at].index == 0 || !observed->entries[at].tagged)
+            continue;
+        if (output->count < output->max)
+            reconcile->first_entry = at + 1;
+        reconcile_entry(reconcile, &observed->entries[at], output);
+    }
+}
+
 static void reconcile_wants(struct kernel_reconcile *reconcile, struct output *output)
 {
     reconcile->round = (reconcile->round + 1) % (UINT32_MAX / NOTES);
@@ -271,15 +292,17 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
 {
     const bool orphaned = monotime_reached(reconcile->act_until, now);
     /* Marks are set all the same: kernel_reconcile_is_ours() needs them. */
-    struct output output = {reconcile, changes,        0,       orphaned ? 0 : max,
-                            now,       MONOTIME_NEVER, orphaned};
+    struct output output = {.reconcile = reconcile,
+                            .changes = changes,
+                            .max = orphaned ? 0 : max,
+                            .now = now,
+                            .next = MONOTIME_NEVER,
+                            .orphaned = orphaned};
 
     if (orphaned || !reconcile->is_unchanged || !reconcile->are_wants_met)
         reconcile_wants(reconcile, &output);
     reconcile->is_unchanged = false;
-    for (size_t at = 0; at < reconcile->observed->size; at++)
-        if (reconcile->observed->entries[at].index != 0 && reconcile->observed->entries[at].tagged)
-            reconcile_entry(reconcile, &reconcile->observed->entries[at], &output);
+    reconcile_entries(reconcile, &output);
     *ret_next = orphaned ? MONOTIME_NEVER : monotime_earlier(output.next, reconcile->act_until);
     return output.count;
 }

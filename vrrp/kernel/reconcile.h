@@ -85,7 +85,8 @@ struct kernel_reconcile {
     bool many;                 /* more were absent than fit one call, and some still are */
     struct monotime act_until; /* put off by each sign of life of regha-vrrp */
     struct monotime strays_not_before;
-    uint32_t round; /* of the last comparison */
+    uint32_t round;     /* of the last comparison */
+    size_t first_entry; /* of `observed`, in the next one */
     /* With both, no want is looked up: thousands do not fit the cache, and renewals are frequent. */
     bool
         are_wants_met; /* in the last comparison; the caller clears it after other news than renewals */

@@ -20,7 +20,7 @@ GUARD_NS = 2_000_000_000
 def check(what, truth, seen=""):
     print(f"  {'ok  ' if truth else 'FAIL'} {what} {seen}", flush=True)
     if not truth:
-        failures.append(what)
+        failures.append(f"{what} {seen}".strip())
 
 
 def start():
@@ -542,8 +542,10 @@ def test_many():
         check("every router settled", all(client.settled(name) for name in names))
         client.until(lambda: False, 4)
         check("no route is left in their place", client.until(lambda: early_routes() == 0), early_routes())
-        check("all renewed", sum(found["tagged"] for found in stage.dump()) == routers * each and
-              not any(client.status[name]["restored"] for name in names))
+        client.want(partial=True)  # a sign of life, for the list takes its time
+        there = sum(found["tagged"] for found in stage.dump())
+        restored = sum(client.status[name]["restored"] for name in names)
+        check("all renewed", there == routers * each and not restored, f"{there} are there, {restored} were restored")
         ear.close()
         stop(net, client)
 

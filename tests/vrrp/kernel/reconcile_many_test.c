@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Many addresses that move at once answer by routes until they are there. */
+/* Many addresses that move at once answer by routes until they are there, and all are renewed. */
 #include <errno.h>
 
 #include "tests/vrrp/kernel/story.h"
@@ -85,6 +85,74 @@ static void anothers_address_is_never_routed(void **state)
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
 }
 
+#define CROWD 200
+
+/* Addresses that were renewed at NOW; routes stand in for those from `routed_from` on. */
+static void begin_crowd(struct story *story, size_t routed_from)
+{
+    static struct kernel_observed_entry entries[512];
+    static struct kernel_want wants[CROWD];
+
+    begin(story, true);
+    memset(entries, 0, sizeof(entries));
+    kernel_observed_move(&story->observed, entries, sizeof(entries) / sizeof(entries[0]));
+    for (size_t at = 0; at < CROWD; at++) {
+        wants[at] = story->want;
+        wants[at].address.bytes[3] = (uint8_t)at;
+        const struct kernel_observed_entry entry = {.index = LINK,
+                                                    .address = wants[at].address,
+                                                    .tagged = true,
+                                                    .early = at >= routed_from,
+                                                    .seen = NOW,
+                                                    .valid_s = KERNEL_RECONCILE_VALID_S};
+        assert_non_null(kernel_observed_put(&story->observed, &entry));
+    }
+    story->reconcile.wants = wants;
+    story->reconcile.want_count = CROWD;
+}
+
+/* For a minute the kernel takes 8 ms for a change: 1.6 s for all, longer than a renewal's period. */
+static void run_slowly(struct story *story)
+{
+    struct kernel_change changes[40];
+    struct monotime now = NOW;
+
+    while (monotime_since(NOW, now) < 60 * NS_PER_S) {
+        const size_t count =
+            kernel_reconcile_diff(&story->reconcile, now, changes, 40, &story->next);
+
+        for (size_t at = 0; at < count; at++)
+            kernel_reconcile_result(&story->reconcile, &changes[at], 0, now);
+        now = count > 0 ? monotime_add(now, (int64_t)count * 8 * NS_PER_MS) : story->next;
+        for (size_t at = 0; at < story->observed.size; at++) {
+            const struct kernel_observed_entry *entry = &story->observed.entries[at];
+
+            if (entry->index != 0 && !entry->early)
+                assert_true(monotime_since(entry->seen, now) < KERNEL_RECONCILE_VALID_S * NS_PER_S);
+        }
+    }
+}
+
+static void no_lifetime_ends_while_renewals_are_behind(void **state)
+{
+    struct story story;
+
+    (void)state;
+    begin_crowd(&story, CROWD);
+    run_slowly(&story);
+}
+
+static void no_route_stays_while_renewals_are_behind(void **state)
+{
+    struct story story;
+
+    (void)state;
+    begin_crowd(&story, 0);
+    run_slowly(&story);
+    for (size_t at = 0; at < story.observed.size; at++)
+        assert_false(story.observed.entries[at].early);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +160,8 @@ int main(void)
         cmocka_unit_test(a_route_goes_with_its_want),
         cmocka_unit_test(an_address_that_fails_after_its_route_is_absent),
         cmocka_unit_test(anothers_address_is_never_routed),
+        cmocka_unit_test(no_lifetime_ends_while_renewals_are_behind),
+        cmocka_unit_test(no_route_stays_while_renewals_are_behind),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
