@@ -4,80 +4,85 @@
 
 handover_test.py LAUNCHER WANT [WORD]: as real_test.py, on whose stage it plays; WORD: only the tests with that in their name.
 """
-import http.client, os, pathlib, signal, sys, threading, time
+import http.client, os, pathlib, signal, socket, sys, time
 
 import real_test as real
 from real_test import check, is_alive, wait_for
 
-# A program that closes its listener at TERM, as docker-registry does, and never ends.
-STAYS = ("import signal,socket,time; s = socket.create_server(('127.0.0.1', {port})); "
-         "signal.signal(signal.SIGTERM, lambda *_: s.close()); "
-         "exec('while True:\\n  time.sleep(1)')")
-# One that keeps its port to the end, half a second after TERM.
-KEEPS = ("import os,signal,socket,threading,time; s = socket.create_server(('127.0.0.1', {port})); "
-         "signal.signal(signal.SIGTERM, lambda *_: threading.Timer(0.5, os._exit, (0,)).start()); "
-         "exec('while True:\\n  time.sleep(1)')")
-# One that keeps the port of its debug server alone.
-DEBUGS = ("import os,signal,socket,threading,time; s = socket.create_server(('127.0.0.1', {port})); "
-          "d = socket.create_server(('127.0.0.1', {debug})); "
-          "signal.signal(signal.SIGTERM, lambda *_: (s.close(), threading.Timer(0.5, os._exit, (0,)).start())); "
-          "exec('while True:\\n  time.sleep(1)')")
+LONG_MS = 120_000  # a drain that no test waits for
+# A program that listens at the ports of its arguments. At TERM it closes so many of them, and it ends at USR1.
+LISTENS = ("import os,signal,socket,sys,time; closed, *ports = map(int, sys.argv[1:]); "
+           "signal.signal(signal.SIGUSR1, lambda *_: os._exit(0)); "
+           "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]); "
+           "listeners = [socket.create_server(('127.0.0.1', port)) for port in ports]; "
+           "signal.sigwait([signal.SIGTERM]); [one.close() for one in listeners[:closed]]; time.sleep(1000)")
 
 
 class Upload:
-    """A PATCH that sends its bytes slowly."""
+    """A PATCH that the registry has begun to read."""
 
-    def __init__(self, seconds):
-        self.seconds, self.status = seconds, None
-        connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=30)
-        connection.request("POST", "/v2/x/blobs/uploads/")
-        begun = connection.getresponse()
+    BODY = b"x" * 20480
+
+    def __init__(self):
+        self.connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=real.PATIENCE_S)
+        self.connection.request("POST", "/v2/x/blobs/uploads/")
+        begun = self.connection.getresponse()
         begun.read()
-        self.location = begun.getheader("Location").split(str(real.PORT), 1)[1]
-        self.connection = connection
-        self.sending = threading.Event()
-        self.thread = threading.Thread(target=self._run)
-        self.thread.start()
-        self.sending.wait()
+        self.connection.putrequest("PATCH", begun.getheader("Location").split(str(real.PORT), 1)[1])
+        self.connection.putheader("Content-Type", "application/octet-stream")
+        self.connection.putheader("Content-Length", str(len(self.BODY)))
+        # Until it has read the request, the connection is idle for the registry, and TERM closes it.
+        self.connection.putheader("Expect", "100-continue")
+        self.connection.endheaders()
+        check("an upload has begun", self.connection.sock.recv(64, socket.MSG_PEEK).startswith(b"HTTP/1.1 100"))
 
-    def _run(self):
+    def finish(self):
+        """The status of the answer, or the error in its place."""
         try:
-            self.connection.putrequest("PATCH", self.location)
-            self.connection.putheader("Content-Type", "application/octet-stream")
-            self.connection.putheader("Content-Length", str(20 * 1024))
-            self.connection.endheaders()
-            for at in range(20):
-                self.connection.send(b"x" * 1024)
-                self.sending.set()
-                time.sleep(self.seconds / 20)
-            self.status = self.connection.getresponse().status
+            self.connection.send(self.BODY)
+            return self.connection.getresponse().status
         except (OSError, http.client.HTTPException) as failed:
-            self.status = failed
-        self.sending.set()
+            return failed
+        finally:
+            self.connection.close()
 
 
-def drained(stage, seconds):
-    return (f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: {stage.folder}/storage}}}}\n"
-            f"http: {{addr: '127.0.0.1:{real.PORT}', draintimeout: {seconds}s}}\n")
+def start_registry(stage, want, own_drain_s, **other):
+    """Its goal and its pid, once it serves."""
+    stage.policy()
+    stage.write_config(f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: {stage.folder}/storage}}}}\n"
+                       f"http: {{addr: '127.0.0.1:{real.PORT}', draintimeout: {own_drain_s}s}}\n")
+    goal = stage.goal(handover=1, drain_ms=LONG_MS, **other)
+    want.send(goal)
+    pid = int(want.state("it runs", state="running")["pid"])
+    wait_for("it serves", real.is_there)
+    return goal, pid
 
 
-def settle(want):
-    want.send()
-    wait_for("all is stopped", lambda: not real.is_there())
-    wait_for("and forgotten", lambda: not list((real.RUNTIME / "launcher").glob("*.state")))
-    time.sleep(1.2)  # the launcher forgets it with its next tick
-    want.status.clear()
+def is_listening(port):
+    with socket.socket() as client:
+        return client.connect_ex(("127.0.0.1", port)) == 0
+
+
+def start_program(stage, want, closed, ports, **other):
+    """The same of LISTENS."""
+    stage.policy(f"registry docker-registry {real.PYTHON}")
+    goal = stage.goal(argv="|".join(map(str, (real.PYTHON, "-c", LISTENS, closed, *ports))), handover=1, **other)
+    want.send(goal)
+    pid = int(want.state("it runs", state="running")["pid"])
+    wait_for("it listens", lambda: is_listening(ports[-1]))
+    return goal, pid
+
+
+def stop_program(want, goal):
+    want.send({**goal, "serial": 2, "run": 0, "drain_ms": 100})
+    want.state("a stop", state="stopped")
 
 
 def test_upload(stage, want):
     print("a restart with an upload under way")
-    stage.policy()
-    stage.write_config(drained(stage, 10))
-    goal = stage.goal(handover=1, drain_ms=15000)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
-    wait_for("it serves", real.is_there)
-    upload = Upload(3)
+    goal, old = start_registry(stage, want, 100)
+    upload = Upload()
     begun = time.monotonic()
     want.send({**goal, "serial": 2})
     wait_for("another process", lambda: int(want.status["registry"]["pid"]) not in (0, old))
@@ -85,106 +90,90 @@ def test_upload(stage, want):
     gap = time.monotonic() - begun
     check("while the old one is still there", is_alive(old), f"after {gap * 1000:.0f} ms")
     want.state("both are shown", state="running", draining_pid=old)
-    upload.thread.join()
-    check("the upload on the old one succeeds", upload.status == 202, upload.status)
+    status = upload.finish()
+    check("the upload on the old one succeeds", status == 202, status)
     want.state("then the old one is gone", state="running", draining_pid=0, exits_asked=1, exits_exited=0)
-    settle(want)
 
 
 def test_busy_to_the_end(stage, want):
     print("an upload that takes longer than the registry's own drain")
-    stage.write_config(drained(stage, 1))
-    goal = stage.goal(handover=1, drain_ms=10000, budget=1)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
-    wait_for("it serves", real.is_there)
-    upload = Upload(4)
+    goal, old = start_registry(stage, want, 1, budget=1)
+    upload = Upload()
     want.send({**goal, "serial": 2})
     want.state("the old one drains", draining_pid=old, passing=True)
     now = want.state("it ends with status 1, which is no crash", state="running", draining_pid=0, exits_asked=1, exits_exited=0)
-    check("the next one was not touched", int(now["starts"]) == 2 and real.is_there())
-    want.send({**goal, "serial": 2, "run": 0})
-    want.state("a stop", state="stopped")
-    check("the upload was cut", isinstance(upload.status, OSError) or not upload.thread.join() and upload.status != 202)
-    settle(want)
+    check("the next one was not touched", int(now["starts"]) == 2 and wait_for("it serves", real.is_there))
+    status = upload.finish()
+    check("the upload was cut", isinstance(status, OSError), status)
 
 
 def test_never_ends(stage, want):
     print("one that never ends, and a launcher that is killed meanwhile")
-    stage.policy(f"registry docker-registry {real.PYTHON}")
-    goal = stage.goal(argv=f"{real.PYTHON}|-c|{STAYS.format(port=real.PORT)}", handover=1, drain_ms=8000)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
+    goal, old = start_program(stage, want, 1, [real.PORT], drain_ms=10000)
     begun = time.monotonic()
     want.send({**goal, "serial": 2})
     new = int(want.state("the next one runs", state="running", draining_pid=old)["pid"])
     stage.end(signal.SIGKILL, want)
     stage.start()
     want.state("the next launcher finds both", state="running", pid=new, draining_pid=old)
-    check("before the drain is over", is_alive(old) and time.monotonic() - begun < 8)
+    check("before the drain is over", is_alive(old) and time.monotonic() - begun < 10)
     want.state("it is killed at the end of its time", state="running", pid=new, draining_pid=0, exits_killed=1)
     spent = time.monotonic() - begun
-    check("and not before", spent > 7.9 and not is_alive(old), f"{spent:.1f} s")
-    want.send({**goal, "serial": 2, "run": 0, "drain_ms": 1000})
-    want.state("a stop", state="stopped")
-    settle(want)
+    check("and not before", spent > 9.9 and not is_alive(old), f"{spent:.1f} s")
+    stop_program(want, goal)
 
 
 def test_keeps_its_port(stage, want):
     print("one that keeps its port to its end")
-    stage.policy(f"registry docker-registry {real.PYTHON}")
-    goal = stage.goal(argv=f"{real.PYTHON}|-c|{KEEPS.format(port=real.PORT)}", handover=1)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
+    goal, old = start_program(stage, want, 0, [real.PORT], drain_ms=LONG_MS)
     want.send({**goal, "serial": 2})
-    want.state("the next one waits for the port", state="starting", pid=0, draining_pid=old, passing=True)
+    want.state("the next one waits for the port", state="starting", pid=0, draining_pid=old)
+    os.kill(old, signal.SIGUSR1)
     now = want.state("and has it then", state="running", draining_pid=0)
-    check("no failed attempt was counted", now["exits_port-taken"] == "0" and now["starts"] == "2")
-    settle(want)
+    check("no failed attempt was counted", now["exits_port-taken"] == "0" and now["starts"] == "2", now)
+    stop_program(want, goal)
 
 
 def test_keeps_its_debug_port(stage, want):
     print("one that keeps the port of its debug server to its end")
-    stage.policy(f"registry docker-registry {real.PYTHON}")
-    program, debug = DEBUGS.format(port=real.PORT, debug=real.PORT + 1), f"127.0.0.1:{real.PORT + 1}"
-    goal = stage.goal(argv=f"{real.PYTHON}|-c|{program}", handover=1, debug=debug)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
+    goal, old = start_program(stage, want, 1, [real.PORT, real.PORT + 1], drain_ms=LONG_MS, debug=f"127.0.0.1:{real.PORT + 1}")
     want.send({**goal, "serial": 2})
-    want.state("the next one waits for it", state="starting", pid=0, draining_pid=old, passing=True)
+    wait_for("the port of its clients is free", lambda: not is_listening(real.PORT))
+    time.sleep(0.3)  # for attempts, of which none may start a process
+    want.state("the next one waits for the other", state="starting", pid=0, draining_pid=old, starts=1)
+    os.kill(old, signal.SIGUSR1)
     now = want.state("and has both ports then", state="running", draining_pid=0)
     check("it was started once", now["starts"] == "2" and now["exits_exited"] == "0", now)
-    settle(want)
+    stop_program(want, goal)
 
 
 def test_wanted_again(stage, want):
     print("wanted again while it drains")
-    stage.policy()
-    stage.write_config(drained(stage, 10))
-    goal = stage.goal(handover=1, drain_ms=15000)
-    want.send(goal)
-    old = int(want.state("it runs", state="running")["pid"])
-    wait_for("it serves", real.is_there)
-    upload = Upload(3)
+    goal, old = start_registry(stage, want, 100)
+    upload = Upload()
     want.send({**goal, "run": 0})
     want.state("it stops", state="stopping")
     want.send(goal)
     want.state("the next one does not wait for it", state="running", draining_pid=old)
-    upload.thread.join()
-    check("the upload succeeds", upload.status == 202, upload.status)
-    settle(want)
+    status = upload.finish()
+    check("the upload succeeds", status == 202, status)
 
 
 def run():
+    """Each test has a launcher of its own, whose counters begin at 0."""
     folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
     real.prepare(folder)
     stage = real.Stage(folder)
-    stage.start()
-    want = real.Want()
     for name, test in list(globals().items()):
         if name.startswith("test_") and (len(sys.argv) < 4 or sys.argv[3].startswith("--") or sys.argv[3] in name):
+            stage.start()
+            want = real.Want()
             test(stage, want)
-    stage.end(signal.SIGTERM)
+            want.send()
+            wait_for("all is stopped", lambda: not is_listening(real.PORT))
+            wait_for("and forgotten", lambda: not list((real.RUNTIME / "launcher").glob("*.state")))
+            want.close()
+            check("the launcher ends well", stage.end(signal.SIGTERM) == 0)
 
 
 if __name__ == "__main__":

@@ -46,7 +46,7 @@ def wait_for(claim, condition, seconds=PATIENCE_S):
     raise Failed(f"{claim}: not within {seconds} s")
 
 
-def is_there(port=PORT, timeout=2.0):
+def is_there(port=PORT, timeout=PATIENCE_S):
     try:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
         connection.request("GET", "/v2/")
@@ -121,6 +121,11 @@ class Stage:
             if "--show-log" in sys.argv:
                 print("    |", line.rstrip("\n"), flush=True)
 
+    def is_logging(self):
+        """Whether twenty more requests appear in the log."""
+        lines = len(self.log_lines)
+        return wait_for("requests in the log", lambda: sum("GET /v2/" in line for line in self.log_lines[lines:]) >= 20)
+
     def write_config(self, text=None):
         self.config.write_text(text or f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: "
                                f"{self.folder}/storage}}}}\nhttp: {{addr: '127.0.0.1:{PORT}'}}\n")
@@ -137,7 +142,7 @@ class Stage:
 
     def end(self, number, want=None):
         self.launcher.send_signal(number)
-        status = self.launcher.wait(10)
+        status = self.launcher.wait(PATIENCE_S)
         if want:
             wait_for("the channel is lost", lambda: not want.is_ready)
             want.status.clear()
@@ -167,7 +172,7 @@ def zombies(parent):
 
 def is_alive(pid):
     try:
-        return proc_status(pid, "State")[0] != "Z"
+        return proc_status(pid, "State")[0] not in "ZX"
     except (FileNotFoundError, ProcessLookupError):  # gone before it was opened, or while it was read
         return False
 
@@ -183,7 +188,7 @@ class Requests:
     def _run(self):
         while not self.stopping:
             self.count += 1
-            if not is_there(timeout=PATIENCE_S):
+            if not is_there():
                 self.failed.append(time.monotonic())
             time.sleep(0.02)
 
@@ -199,7 +204,7 @@ def test_start(stage, want):
     want.send(stage.goal())
     running = want.state("it survives its start", state="running", starts=1)
     pid = int(running["pid"])
-    check("it serves", is_there())
+    check("it serves", wait_for("it serves", is_there))
     check("as its own user", proc_status(pid, "Uid") == ["990"] * 4 and proc_status(pid, "Gid") == ["990"] * 4,
           " ".join(proc_status(pid, "Uid")))
     check("with its own groups", proc_status(pid, "Groups") in (["990"], []), proc_status(pid, "Groups"))
@@ -255,18 +260,15 @@ def test_killed(stage, want):
 def test_launcher_killed(stage, want):
     print("the launcher is killed under requests")
     pid = int(want.status["registry"]["pid"])
-    requests, lines = Requests(), len(stage.log_lines)
-    time.sleep(0.5)
+    requests = Requests()
+    wait_for("requests are made", lambda: requests.count > 10)
     stage.end(signal.SIGKILL, want)
-    time.sleep(0.5)
-    orphan_lines = len(stage.log_lines)
-    check("its log goes on without a launcher", orphan_lines > lines, orphan_lines - lines)
+    check("its log goes on without a launcher", stage.is_logging())
     stage.start()
     wait_for("the channel is back", lambda: want.is_ready)
     want.state("adopted", state="running", pid=pid, run=1)
     check("its identity is remembered", len(want.status["registry"]["digest"]) == 64)
-    time.sleep(0.5)
-    check("its log goes on", len(stage.log_lines) > orphan_lines)
+    check("its log goes on", stage.is_logging())
     wait_for("fifty requests are made", lambda: requests.count > 50)
     requests.stop()
     check("no request failed", not requests.failed, f"0 of {requests.count}")
@@ -281,7 +283,7 @@ def test_launcher_killed(stage, want):
     wait_for("both are gone", lambda: not os.path.exists(f"/proc/{again['pid']}"))
     stage.start()
     want.state("a death that nobody saw is mended, too", state="running", starts=1, cause="unknown")
-    check("it serves", is_there())
+    check("it serves", wait_for("it serves", is_there))
 
 
 def test_upgraded(stage, want):
@@ -311,6 +313,7 @@ def test_restart(stage, want):
     want.send(stage.goal(serial=78, run=0))
     want.send(stage.goal(serial=78))
     want.state("a start while it stops comes after the end", state="running", exits_asked=2)
+    wait_for("it serves", is_there)
     want.process.kill()
     want.process.wait()
     time.sleep(0.3)
@@ -413,6 +416,7 @@ def test_drain(stage, want):
     stage.policy(f"registry docker-registry {PYTHON}")
     want.send(stage.program(IGNORES_TERM, drain_ms=400))
     pid = int(want.state("one that ignores TERM runs", state="running")["pid"])
+    wait_for("it has got so far", lambda: int(proc_status(pid, "SigIgn")[0], 16) >> signal.SIGTERM - 1 & 1)
     begun = time.monotonic()
     want.send(stage.program(IGNORES_TERM, drain_ms=400, run=0))
     want.state("it drains", state="stopping", passing=True)
@@ -432,6 +436,7 @@ def test_files(stage, want):
     month = time.time() + 30 * 86400
     want.send(stage.goal(files=secret, certificate=certificate))
     first = want.state("runs", state="running", captured_error="")["digest"]
+    wait_for("it serves", is_there)
     wait_for("the end of its certificate is told",
              lambda: abs(int(want.status["registry"]["certificate_end_s"]) - month) < 600, 13)
     folder = RUNTIME / "bundle/registry" / first
@@ -570,6 +575,7 @@ def test_end(stage, want):
     stage.policy()
     want.send(stage.goal())
     pid = int(want.state("runs", state="running")["pid"])
+    wait_for("it serves", is_there)
     stage.end(signal.SIGUSR2, want)
     check("SIGUSR2 leaves it running", is_alive(pid) and is_there())
     stage.start()
