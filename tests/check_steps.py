@@ -75,6 +75,13 @@ def said_by(name, output):
     return found[1] if found else ""
 
 
+def complaints(said):
+    """The first lines in which a test says that something is wrong, or else its last ones."""
+    lines = [line.strip()[:400] for line in said.strip().splitlines()]
+    found = [line for line in lines if re.search(r"^FAIL|^\[ +(ERROR|LINE) +\]|Sanitizer|runtime error|^\w*Error\b", line)]
+    return last("\n".join(found[:4] or lines[-4:]))
+
+
 def unit_tests(summary, folder, label, *selection, jobs=JOBS):
     with summary.timed(f"ctest {label}"):
         status, output = run(["ctest", "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
@@ -88,8 +95,8 @@ def unit_tests(summary, folder, label, *selection, jobs=JOBS):
         elif "Skipped" in result or "Disabled" in result:
             summary.skip(f"{label} {name}", result.strip("* "))
         else:
-            summary.fail(f"{label} {name}", result.strip("* "))
             summary.say(last(said_by(name, output), 80))
+            summary.fail(f"{label} {name}", result.strip("* ") + complaints(said_by(name, output)))
     if (status or not found) and len(summary.failures) == failed_before:
         summary.say(last(output, 60))
     if not found:
