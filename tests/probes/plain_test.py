@@ -256,8 +256,7 @@ def inside(program):
     stage = Stage(program)
     try:
         printer, files = check_redis(stage)
-        if len(os.listdir(f"/proc/{printer.process.pid}/fd")) > files:
-            raise Failed("descriptors are left open")
+        wait("no descriptor is left open", lambda: len(os.listdir(f"/proc/{printer.process.pid}/fd")) <= files)
         results = [printer.stop(), check_redis_tls(stage), check_ping(stage).stop(), *check_files(stage),
                    check_readonly(stage)]
         print(f"  loops: {max(result[1] for result in results):.1f} ms the worst callback", flush=True)

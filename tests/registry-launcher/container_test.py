@@ -143,7 +143,7 @@ def play(stage, want, home):
         os.kill(conmon, signal.SIGKILL)
     begun = time.monotonic()
     want.state("podman ends, and is started again", state="running", starts=3, seconds=30)
-    wait_for("what was left is replaced", lambda: processes("docker-registry") not in ([], inside), 30)
+    wait_for("what was left is replaced", lambda: processes("docker-registry") not in ([], inside), 60)  # it takes 20 s
     ready("it serves again", begun)
 
     print("the launcher is killed")

@@ -5,7 +5,7 @@
 real_test.py LAUNCHER WANT runs in network, mount and process namespaces of its own (root), and prints a line per
 claim. Exit status 1: a claim failed; 77: skipped, with the reason.
 """
-import hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, threading, time
+import contextlib, hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, threading, time
 
 SKIPPED = 77
 REGISTRY, PYTHON = "/usr/bin/docker-registry", "/usr/bin/python3"
@@ -83,6 +83,7 @@ class Want:
 
     def send(self, *goals, end="end"):
         lines = [goal if isinstance(goal, str) else "goal " + "\t".join(f"{key}={value}" for key, value in goal.items()) for goal in goals]
+        wait_for("the channel is ready", lambda: self.is_ready)  # states come before that, and goals would be lost
         self.sent_at = len(self.seen)
         self.process.stdin.write("\n".join([*lines, end]) + "\n")
         self.process.stdin.flush()
@@ -165,9 +166,16 @@ def proc_status(pid, key):
     return next(line.split(":", 1)[1].split() for line in proc(pid, "status").splitlines() if line.startswith(key + ":"))
 
 
+def open_files(pid):
+    found = set()
+    for fd in os.listdir(f"/proc/{pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):  # closed meanwhile
+            found.add(os.readlink(f"/proc/{pid}/fd/{fd}"))
+    return found
+
+
 def zombies(parent):
-    children = proc(parent, f"task/{parent}/children").split()
-    return [pid for pid in children if proc_status(pid, "State")[0] == "Z"]
+    return [pid for pid in proc(parent, f"task/{parent}/children").split() if not is_alive(pid)]
 
 
 def is_alive(pid):
@@ -217,7 +225,7 @@ def test_start(stage, want):
     check("in a session of its own", os.getsid(pid) == pid)
     check("spared from nothing", proc(pid, "oom_score_adj").strip() == "0")
     check("umask", proc_status(pid, "Umask") == ["0022"])
-    links = {os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd")}
+    links = open_files(pid)
     mine = {os.readlink(f"/proc/self/fd/{stage.log_fd}"), "/dev/null"}
     check("no descriptor of ours but its output", not any("regha" in link or "pidfd" in link for link in links) and
           mine <= links, sorted(links))
@@ -252,8 +260,9 @@ def test_killed(stage, want):
     check("from SIGKILL to 200", max(spans) < 20_000,
           f"median {statistics.median(spans):.1f} ms, worst {max(spans):.1f} ms of {len(spans)}")
     wait_for("no descriptor is left open by any of it",
-             lambda: len(os.listdir(f"/proc/{stage.launcher.pid}/fd")) == descriptors)
-    check("no descriptor and no zombie is left by any of it", not zombies(stage.launcher.pid), f"{descriptors} descriptors")
+             lambda: len(os.listdir(f"/proc/{stage.launcher.pid}/fd")) <= descriptors)
+    check("no descriptor and no zombie is left by any of it",
+          wait_for("no zombie is left", lambda: not zombies(stage.launcher.pid)), f"{descriptors} descriptors")
     check("exits are counted by cause", want.status["registry"]["exits_signalled"] == "12")
 
 

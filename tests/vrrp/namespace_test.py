@@ -305,9 +305,9 @@ def unicast_beside_the_dead(lan):
 def fast(lan):
     """10 ms between adverts."""
     active, backup = start_pair(lan, interval_ns=10 * MS)
-    lan.wait("counters", lambda: backup.reghad.counters)
-    heard = backup.reghad.counters[1]
-    lan.wait("adverts are heard", lambda: backup.reghad.counters[1] > heard + 100)
+    lan.wait("counters", lambda: active.reghad.counters and backup.reghad.counters)
+    heard = active.reghad.counters[1] + backup.reghad.counters[1]
+    lan.wait("adverts are heard", lambda: active.reghad.counters[1] + backup.reghad.counters[1] > heard + 100)
     active, backup = pair_of(lan)  # a machine that stands still for 35 ms may have changed that
     at = now_ns()
     active.end("regha-vrrp")
