@@ -57,10 +57,12 @@ class Summary:
         self.skips += other.skips
         self.spans += other.spans
 
-    def finish(self) -> int:
+    def finish(self, stall_s: float) -> int:
         minutes, seconds = divmod(int(time.monotonic() - self.begun), 60)
         print(f"\n== summary, {minutes} min {seconds} s", flush=True)
         print("longest: " + ", ".join(f"{name} {span:.0f} s" for span, name in sorted(self.spans)[:-LONGEST - 1:-1]))
+        if stall_s:
+            print(f"this machine stalled for up to {stall_s:.2f} s")
         for name, reason in self.skips:
             print(f"skipped {name}: {reason}")
         for name, text in self.failures:

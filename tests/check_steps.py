@@ -14,6 +14,7 @@ import sys
 import time
 
 from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, run, side_by_side
+from vrrp.stalls import Stalls
 
 PYTHON = "/usr/bin/python3"
 JOBS = str(os.cpu_count() or 2)
@@ -78,7 +79,7 @@ def said_by(name, output):
 def complaints(said):
     """The first lines in which a test says that something is wrong, or else its last ones."""
     lines = [line.strip()[:400] for line in said.strip().splitlines()]
-    found = [line for line in lines if re.search(r"^FAIL|^\[ +(ERROR|LINE) +\]|Sanitizer|runtime error|^\w*Error\b", line)]
+    found = [line for line in lines if re.search(r"\bFAIL(ED)?\b|^\[ +(ERROR|LINE) +\]|Sanitizer|runtime error|^\w*Error\b", line)]
     return last("\n".join(found[:4] or lines[-4:]))
 
 
@@ -325,7 +326,7 @@ def main():
     parser.add_argument("--only", help="only lab and boot scenarios whose name contains this")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    summary, before = Summary(), snapshot()
+    summary, before, stalls = Summary(), snapshot(), Stalls()
     try:
         steps(summary, options)
         nothing_left(summary, before)
@@ -335,7 +336,9 @@ def main():
         for process in list(RUNNING):
             end(process)
         end_started()
-    sys.exit(summary.finish())
+    stall_s = stalls.longest()
+    stalls.close()
+    sys.exit(summary.finish(stall_s))
 
 
 main()

@@ -6,8 +6,12 @@ A case is a function of a Lan, named by what it shows; it raises if that is not 
 import os, pathlib, shutil, signal, socket, subprocess, sys, time
 
 from lan import MS, Lan, die_with_parent
+from stalls import Stalls
 
 PROBER = pathlib.Path(__file__).parent / "prober.py"
+# Adverts come each 100 ms, and an Active gives up 300 ms after its last one. After such a stall the address may move.
+STALL_S = 0.18
+TRIES = 3
 
 
 def say(what, since_ns, until_ns):
@@ -120,14 +124,18 @@ class Prober:
         return self.seen()
 
 
-def run_one(lan, case):
-    """Whether it passed."""
+def run_one(lan, case, stalls, tries=TRIES):
+    """Whether it passed. It is run again only if it failed on a machine that stalled, and no sanitizer complains."""
     begun = time.monotonic()
     lan.reset()
+    stalls.longest()
     try:
         case(lan)
         lan.check_logs()
     except Exception as error:  # the next cases are worth running
+        if tries > 1 and (stall_s := stalls.longest()) >= STALL_S and not lan.complaining_logs():
+            print(f"{case.__name__}: once more, for the machine stalled for {stall_s:.2f} s: {error!r}", flush=True)
+            return run_one(lan, case, stalls, tries - 1)
         print(f"{case.__name__}: FAILED: {error!r}\n{lan.describe()}\n{lan.logs()}", flush=True)
         return False
     print(f"{case.__name__}: passed in {time.monotonic() - begun:.1f} s", flush=True)
@@ -154,11 +162,12 @@ def main(nodes, cases, only_named=(), prepare=lambda lan: None):
         print("skipped: needs root to make namespaces")
         return 77
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    lan = Lan(programs, nodes)
+    lan, stalls = Lan(programs, nodes), Stalls()
     try:
         prepare(lan)
-        failed = [case.__name__ for case in chosen(cases, only_named, names) if not run_one(lan, case)]
+        failed = [case.__name__ for case in chosen(cases, only_named, names) if not run_one(lan, case, stalls)]
     finally:
         lan.close()
+        stalls.close()
     print(f"FAILED: {' '.join(failed)}" if failed else "all passed")
     return 1 if failed else 0

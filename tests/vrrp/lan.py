@@ -337,11 +337,13 @@ class Lan:
         for log in self.folder.glob("*.log"):
             log.unlink()
 
+    def complaining_logs(self):
+        """Those in which a sanitizer has something to say."""
+        return [path.name for path in self.folder.glob("*.log")
+                if any(word in path.read_text(errors="replace") for word in ("Sanitizer", "runtime error"))]
+
     def check_logs(self):
-        """What a sanitizer has to say."""
-        for path in self.folder.glob("*.log"):
-            words = path.read_text(errors="replace")
-            assert "Sanitizer" not in words and "runtime error" not in words, path.name
+        assert not self.complaining_logs(), self.complaining_logs()
 
     def logs(self):
         return "\n".join(f"--- {path.name}\n{path.read_text(errors='replace')[-6000:]}"
