@@ -125,16 +125,18 @@ def test_registry(stage, want):
 
 def test_order(stage, want):
     print("a slow hook: one at a time, the newest wins")
-    slow = script(stage, "slow.sh", "#!/bin/sh\necho begin $3 >> /tmp/noted; sleep 0.7; echo end $3 >> /tmp/noted\n")
+    slow = script(stage, "slow.sh", "#!/bin/sh\necho begin $3 >> /tmp/noted\n"
+                  "until [ -e /tmp/go-on ]; do sleep 0.02; done; echo end $3 >> /tmp/noted\n")
     second = script(stage, "second.sh", "#!/bin/sh\necho second $3 >> /tmp/noted\n")
     stage.policy(f"@hook nobody {slow}\n@hook nobody {second}")
-    want.send(hook([slow, second], BACKUP, 1, name="slow"))
+    want.send(hook([slow, second], BACKUP, 1, name="slow", timeout_ms=60000))
     wait_for("it runs", lambda: notes() == ["begin BACKUP"])
     for since, state in enumerate((MASTER, FAULT, BACKUP, MASTER), start=2):
-        want.send(hook([slow, second], state, since, name="slow"))
+        want.send(hook([slow, second], state, since, name="slow", timeout_ms=60000))
+    wait_for("what is left out is counted", lambda: want.hooks.get("slow", {}).get("coalesced") == "3")
+    pathlib.Path("/tmp/go-on").touch()
     wait_for("all is told", lambda: "second MASTER" in notes())
     check("in order", notes() == ["begin BACKUP", "end BACKUP", "begin MASTER", "end MASTER", "second MASTER"], notes())
-    wait_for("what was left out is counted", lambda: want.hooks["slow"]["coalesced"] == "3")
     finish(want)
 
 

@@ -29,6 +29,10 @@ def other(stage, **more):
                       listen=f"127.0.0.1:{OTHER_PORT}", **more)
 
 
+def purges(stage):
+    return sum("Starting upload purge" in line for line in stage.log_lines)
+
+
 def test_several(stage, want):
     print("two registries on one node")
     user = "docker-registry"
@@ -36,9 +40,10 @@ def test_several(stage, want):
     want.send(stage.goal(), other(stage))
     first = int(want.state("the first one runs", state="running")["pid"])
     second = int(want.state("and the second one", name="other", state="running")["pid"])
-    check("both serve", real.is_there() and real.is_there(OTHER_PORT))
+    check("both serve", wait_for("both serve", lambda: real.is_there() and real.is_there(OTHER_PORT)))
     os.kill(first, signal.SIGKILL)
     want.state("one is killed and is there again", state="running", starts=2)
+    wait_for("it serves", real.is_there)
     check("the other one did not notice", int(want.status["other"]["pid"]) == second and real.is_there(OTHER_PORT))
     stage.end(signal.SIGKILL, want)
     stage.start()
@@ -138,15 +143,17 @@ def test_variants(stage, want):
         digests = set()
         for readonly, no_purging in ((0, 0), (1, 0), (0, 1), (1, 1)):
             serial += 1
-            before = sum("Starting upload purge" in line for line in stage.log_lines)
+            before = purges(stage)
             want.send(stage.goal(name="variant", serial=serial, readonly=readonly, no_purging=no_purging))
             want.state(f"{words}: readonly {readonly}, no_purging {no_purging}", name="variant", state="running",
                        readonly=readonly, no_purging=no_purging, starts=serial - 1)
             wait_for("it serves", real.is_there)
             check("an upload may begin" if not readonly else "an upload is refused at its first request",
                   request("POST", "/v2/x/blobs/uploads/") == (405 if readonly else 202))
-            after = sum("Starting upload purge" in line for line in stage.log_lines)
-            check("it purges uploads" if not no_purging else "it purges nothing", (after > before) == (not no_purging))
+            if no_purging:
+                check("it purges nothing", purges(stage) == before)
+            else:
+                check("it purges uploads", wait_for("its line in the log", lambda: purges(stage) > before))
             digests.add(wait_for("the digest is known", lambda: want.status["variant"]["digest"]))
         check("one identity", len(digests) == 1, digests)
     stage.end(signal.SIGKILL, want)

@@ -4,7 +4,7 @@
 
 systemd_test.py BUILD WANT [TEST...] prints a line per claim. Exit status 1: a claim failed; 77: skipped, with the reason.
 """
-import os, pathlib, shutil, signal, statistics, subprocess, sys, threading, time
+import contextlib, os, pathlib, shutil, signal, statistics, subprocess, sys, threading, time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "boot"))
@@ -33,12 +33,12 @@ cd /
 setpriv --reuid=docker-registry --regid=docker-registry --clear-groups env -i {" ".join(PODMAN_ENVIRONMENT)} \\
     podman --cgroup-manager=cgroupfs import /var/tmp/image.tar localhost/registry:lab
 """
-# An upload that takes four seconds; says when it has its address, and its status.
+# An upload that goes on until its input ends; says when it has its address, and its status.
 UPLOAD = f"""set -o pipefail
 at=$(curl -si -X POST http://{Machine.ADDRESS}:{PORT}/v2/x/blobs/uploads/ | sed -n 's/^Location: *//Ip' | tr -d '\\r')
 echo posted
-for part in $(seq 20); do head -c 1024 /dev/zero; sleep 0.2; done |
-    curl -s -o /dev/null -w '%{{http_code}}' -X PATCH -T - -H 'Content-Type: application/octet-stream' "$at"
+while head -c 1024 /dev/zero; read -rt 0.2; [ $? -gt 128 ]; do :; done |
+    curl -s -o /dev/null -w '%{{http_code}}' -X PATCH -T - -H 'Expect: 100-continue' -H 'Content-Type: application/octet-stream' "$at"
 """
 HELD_UP_NS = 250_000_000  # what it would wait for takes longer, a busy machine does not
 
@@ -58,7 +58,7 @@ class Want:
 
     def __init__(self, machine):
         self.process = subprocess.Popen(machine.enter("/root/want"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.status, self.process_state, self.is_ready = {}, {}, False
+        self.status, self.process_state, self.is_ready, self.connections = {}, {}, False, 0
         threading.Thread(target=self._read, daemon=True).start()
         wait_for("the channel", lambda: self.is_ready)
 
@@ -70,8 +70,18 @@ class Want:
                 self.status = values
             elif kind == "process":
                 self.process_state = values
-            elif kind in ("ready", "lost"):
-                self.is_ready = kind == "ready"
+            elif kind == "lost":
+                self.status, self.is_ready = {}, False
+            elif kind == "ready":
+                self.is_ready = True
+                self.connections += 1
+
+    @contextlib.contextmanager
+    def next_launcher(self):
+        """Around what ends a launcher: afterwards the channel to the next one is ready."""
+        before = self.connections
+        yield
+        wait_for("the channel is back", lambda: self.connections > before and self.is_ready)
 
     def send(self, **other):
         goal = {"name": "registry", "config": CONFIG, "argv": f"{REGISTRY}|serve|{CONFIG}", "backend": 0,
@@ -98,6 +108,11 @@ def serves(machine):
 
 def proc_status(machine, pid):
     return dict(line.split(":", 1) for line in machine.run("cat", f"/proc/{pid}/status").splitlines())
+
+
+def kill_launcher(machine, want):
+    with want.next_launcher():
+        machine.run("kill", "-9", machine.pid("regha-launcher"))
 
 
 def test_start(machine, want):
@@ -136,27 +151,21 @@ def test_killed(machine, want):
 
 
 def test_launcher(machine, want):
-    pid, launcher = int(want.status["pid"]), machine.pid("regha-launcher")
-    machine.run("kill", "-9", launcher)
-    wait_for("the channel is lost", lambda: not want.is_ready, 5, 0.002)
-    want.status = {}
-    wait_for("the channel is back", lambda: want.is_ready)
+    pid = int(want.status["pid"])
+    kill_launcher(machine, want)
     want.state("a launcher killed: the registry is adopted", state="running", pid=pid)
     want.send()
-    machine.run("systemctl", "restart", "regha-launcher")
-    wait_for("another launcher", lambda: want.is_ready and want.status.get("starts") == "0")
-    want.state("a launcher restarted: the registry is adopted", state="running", pid=pid)
+    with want.next_launcher():
+        machine.run("systemctl", "restart", "regha-launcher")
+    want.state("a launcher restarted: the registry is adopted", state="running", pid=pid, starts=0)
     want.send()
     machine.run("kill", "-9", pid)
     again = want.state("a later death is reported and mended", state="running", cause="signalled", code=9, starts=1)
     check("as another process", int(again["pid"]) != pid)
     machine.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", "regha-launcher")
     machine.run("kill", "-9", again["pid"])
-    machine.run("kill", "-9", machine.pid("regha-launcher"))
-    wait_for("the channel is lost", lambda: not want.is_ready, 5, 0.002)
     begun = time.monotonic()
-    want.status = {}
-    wait_for("the channel is back", lambda: want.is_ready)
+    kill_launcher(machine, want)
     want.state("a death without a launcher is mended by the next", state="running", starts=1, cause="unknown")
     check("at once", time.monotonic() - begun < 15, f"{time.monotonic() - begun:.2f} s, one of them to survive")
     want.send()
@@ -167,17 +176,18 @@ def test_starting(machine, want):
     want.send(run=0)
     want.state("stopped", state="stopped")
     slow = f"/etc/systemd/system/{UNIT}.d/slow.conf"
-    machine.write(slow, "[Service]\nExecStartPre=/bin/sleep 1\n")
+    machine.write(slow, f"[Service]\nExecStartPre=/bin/sh -c 'while test -e {HOLD}-unit; do sleep 0.05; done'\n")
     machine.write(HOLD, "")
+    machine.write(f"{HOLD}-unit", "")
     machine.run("systemctl", "daemon-reload")
     want.send()
     wait_for("its unit starts", lambda: machine.show(UNIT, "ActiveState") == "activating")
-    machine.run("kill", "-9", machine.pid("regha-launcher"))
-    wait_for("it serves", lambda: serves(machine))
-    want.status = {}
-    machine.run("rm", HOLD, slow)
-    machine.run("systemctl", "daemon-reload")
-    wait_for("the channel is back", lambda: want.is_ready)
+    with want.next_launcher():
+        machine.run("kill", "-9", machine.pid("regha-launcher"))
+        machine.run("rm", f"{HOLD}-unit")
+        wait_for("it serves", lambda: serves(machine))
+        machine.run("rm", HOLD, slow)
+        machine.run("systemctl", "daemon-reload")
     want.state("a launcher killed while it starts: it is adopted", state="running", pid=machine.pid(UNIT))
     want.send()
 
@@ -266,18 +276,17 @@ def test_hand_over(machine, want):
         old = int(want.state("it runs", state="running", backend=2, draining_pid=0)["pid"])
         check("in its unit", machine.pid(mine) == old, mine)
         wait_for("it serves", lambda: serves(machine))
-        upload = subprocess.Popen(["ip", "netns", "exec", machine.client, "bash", "-c", UPLOAD], stdout=subprocess.PIPE, text=True)
+        upload = subprocess.Popen(["ip", "netns", "exec", machine.client, "bash", "-c", UPLOAD], stdin=subprocess.PIPE,
+                                  stdout=subprocess.PIPE, text=True)
         check("it has its address", upload.stdout.readline() == "posted\n")
-        wait_for("its bytes", lambda: "bytes_received" in machine.run("ss", "-Htni", "state", "established", f"sport = :{PORT}"))
+        wait_for("its request is read", lambda: "bytes_sent" in machine.run("ss", "-Htni", "state", "established", f"sport = :{PORT}"))
         want.send(**goal, serial=serial + 1)
         new = int(want.state("the next one serves while it drains", state="running", draining_pid=old)["pid"])
         check("in the other unit", machine.pid(other) == new, other)
-        check("it answers", serves(machine) and upload.poll() is None)
+        wait_for("it answers", lambda: serves(machine))
+        check("while the upload goes on", upload.poll() is None)
         if mine == UNIT:
-            machine.run("kill", "-9", machine.pid("regha-launcher"))
-            wait_for("the channel is lost", lambda: not want.is_ready, 5, 0.002)
-            want.status = {}
-            wait_for("the channel is back", lambda: want.is_ready)
+            kill_launcher(machine, want)
             want.state("the next launcher finds both", state="running", pid=new, draining_pid=old)
             want.send(**goal, serial=serial + 1)
         check("the upload succeeds", upload.communicate()[0] == "202", upload.returncode)
@@ -299,10 +308,7 @@ def test_exec(machine, want):
     cgroup = machine.run("cat", f"/proc/{status['pid']}/cgroup")
     check("in a cgroup below the launcher's", "regha-launcher.service/regha-registry-registry" in cgroup)
     wait_for("its lines in the journal", lambda: machine.journal("-t", "regha-registry-registry", f"_PID={status['pid']}"))
-    machine.run("kill", "-9", machine.pid("regha-launcher"))
-    wait_for("the channel is lost", lambda: not want.is_ready, 5, 0.002)
-    want.status = {}
-    wait_for("the channel is back", lambda: want.is_ready)
+    kill_launcher(machine, want)
     want.state("a launcher killed: it is adopted", state="running", pid=status["pid"])
     want.send(backend=1)
 
@@ -344,8 +350,8 @@ def test_permission(machine, want):
     want.send(run=0)
     want.state("stopped", state="stopped")
     machine.run("systemctl", "mask", "--runtime", "--now", "polkit")
-    machine.run("systemctl", "restart", "regha-launcher")
-    wait_for("the channel is back", lambda: want.is_ready)
+    with want.next_launcher():
+        machine.run("systemctl", "restart", "regha-launcher")
     want.send(run=0)
     want.state("without polkitd it says what a start would meet", state="stopped", cause="refused", text="polkitd is missing")
     machine.run("systemctl", "unmask", "--runtime", "polkit")
@@ -357,11 +363,11 @@ def test_permission(machine, want):
 
 def test_stop(machine, want):
     pid = int(want.status["pid"])
-    machine.run("systemctl", "stop", "regha-launcher")
-    check("a stop of the launcher stops it first", machine.status("kill", "-0", pid) != 0)
-    check("and leaves no record", machine.run("ls", "/run/regha/launcher").split() == [])
-    machine.run("systemctl", "start", "regha-launcher")
-    wait_for("the channel is back", lambda: want.is_ready)
+    with want.next_launcher():
+        machine.run("systemctl", "stop", "regha-launcher")
+        check("a stop of the launcher stops it first", machine.status("kill", "-0", pid) != 0)
+        check("and leaves no record", machine.run("ls", "/run/regha/launcher").split() == [])
+        machine.run("systemctl", "start", "regha-launcher")
     want.send()
     pid = int(want.state("as a unit again", state="running", backend=2)["pid"])
     machine.run("systemctl", "stop", "regha-launcher")

@@ -201,7 +201,7 @@ def a_deaf_program_is_killed_when_asked_twice(stage):
 
 def orphans_are_reaped_and_do_not_outlive_the_stop(stage):
     stage.wait_started()
-    wait_for("its child", lambda: (stage.folder / "orphan.pid").exists())
+    wait_for("its child", lambda: (stage.folder / "orphan.pid").exists() and (stage.folder / "orphan.pid").read_text())
     orphan = int((stage.folder / "orphan.pid").read_text())
     os.kill(stage.pid("regha-launcher"), signal.SIGKILL)
     wait_for("restarted", lambda: stage.starts("regha-launcher") == 2)
@@ -217,6 +217,8 @@ def a_killed_one_leaves_nothing_to_the_next(stage):
     second = subprocess.run([stage.regha_init, "--libexec", stage.folder, "-c", stage.config],
                             stderr=subprocess.PIPE, text=True, timeout=60)
     assert second.returncode == 1 and "another regha-init runs" in second.stderr, second.stderr
+    noted = pathlib.Path("/run/regha/init.pids")
+    wait_for("its pid is noted", lambda: noted.exists() and str(old) in noted.read_text().split())
     stage.process.kill()
     stage.process.wait()
     assert pathlib.Path(f"/proc/{old}").exists()

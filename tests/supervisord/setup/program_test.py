@@ -77,7 +77,7 @@ class Stage:
                                          environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,
                                                       "HOME": "/tmp"})
         wait_for("MinIO", lambda: self.machine.run(
-            "curl", "-sf", "http://127.0.0.1:9000/minio/health/live", check=False).returncode == 0, 60, every=0.2)
+            "curl", "-sf", "http://127.0.0.1:9000/minio/health/cluster", check=False).returncode == 0, 60, every=0.2)
 
     def setup(self, *words, **environment):
         environment = {**node.SANITIZER, "PATH": f"{self.folder}/sbin:{PATH}", **environment}

@@ -200,7 +200,7 @@ def test_ipv6():
     net, client = start()
     server = in_peer(lambda: listen("fd00:9::2", 9002, socket.AF_INET6))
     there = connect(9002, "fd00:9::2")
-    client.want(breaker_goal(("fd00:9::2", 9002, True)))
+    keep = Kept(client, breaker_goal(("fd00:9::2", 9002, True)))
     check("IPv6: established is reset", end_of(there) in (errno.ECONNABORTED, errno.ECONNRESET))
     try:
         connect(9002, "fd00:9::2")
@@ -208,6 +208,7 @@ def test_ipv6():
     except OSError as failed:
         code = failed.errno
     check("IPv6: new is refused", code == errno.ECONNREFUSED, code)
+    keep.end()
     for one in (there, server):
         one.close()
     stop(net, client)
@@ -361,11 +362,9 @@ def test_ends_by_itself():
             ("regha-net stands still", lambda: net.kill(signal.SIGSTOP), lambda: net.kill(signal.SIGCONT)),
             ("reghad says nothing more", lambda: None, lambda: None),
             ("regha-net is killed", lambda: net.kill(signal.SIGKILL), lambda: None)):
-        client.want(OPEN)
-        check(f"{what}: cut before", client.until(lambda: seen(client).get("open")) and attempt()[0] != 0)
         at = time.monotonic()
         client.want(OPEN)
-        client.until(lambda: False, 0.05)
+        check(f"{what}: cut before", client.until(lambda: seen(client).get("open")) and attempt()[0] != 0)
         silence()
         over = wait_for(lambda: attempt()[0] == 0)
         took = time.monotonic() - at

@@ -92,7 +92,11 @@ def test_destroy():
         except OSError as failed:
             return failed.errno == errno.ECONNRESET
 
-    server = in_peer(lambda: socket.create_server((PEER, PORT)))
+    def while_cut(condition):
+        """A cut lasts less than a second after its goal."""
+        return wait_for(lambda: reghad.want(breaker_goal((PEER, PORT, True))) or condition(), 5) is not None
+
+    server = in_peer(lambda: socket.create_server((PEER, PORT), backlog=4096))
     net = start("destroy")
     client, reghad = Client(), Client(user=stage.USERS["regha"])
     client.want(goal("registry", [VIP]))
@@ -102,10 +106,8 @@ def test_destroy():
         check("the circuit breaker works", reghad.until(lambda: reghad.breaker["supported"]), reghad.breaker)
         while not (there := connect()):  # what was cut before is so for another moment
             pass
-        reghad.want(breaker_goal((PEER, PORT, True)))
-        check("a new connection is refused", wait_for(lambda: connect() is None, 1) is not None)
-        reghad.want(breaker_goal((PEER, PORT, True)))
-        check("one that was there is reset when it is used", is_reset())
+        check("a new connection is refused", while_cut(lambda: connect() is None))
+        check("one that was there is reset when it is used", while_cut(is_reset))
         there.close()
     check("said once", list(complaints().values()) == [1], complaints())
     server.close()
