@@ -236,8 +236,9 @@ class Machine:
             raise MachineError("systemd-nspawn ended: " + self.console()[-500:])
         path = pathlib.Path(f"/proc/{self.nspawn.pid}/task/{self.nspawn.pid}/children")
         for pid in path.read_text().split():
-            if pathlib.Path(f"/proc/{pid}/comm").read_text().strip() == "systemd":
-                return int(pid)
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # another child lives for a moment
+                if pathlib.Path(f"/proc/{pid}/comm").read_text().strip() == "systemd":
+                    return int(pid)
         return None
 
     # -- taking away ---------------------------------------------------------------------------

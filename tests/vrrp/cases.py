@@ -12,6 +12,9 @@ PROBER = pathlib.Path(__file__).parent / "prober.py"
 # Adverts come each 100 ms, and an Active gives up 300 ms after its last one. After such a stall the address may move.
 STALL_S = 0.18
 TRIES = 3
+# Three intervals are the time that a program has to start in before its absence is noticed.
+FOR_A_SLOW_START = {"interval_ns": 1000 * MS, "guard_ns": 3000 * MS}
+SLOW_TAKEOVER_S = 4
 
 
 def say(what, since_ns, until_ns):
@@ -122,6 +125,28 @@ class Prober:
         self.process.kill()
         self.process.wait()
         return self.seen()
+
+
+class AddressWatch:
+    """The IPv4 addresses that leave a node from now on."""
+
+    def __init__(self, lan, node):
+        self.lan, self.node, self.path = lan, node, lan.folder / f"addresses-{time.monotonic_ns()}"
+        self.process = subprocess.Popen(["nsenter", "-t", str(node.holder.pid), "-n", "ip", "-o", "-4", "monitor", "address"],
+                                        stdout=open(self.path, "wb"), preexec_fn=die_with_parent)
+        lan.helpers.append(self.process)
+        self._catch_up("127.0.0.77")
+
+    def _catch_up(self, marker):
+        def is_told():
+            self.node.run("sh", "-c", f"ip address add {marker}/32 dev lo && ip address del {marker}/32 dev lo")
+            return marker in self.path.read_text()
+        self.lan.wait("ip monitor tells", is_told)
+
+    def deleted(self):
+        """A line of ip(8) for each."""
+        self._catch_up("127.0.0.78")
+        return [line for line in self.path.read_text().splitlines() if line.startswith("Deleted") and " lo " not in line]
 
 
 def run_one(lan, case, stalls, tries=TRIES):

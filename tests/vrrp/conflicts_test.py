@@ -5,6 +5,7 @@
 conflicts_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Exit status 77: nothing
 could be tried here.
 """
+import select
 import sys
 
 import cases
@@ -17,6 +18,7 @@ LISTEN = """
 import socket
 heard = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(0x0806))
 heard.bind(("eth0", 0x0806))
+print("ready", flush=True)
 while True:
     data = heard.recv(64)
     print(data[8:14].hex(":"), socket.inet_ntoa(data[14:18]), socket.inet_ntoa(data[24:28]), flush=True)
@@ -35,6 +37,13 @@ def claim(node, mac, address):
     node.run(sys.executable, "-c", CLAIM, mac, address)
 
 
+def listen(lan, node):
+    ear = node.spawn(sys.executable, "-c", LISTEN)
+    lan.helpers.append(ear)
+    lan.wait("the listener is ready", lambda: select.select([ear.stdout], [], [], 0)[0])
+    return ear
+
+
 def rival_of(node, address):
     return node.reghad.rivals.get(address, {})
 
@@ -43,7 +52,7 @@ def met(lan):
     """A host that has the address, and says so only when it is asked."""
     active, backup = start_pair(lan)
     other = lan.nodes[2]
-    ear = other.spawn(sys.executable, "-c", LISTEN)
+    ear = listen(lan, other)
     other.run("ip", "address", "add", f"{lan.vip}/32", "dev", "eth0")
     lan.wait("it is told", lambda: rival_of(active, lan.vip))
     rival = rival_of(active, lan.vip)
@@ -51,7 +60,7 @@ def met(lan):
                      "count": 1}, rival
     lan.wait("again, as long as it stays", lambda: rival_of(active, lan.vip)["count"] > 1)
     ear.kill()
-    heard = [line.split() for line in ear.communicate()[0].splitlines()]
+    heard = [line.split() for line in ear.communicate()[0].splitlines()[1:]]
     probes = [1 for mac, sender, target in heard if (mac, sender, target) == (mac_of(active), "0.0.0.0", lan.vip)]
     announced = [1 for mac, sender, target in heard if mac == mac_of(active) and sender == target == lan.vip]
     # The first announcement of each address is repeated for 5 s; the first conflict is found before that.
@@ -69,11 +78,10 @@ def defended(lan):
     active, _ = start_pair(lan)
     other = lan.nodes[2]
     lan.pump(7)
-    ear = other.spawn(sys.executable, "-c", LISTEN)
-    lan.pump(0.5)
+    ear = listen(lan, other)
     claim(other, FOREIGN, lan.vip)
     lan.wait("it is told", lambda: rival_of(active, lan.vip))
-    lan.pump(1)
+    lan.pump(2)
     ear.kill()
     heard = [line.split() for line in ear.communicate()[0].splitlines()]
     assert heard.count([mac_of(active), lan.vip, lan.vip]) == 1, heard

@@ -105,10 +105,11 @@ class Asking:
 
 
 def kill_net(lan, node):
-    node.end("regha-net")
-    node.start("regha-net")
     said = lan.folder / f"regha-net-{node.number}.log"
-    lan.wait("the guard is in force again", lambda: said.read_text().rpartition("regha-net is ready")[2].count("guard is in force"), 20)
+    node.end("regha-net")
+    before = said.read_text().count("guard is in force")
+    node.start("regha-net")
+    lan.wait("the guard is in force again", lambda: said.read_text().count("guard is in force") > before, 20)
 
 
 def case(lan):

@@ -61,8 +61,7 @@ def reload(lan):
     added = set(range(ROUTERS + 1, ROUTERS + OTHERS + 1))
     lan.pump(0.5)
     before = [{vrid: list(moves) for vrid, moves in node.reghad.moves.items()} for node in (active, backup)]
-    watches = [node.spawn("ip", "-4", "monitor", "address") for node in (active, backup)]
-    lan.pump(0.3)
+    watches = [cases.AddressWatch(lan, node) for node in (active, backup)]
     at = now_ns()
     for node in (active, backup):
         goals = many(added)(node.reghad.goal, node)
@@ -87,13 +86,9 @@ def reload(lan):
         node.reghad.goal, node.reghad.more = good
     lan.pump(1.5)
     assert held() == expected, held() ^ expected
-    told = [watch.communicate()[0] for watch in watches if watch.kill() is None]
+    told = [line for watch in watches for line in watch.deleted()]
     gone = {f"203.0.113.{vrid}" for vrid in removed}
-    assert sum(text.count("Deleted") for text in told) >= OTHERS, told
-    for text in told:
-        for line in text.splitlines():
-            if line.startswith("Deleted"):
-                assert any(f" {one}/" in line for one in gone), line
+    assert len(told) >= OTHERS and all(any(f" {one}/" in line for one in gone) for line in told), told
     for node, former in zip((active, backup), before):
         for (vrid, family), moves in node.reghad.moves.items():
             if vrid not in removed | added:

@@ -111,9 +111,8 @@ class Reghad:
             self.socket.setblocking(True)
             for one in messages:
                 self.socket.send(one)
+            self.socket.send(message(1, struct.pack("<IH?", self.generation, len(messages), False)))
             self.socket.setblocking(False)
-            count = len(messages)
-            self.socket.send(message(1, struct.pack("<IH?", self.generation, count, False)))
 
     def connect(self):
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -328,6 +327,7 @@ class Lan:
         for node in self.nodes:
             node.stop()
             node.plug(True)
+            node.run("sh", "-c", "echo 20 >/proc/sys/net/ipv4/igmp_max_memberships; ip link del spare", check=False)
             for address in node.run("ip", "-o", "address", "show", "dev", "eth0").stdout.split():
                 if address.endswith(("/32", "/128")):
                     node.run("ip", "address", "del", address, "dev", "eth0", check=False)

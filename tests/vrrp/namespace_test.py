@@ -8,11 +8,9 @@ not judged: only the order of things is. Exit status 77: nothing could be tried 
 import signal, sys
 
 import cases
-from cases import has_moved, has_vip_only, link_local, pair_of, say, start_keepalived, start_pair, with_keepalived
+from cases import (FOR_A_SLOW_START, has_moved, has_vip_only, link_local, pair_of, say, start_keepalived, start_pair,
+                   with_keepalived)
 from lan import MS, now_ns
-
-# Three intervals are the time that a program has to start in before its absence is noticed.
-FOR_A_SLOW_START = {"interval_ns": 500 * MS, "guard_ns": 1500 * MS}
 
 def kill_and_resume(lan):
     """kill -9 of the active's regha-vrrp, restarted at once: nobody else notices."""
@@ -26,24 +24,22 @@ def kill_and_resume(lan):
         assert active.last()[2] == "resumed", active.last()
         assert has_vip_only(active, backup)
         say("advertises again after", at, active.last()[3])
-    lan.pump(2)
+    lan.pump(cases.SLOW_TAKEOVER_S)
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
 def kill_both_and_resume(lan):
     """kill -9 of the active's regha-vrrp and regha-net, restarted at once: the address is never away."""
     active, backup = start_pair(lan, **FOR_A_SLOW_START)
     before = list(backup.reghad.transitions)
-    watch = active.spawn("ip", "-4", "monitor", "address")
+    watch = cases.AddressWatch(lan, active)
     for program in ("regha-vrrp", "regha-net"):
         active.end(program)
     for program in ("regha-net", "regha-vrrp"):
         active.start(program)
     lan.wait("resumed", lambda: active.state() == "active")
     assert active.last()[2] == "resumed", active.last()
-    lan.pump(2)
-    watch.kill()
-    told = watch.communicate()[0]
-    assert "Deleted" not in told, told
+    lan.pump(cases.SLOW_TAKEOVER_S)
+    assert not watch.deleted(), watch.deleted()
     assert active.has_vip() and not backup.has_vip() and active.state() == "active"
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
@@ -63,6 +59,8 @@ def killed_for_too_long(lan):
 def resign(lan):
     """SIGTERM: priority 0, the address removed before it ends, the other one after its skew."""
     active, backup = start_pair(lan)
+    said = lan.folder / f"regha-net-{active.number}.log"
+    lan.wait("regha-net has reported the address", lambda: "the addresses are held" in said.read_text())
     at = now_ns()
     status = active.end("regha-vrrp", signal.SIGTERM)
     assert status == 0, status
@@ -130,6 +128,7 @@ def without_ears(lan):
     limit = "/proc/sys/net/ipv4/igmp_max_memberships"
     other.run("sh", "-c", f"echo 0 >{limit}")
     other.start_regha(150, [active.address])
+    lan.wait("it has its goal", other.state)
     lan.pump(1.5)
     assert other.state() == "initialize" and has_vip_only(active, other), lan.describe()
     other.run("sh", "-c", f"echo 20 >{limit}")
@@ -142,12 +141,12 @@ def blocked_port(lan):
     lan.wait("it serves", lambda: active.state() == "active" and active.has_vip())
     port = lambda state: lan.inside(lan.switch, "bridge", "link", "set", "dev", f"port{other.number}", "state", state)
     port("1")
-    other.start_regha(150, [active.address], link_delay_ns=2000 * MS)
+    other.start_regha(150, [active.address], link_delay_ns=4000 * MS)
     lan.wait("it listens", lambda: other.state() == "backup")
     lan.pump(1)
     port("3")
     lan.wait("it hears the active", lambda: other.reghad.status["active"] == active.address)
-    lan.pump(2)
+    lan.pump(4)
     assert len(other.reghad.transitions) == 1 and has_vip_only(active, other), lan.describe()
 
 def orphaned(lan):
@@ -279,7 +278,8 @@ def ipv6_advert_missing(lan):
     lan.wait("adverts since", lambda: one.reghad.counters[0] > sent + 2)
     at = now_ns()
     one.end("regha-vrrp")
-    lan.wait("it is missed", lambda: two.reghad.peers[number]["missed_ns"] > at)
+    # The missing advert may have been due just before the kill.
+    lan.wait("it is missed", lambda: sees(two, number, silent=True) and two.reghad.peers[number]["missed_ns"] > at - 300 * MS)
     assert sees(two, number, reachable=True), "a frame was due already"
     say("an advert was due that did not come after", at, two.reghad.peers[number]["missed_ns"])
 

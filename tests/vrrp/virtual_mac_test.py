@@ -42,16 +42,20 @@ class Capture:
     """What a third host hears of VRRP and ARP, promiscuously: [(source MAC, line)]."""
     def __init__(self, lan, node, expression):
         self.path = lan.folder / f"capture-{time.monotonic_ns()}"
+        self.lan = lan
         self.process = subprocess.Popen(
-            ["nsenter", "-t", str(node.holder.pid), "-n", "tcpdump", "-l", "-n", "-e", "-i", "eth0", expression],
-            stdout=open(self.path, "wb"), stderr=subprocess.DEVNULL, preexec_fn=die_with_parent)
+            ["nsenter", "-t", str(node.holder.pid), "-n", "tcpdump", "-l", "-n", "-e", "--immediate-mode", "-i", "eth0", expression],
+            stdout=open(self.path, "wb"), stderr=subprocess.STDOUT, preexec_fn=die_with_parent)
         lan.helpers.append(self.process)
-        lan.pump(0.3)
+        lan.wait("tcpdump listens", lambda: "listening on" in self.path.read_text())
 
     def stop(self):
+        """When two more adverts are written, and with them all that came before."""
+        adverts = self.path.read_text().count("VRRPv")
+        self.lan.wait("tcpdump writes adverts", lambda: self.path.read_text().count("VRRPv") >= adverts + 2)
         self.process.terminate()
         self.process.wait()
-        return [(line.split()[1], line) for line in self.path.read_text().splitlines() if line[:1].isdigit()]
+        return [(line.split()[1], line) for line in self.path.read_text().splitlines() if line[2:3] == ":"]
 
 
 def failover(lan):
@@ -109,7 +113,7 @@ def stops_clean(lan):
 
 def killed_and_kept(lan):
     """kill -9 of all, at once back: the device stays the same one, and nobody else notices."""
-    active, backup = start_pair(lan, guard_ns=1500 * MS, interval_ns=500 * MS)
+    active, backup = start_pair(lan, **cases.FOR_A_SLOW_START)
     before, number = list(backup.reghad.transitions), active.run("ip", "-o", "link").stdout.split(devices(active)[0])[0][-4:]
     for program in ("regha-vrrp", "regha-net"):
         active.end(program)
@@ -117,7 +121,7 @@ def killed_and_kept(lan):
         active.start(program)
     lan.wait("resumed", lambda: active.state() == "active")
     assert active.last()[2] == "resumed", active.last()
-    lan.pump(2)
+    lan.pump(cases.SLOW_TAKEOVER_S)
     assert active.run("ip", "-o", "link").stdout.split(devices(active)[0])[0][-4:] == number
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
@@ -147,7 +151,7 @@ def switched(lan):
         holder = active if active.state() == "active" else backup
         lan.wait("it answers", lambda: ping(client, lan.vip) and
                  learnt(client, lan.vip) == (MAC if on else mac_of(holder)))
-    assert sysctls(active) == sysctls(backup) == ["0", "0"]
+    lan.wait("the sysctls are as they were", lambda: sysctls(active) == sysctls(backup) == ["0", "0"])
 
 
 def unicast(lan):

@@ -406,8 +406,8 @@ def test_ipv6_announced():
               frame[22:38] == source and frame[38:54] == socket.inet_pton(socket.AF_INET6, "ff02::1"), frame.hex())
         check(f"{one}: Override alone, target link-layer address", frame[58] == 0x20 and
               frame[78:86] == b"\x02\x01" + mac_of("eth0"))
-        check(f"{one}: its solicited-node group is joined", f"ff02::1:ff00:{0x100:x}" in
-              run("ip", "-6", "maddr", "show", "dev", "eth0").stdout)
+        check(f"{one}: its solicited-node group is joined",  # by a work queue of the kernel
+              client.until(lambda: "ff02::1:ff00:100" in run("ip", "-6", "maddr", "show", "dev", "eth0").stdout))
     check("the link-local address of its own is told, not the virtual one",
           client.until(lambda: (client.link["eth0"]["ipv6"] or "").startswith("fe80")) and
           client.link["eth0"]["ipv6"] != local)
@@ -466,7 +466,7 @@ def test_ipv6_unfit():
     check("both are ours", client.settled("wide") and client.settled("twice"))
     check("as /128, and sound", ours(wide) and ours(twice) and not failed() and
           [find(address)["bits"] for address in (wide, twice)] == [128, 128])
-    check("the peer reaches both", stage.answers(wide) and stage.answers(twice))
+    check("the peer reaches both", client.until(lambda: stage.answers(wide) and stage.answers(twice)))
     check("nobody is taken to have removed one", not any(client.status[name]["restored"] for name in ("wide", "twice")))
     stop(net, client)
     run("ip", "-n", "peer", "addr", "del", "fd00:9::2/64", "dev", "eth1")
@@ -479,10 +479,19 @@ def test_defence():
     ear = Ear()
     client.want(goal("registry", [VIP, OTHER], repeat=1))
     check("held", client.settled("registry"))
-    announced = lambda seconds: [socket.inet_ntoa(data[28:32]) 
-                                 for _, data in ear.frames(seconds) if data[28:32] == data[38:42]]
-    client.until(lambda: False, 6)
-    heard = announced(0.1)
+
+    def announced(count):
+        """So many, and all that come in a moment after them."""
+        found = []
+
+        def is_enough(seconds=0.01):
+            found.extend(socket.inet_ntoa(data[28:32]) for _, data in ear.frames(seconds) if data[28:32] == data[38:42])
+            return len(found) >= count
+        client.until(is_enough)
+        is_enough(1)
+        return found
+
+    heard = announced(6)
     check("announced at once, after 1 s and after 5 s", heard == 3 * [VIP, OTHER], heard)
     client.want(goal("registry", [VIP, OTHER], repeat=1, defences=[0, 1]), partial=True)
     heard = announced(1)
@@ -850,11 +859,11 @@ def test_guard_ipv6():
         client.want(goal("six", [local, wide], guard_ns=GUARD_NS, virtual_mac=virtual_mac))
         check("guarded", client.settled("six") and client.until(lambda: client.status["six"]["guarded"]))
         for vip in (wide, f"{local}%eth1"):
-            check(f"{vip}: silent without adverts", falls_silent(vip) and heard("fd00:9::1", 1))
+            check(f"{vip}: silent without adverts", client.until(lambda: stage.answers(vip) == 0) and heard("fd00:9::1", 1))
             run("ip", "-n", "peer", "neigh", "flush", "dev", "eth1")
             check("nor are neighbours told of it", stage.answers(vip) == 0)
             adverts = stage.Adverts(family=10)
-            check("audible with them", wait_for(lambda: stage.answers(vip, 10, 2) >= 9) is not None)
+            check("audible with them", client.until(lambda: stage.answers(vip, 10, 2) >= 9))
             adverts.stop()
         stop(net, client)
 
