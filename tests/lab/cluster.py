@@ -180,4 +180,7 @@ class Cluster(Lab):
         return meter.of_manifest(self, VIP, image, **options)
 
     def meter_address(self, **options):
-        return meter.of_address(self, VIP, **options)
+        """Once it has had an answer."""
+        pings = meter.of_address(self, VIP, **options)
+        pings.wait_good(0, 20)
+        return pings

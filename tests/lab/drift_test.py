@@ -15,7 +15,8 @@ def rows(node, *words):
 
 def sees_all(node):
     known = rows(node, "nodes")
-    return len(known) == 4 and all(row["reachable"] and row["digest"] for row in known.values())
+    return len(known) == 4 and all(row["reachable"] and row["digest"] and row["role"] in ("active", "backup")
+                                   for row in known.values())
 
 
 def nodes(cluster, _):

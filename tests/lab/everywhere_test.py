@@ -66,8 +66,8 @@ def health(node, name):
 
 def command(node):
     """The command of an exec probe, by the launcher, as nobody."""
-    wait_for("the command says up", lambda: health(node, "command")[0] == "up", 10, every=0.05)
-    require("\"whole\"" in health(node, "command")[1], f"its words are {health(node, 'command')}")
+    wait_for("the command says up, in its own words",
+             lambda: (said := health(node, "command"))[0] == "up" and '"whole"' in said[1], 10, every=0.05)
     node.run("touch", "/tmp/broken")
     wait_for("the command says down", lambda: health(node, "command")[0] == "down", 10, every=0.05)
     node.run("rm", "/tmp/broken")

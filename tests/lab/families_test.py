@@ -102,10 +102,10 @@ def says_all(node, state):
 
 def shown(cluster, _):
     """reghactl and the metrics tell of both elections, on every node."""
-    holder = cluster.wait_holder()
-    for node in cluster.nodes:
-        state = "active" if node is holder else "backup"
-        wait_for(f"{node.name} to show both as {state}", lambda: says_all(node, state), 20, every=0.1)
+    def agreed():
+        holder = cluster.wait_holder()
+        return all(says_all(node, "active" if node is holder else "backup") for node in cluster.nodes) and holder
+    holder = wait_for("the holder to show both as active, the others as backup", agreed, 20, every=0.1)
     return f"{holder.name} shows both as active, the others as backup"
 
 
@@ -152,10 +152,12 @@ def power_off(cluster, _):
 def killed(cluster, _):
     """regha-vrrp alone: its addresses stay while it starts again, or both move."""
     holder = cluster.wait_holder()
-    _, former = holder.kill("regha-vrrp")
-    holder.wait_pid("regha-vrrp", other_than=former, seconds=20)
-    after = cluster.wait_holder()
+    restarts = holder.metric("regha_process_restarts_total", process="regha-vrrp")
+    holder.kill("regha-vrrp")
+    wait_for("reghad to hear the next regha-vrrp",
+             lambda: holder.metric("regha_process_restarts_total", process="regha-vrrp") > restarts, 20)
     shown(cluster, None)
+    after = cluster.wait_holder()
     return f"{holder.name} had both, {after.name} has both"
 
 

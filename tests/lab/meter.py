@@ -41,7 +41,7 @@ class Meter:
     def records(self, since_ns=0):
         """[(start, end, result)] in order of their end."""
         found = []
-        for line in self.file.read_text().splitlines():
+        for line in self.file.read_text().rpartition("\n")[0].splitlines():  # the rest is still being written
             words = line.split()
             if len(words) != 3 or not words[0].isdigit():
                 raise LabError(f"meter {self.name}: {line[:200]}")

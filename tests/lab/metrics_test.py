@@ -4,6 +4,7 @@
 import os
 import signal
 import subprocess
+import time
 
 import scenario
 from cluster import Cluster
@@ -44,10 +45,18 @@ def regha_net_dies(cluster, primary):
 
 
 def regha_vrrp_stands_still(cluster, primary):
-    """For less than a Backup waits, so that only its adverts are late."""
-    _, pid = primary.kill("regha-vrrp", signal.SIGSTOP)
-    subprocess.run(["sleep", "0.15"], check=True)
-    os.kill(pid, signal.SIGCONT)
+    """For less than a Backup waits, so that only its adverts are late. A busy machine may make it longer."""
+    def late():
+        return primary.metric("regha_vrrp_advert_late_total")
+    for _ in range(5):
+        before = late()
+        _, pid = primary.kill("regha-vrrp", signal.SIGSTOP)
+        time.sleep(0.15)
+        os.kill(pid, signal.SIGCONT)
+        wait_for("a late advert, or another holder", lambda old=before: late() > old or primary not in cluster.holders(), 20)
+        if late() > before:
+            break
+        primary = cluster.wait_primary(10, other_than=primary)
     return primary
 
 

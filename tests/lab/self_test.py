@@ -63,7 +63,8 @@ def outage(lab, _):
     meter.wait_good(0, 10, count=50)
     fault = kernel.now_ns()
     served.send(signal.SIGSTOP)
-    wait_for("300 ms", lambda: kernel.now_ns() - fault > 300_000_000, 2, every=0.005)
+    wait_for("300 ms, and failures", lambda: kernel.now_ns() - fault > 300_000_000 and len(meter.failures(fault)) > 3, 10,
+             every=0.005)
     healed = kernel.now_ns()
     served.send(signal.SIGCONT)
     meter.wait_good(healed, 10, count=50)

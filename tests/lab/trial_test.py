@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A configuration with which the registry does not serve, on all nodes: the former one comes back by itself."""
+import re
+
 import kernel
 import minio
 import registry
@@ -64,9 +66,9 @@ def wrong_secret(cluster, _):
 
 
 def publish(node, *words):
-    """The generation that a person makes current."""
-    node.ctl("bundle", *(words or ("publish",)), seconds=40)
-    return bundle(node)["generation"]
+    """The generation that a person makes current, from the answer: a moment later the former one may be back."""
+    done = node.ctl("bundle", *(words or ("publish",)), seconds=40)
+    return int(re.search(r"generation (\d+) is current", done.stdout)[1])
 
 
 def ends_at_once(cluster, _):

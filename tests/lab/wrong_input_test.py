@@ -43,7 +43,10 @@ def calm(cluster, nodes=None, same_holder=True):
     cluster.wait_serving(20)
     holder = cluster.wait_primary()
     before = {node.name: {name: node.pid_of(name) for name in DAEMONS} for node in nodes}
-    stalls, waits = stalls_of(nodes), waits_of(nodes)
+    waits = waits_of(nodes)
+    if not cluster.is_sanitized:
+        wait_for_tick(nodes)
+    stalls = stalls_of(nodes)
     yield
     after = {node.name: {name: node.pid_of(name) for name in DAEMONS} for node in nodes}
     require(before == after, f"processes changed: {before} to {after}")
@@ -54,6 +57,14 @@ def calm(cluster, nodes=None, same_holder=True):
         require(not own, f"callbacks over their limit: {own}; {worst(nodes)}")
     if same_holder:
         require(cluster.holders() == [holder], f"the address moved: {[node.name for node in cluster.holders()]}")
+
+
+def wait_for_tick(nodes):
+    """reghad counts its stalls once a second. One that is counted later must not have its excuse in the past."""
+    def ticks(node):
+        return node.metric("regha_loop_lag_seconds_count", process="reghad")
+    before = [ticks(node) for node in nodes]
+    wait_for("a tick of each reghad", lambda: all(ticks(node) > old for node, old in zip(nodes, before)), 20, every=0.1)
 
 
 def stalls_of(nodes):
