@@ -704,12 +704,30 @@ def test_guard_longer():
     stop(net, client)
 
 
+def nft_listeners():
+    """The kernel's rows of the sockets that get events of nf_tables (NETLINK_NETFILTER)."""
+    head, *lines = (line.split() for line in pathlib.Path("/proc/net/netlink").read_text().splitlines())
+    return [row for row in (dict(zip(head, line)) for line in lines) if row["Eth"] == "12" and int(row["Groups"], 16)]
+
+
+def flood_with_nft_events():
+    """Until all listeners have lost some. Small sets: a big one holds a processor, and the tests on it, for seconds."""
+    elements = ", ".join(f"10.200.{at // 256}.{at % 256}" for at in range(4000))
+    for at in range(100):
+        run("nft", "-f", "-", input=f"table ip big {{ set s{at} {{ type ipv4_addr; elements = {{ {elements} }}; }}; }}\n")
+        if nft_listeners() and all(int(row["Drops"]) for row in nft_listeners()):
+            return True
+    return False
+
+
 def test_guard_lost():
     net, client = start()
     client.want(goal("registry", [VIP], guard_ns=GUARD_NS))
     client.until(lambda: client.status.get("registry", {}).get("guarded"))
-    many = ", ".join(f"10.{200 + at // 65536}.{at // 256 % 256}.{at % 256}" for at in range(98000))
-    run("nft", "-f", "-", input=f"table ip big {{ set s {{ type ipv4_addr; elements = {{ {many} }}; }}; }}\n")
+    net.kill(signal.SIGSTOP)
+    check("events of the packet filter are lost", flood_with_nft_events())
+    net.kill(signal.SIGCONT)
+    check("the rest is read", client.until(lambda: not any(int(row["Rmem"]) for row in nft_listeners())))
     client.until(lambda: False, 0.3)
     check("news lost to a big ruleset count for nothing", client.status["registry"]["guarded"] and
           client.status["registry"]["guard_rebuilt"] == 0, client.status["registry"])
