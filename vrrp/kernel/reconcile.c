@@ -27,7 +27,7 @@ struct output {
     struct monotime now;
     struct monotime next;
     bool orphaned;
-    size_t settled; /* routes that were found to be replaced */
+    size_t settled; /* addresses so far that are to replace their routes */
 };
 
 static void wait_for(struct output *output, struct monotime deadline)
