@@ -242,7 +242,8 @@ def left_over(before):
     left = [f"process {pid} {words}" for pid, words in started().items()]
     mounts, namespaces = snapshot()
     left += [f"mount {path}" for path in mounts - before[0] if "regha" in path]
-    left += [f"network namespace {name}" for name in namespaces - before[1] if "regha" in name]
+    left += [f"network namespace {name}" for name in namespaces - before[1]
+             if name.startswith(("rglan", "rgboot")) or "regha" in name]
     return left
 
 
