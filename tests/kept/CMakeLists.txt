@@ -7,4 +7,7 @@ foreach(name node files peers)
     ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(kept/${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
 endforeach()
-set_tests_properties(kept/node PROPERTIES COST 25)
+set_tests_properties(kept/node PROPERTIES COST 40)
+# The prefix lab/ keeps this test, which needs MinIO, out of the quick check.
+add_test(NAME lab/kept/s3 COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/s3_test.py ${CMAKE_BINARY_DIR})
+set_tests_properties(lab/kept/s3 PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS sanitized COST 20)

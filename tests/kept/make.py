@@ -3,8 +3,9 @@
 """Takes what is kept of a commit out of its build, once: tests/kept/make.py TREE, built in TREE/build, as root.
 
 Adds to tests/kept/COMMIT. Written by hand, and there before: cluster.key and fingerprint.txt by reghactl, regha.conf,
-exits.txt, and of node regha.conf, registry.yml, commands.txt and routes.txt. Looked through by hand afterwards: of
-journal.txt the events whose sentence comes by a parameter, of hooks.txt what a busy machine would leave out.
+exits.txt, of node regha.conf, registry.yml, commands.txt and routes.txt, and of s3 regha.conf, registry.yml and
+environment. Looked through by hand afterwards: of journal.txt the events whose sentence comes by a parameter, of
+hooks.txt what a busy machine would leave out.
 """
 import json
 import pathlib
@@ -16,8 +17,12 @@ import answers
 import journal
 import peers_test
 import programs
+import s3_stage
 import speaker
 import stage
+import minio
+from gc_clients import Client
+from lab import VIP
 from machine import wait_for
 
 RUNNING = 2  # enum registry_state, in frames
@@ -124,6 +129,68 @@ def write_wire(kept, tree):
         (kept / "wire" / f"{name}.hex").write_text(text.hex() + "\n")
 
 
+def as_json(value):
+    return (json.dumps(value, indent=1) + "\n").encode()
+
+
+def push_images(nodes):
+    """Pushes a tagged image, one whose tag has moved away, and one that is deleted. Returns the first two."""
+    client = Client(nodes)
+    untagged, tagged, deleted = (client.push(repository="team/app") for _ in range(3))
+    manifest = client.ask("GET", f"/v2/team/app/manifests/{tagged.tag}", (200,)).body
+    client.ask("PUT", f"/v2/team/app/manifests/{untagged.tag}", (201,), manifest)
+    client.delete(deleted)
+    return {name: {**image._asdict(), "blobs": [blob.hex() for blob in image.blobs]}
+            for name, image in (("tagged", tagged), ("untagged", untagged))}
+
+
+def capture_collection(nodes, former):
+    """{name: content} of what one collection sends and stores."""
+    node, closed = former.node, former.node.root / "var/lib/regha/gc-closed"
+    files, binary = {}, {}
+
+    def while_closed():
+        wait_for("gc-closed", closed.exists, 30)
+        binary["gc-closed"], files["gc-lock.held"] = closed.read_bytes(), nodes.get(s3_stage.LOCK)
+    former.on_keep = while_closed
+    wait_for("the grace period to end", lambda: s3_stage.gc(node, "--dry-run")[0] == 0 and
+             s3_stage.shown(node)["spared_blobs"] == 0, 30, every=0.2)
+    status, output = s3_stage.gc(node)
+    stage.check("the collection", status == 0, output)
+    s3_stage.wait_ready(nodes, node)
+    binary.update({f"order-{name}": former.orders[name] for name in s3_stage.ORDERS}, frame=former.frames.datagram)
+    counts = {key: value for key, value in s3_stage.shown(node).items() if key.startswith(("stored_", "garbage_"))}
+    return {**files, **{f"{name}.hex": f"{content.hex()}\n".encode() for name, content in binary.items()},
+            "gc-lock.released": nodes.get(s3_stage.LOCK), "gc-untagged": nodes.get(s3_stage.UNTAGGED),
+            "dry-run.json": as_json(counts)}
+
+
+def write_s3(kept, tree):
+    """Captures on n2, because s3_test.py runs the new build on n1 and replays n2."""
+    if (kept / "s3/join").exists():
+        sys.exit(f"{kept}/s3/join exists and is never rewritten")
+    with s3_stage.Stage(kept, nodes=("n2", "n1"), build=tree / "build") as nodes:
+        former = s3_stage.Former(nodes)
+        node = former.node
+        nodes.setup(node, "--address", VIP, "--nodes", "n1=192.0.2.11,n2=192.0.2.12", "--minio", s3_stage.ENDPOINT,
+                    "--access-key", minio.USER, REGHA_SECRET_KEY=minio.PASSWORD)
+        files = {"join": (node.root / "run/regha/join").read_bytes()}
+        nodes.configure()
+        nodes.start([node])
+        nodes.wait_serving(60)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        s3_stage.wait_ready(nodes, node)
+        files["images.json"] = as_json(push_images(nodes))
+        files.update(capture_collection(nodes, former))
+        files["probes.json"] = as_json([probe["name"] for probe in node.ctl_json("show", "probes")
+                                        if probe["type"] == "s3"])
+        files["bucket.json"] = as_json({key: {"modified_ms": modified_ms, "content": nodes.get(key).hex()}
+                                        for key, modified_ms in nodes.listing().items()
+                                        if key not in (s3_stage.LOCK, s3_stage.UNTAGGED)})
+    for name, content in files.items():
+        (kept / "s3" / name).write_bytes(content)
+
+
 def main(tree):
     folder = tree / "build/bin"
     commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "--short=7", "HEAD"], text=True).strip()
@@ -135,6 +202,7 @@ def main(tree):
     write_answers(kept, tree)
     write_files(kept, tree)
     write_wire(kept, tree)
+    write_s3(kept, tree)
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ FRAME = struct.Struct("<BBHQQQQQ")  # type, version, length; from, to, counter, 
 HEAD = struct.Struct("<BBHIB16sIiII")  # type, version, length; kind, type, id, uid, result, bytes of the body, patience
 HELLO = b"RGRQ\x01\x00\x00\x00"
 ASK, ANSWER = 1, 2
-VERB, STATE, OFFER, FETCH, COMMIT = range(1, 6)
+VERB, STATE, OFFER, FETCH, COMMIT, GC = range(1, 7)
 
 
 def derive(cluster_key, number, context):
@@ -186,6 +186,7 @@ class Requests(threading.Thread):
     def __init__(self, machine, own, other, cluster_key, answers):
         super().__init__(daemon=True)
         self.ends, self.key, self.answers, self.asked = (other, own), cluster_key, answers, {}
+        self.observer = lambda kind, body: None  # called before each answer
         with machine.inside_network():
             self.socket = socket.create_server((own, PORT))
 
@@ -198,6 +199,7 @@ class Requests(threading.Thread):
                     link = Link(connection, self.ends, self.key, False)
                     (_, kind, number, uid, _), body = link.hear()
                     self.asked[kind] = body
+                    self.observer(kind, body)
                     link.say((ANSWER, kind, number, uid, 0), self.answers.get(kind, b""))
                 except (OSError, ValueError) as error:
                     self.asked["error"] = str(error).encode()

@@ -53,9 +53,9 @@ class Journal:
 class Stage(Cluster):
     """`with Stage(kept) as stage:` has two machines under power, configured as the node of that commit was."""
 
-    def __init__(self, kept, **options):
+    def __init__(self, kept, nodes=("n1", "n2"), **options):
         self.kept = kept
-        super().__init__(storage=False, nodes=("n1", "n2"), **options)
+        super().__init__(storage=False, nodes=nodes, **options)
 
     def configure(self):
         self.write("/etc/docker/registry/config.yml", (self.kept / "node/registry.yml").read_text())
@@ -130,13 +130,13 @@ def run_parts(parts, nodes, *arguments):
     return failed
 
 
-def main(run, kind):
+def main(run, kind, make=Stage):
     """Ends the program. `run` is given a stage for each former commit that has a folder of that kind."""
     if os.geteuid() != 0 or not os.path.exists(REGISTRY):
         print(f"skipped: needs root, for namespaces, and {REGISTRY}")
         sys.exit(SKIPPED)
     failed = 0
     for path in sorted(KEPT.glob(f"*/{kind}")):
-        with Stage(path.parent, build=pathlib.Path(sys.argv[1])) as nodes:
+        with make(path.parent, build=pathlib.Path(sys.argv[1])) as nodes:
             failed += run(nodes)
     sys.exit(1 if failed else 0)

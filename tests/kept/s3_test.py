@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A registry on S3 survives an upgrade: storage settings in the environment, the gc files and orders, the join file.
+
+s3_test.py BUILD. Needs root and MinIO. Exit status 77: skipped.
+"""
+import json
+import re
+import sys
+import time
+
+import s3_stage
+import speaker
+import stage
+import minio
+from gc_clients import Client, Image, digest_of
+from machine import wait_for
+from s3_stage import LOCK, UNTAGGED, gc, shown
+from stage import check
+
+DAY_MS = 86_400_000
+ORDER_NAMES_OFFSET = 22  # header, kind, readonly, token and duration precede the registry, bundle and cluster
+
+
+def now_ms():
+    return time.time_ns() // 10**6
+
+
+def sample(nodes, name):
+    return (nodes.kept / "s3" / name).read_bytes()
+
+
+def recorded(nodes, name):
+    return bytes.fromhex(sample(nodes, f"{name}.hex").decode())
+
+
+def image(nodes, name):
+    found = Image(**json.loads(sample(nodes, "images.json"))[name])
+    return found._replace(blobs=[bytes.fromhex(blob) for blob in found.blobs])
+
+
+def is_stored(nodes, found):
+    """Whether the manifest and the blobs are in the bucket. A partial image is an error."""
+    keys = " ".join(key for key in nodes.listing() if key.endswith("/data"))
+    present = {digest.removeprefix("sha256:") in keys for digest in (found.digest, *map(digest_of, found.blobs))}
+    check("an image is complete or absent", len(present) == 1, found.digest)
+    return present.pop()
+
+
+def restore_bucket(nodes):
+    """Shifts all times, including those in gc-untagged, so that the capture is ten days old on any clock."""
+    objects = json.loads(sample(nodes, "bucket.json"))
+    shift_ms = now_ms() - 10 * DAY_MS - max(entry["modified_ms"] for entry in objects.values())
+    for key, entry in objects.items():
+        nodes.put(key, bytes.fromhex(entry["content"]), entry["modified_ms"] + shift_ms)
+    untagged = re.sub(rb"(?<= )\d{19}", lambda ns: b"%019d" % (int(ns[0]) + shift_ms * 10**6),
+                      sample(nodes, "gc-untagged"))
+    nodes.put(UNTAGGED, untagged, now_ms())
+
+
+def send_order(nodes, former, name):
+    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
+    check(f"the order {name} is accepted", result == 0, refusal)
+
+
+def join(nodes, former):
+    """reghactl setup installs every file in the join file, and the result is a valid configuration."""
+    node, content = former.machine, sample(nodes, "join")
+    (node.root / "run/join").write_bytes(content)
+    try:
+        nodes.setup(node, "--join", "/run/join")
+        for path in s3_stage.SETUP_FILES:
+            text = (node.root / path.lstrip("/")).read_bytes()
+            check(f"{path} is installed", b"%s %d\n%s\n" % (path.encode(), len(text), text) in content)
+        node.run("/usr/local/sbin/reghad", "-t")
+    finally:
+        nodes.configure()
+
+
+def environment(nodes, former):
+    """The registry, the S3 probe and gc use the keys in the environment; the registry and gc also use its root."""
+    node = former.node
+    node.run("/usr/local/sbin/reghad", "-t")
+    nodes.start([node])
+    s3_stage.wait_ready(nodes, node)
+    Client(nodes).pull(image(nodes, "tagged"))
+    probes = [probe["name"] for probe in node.ctl_json("show", "probes") if probe["type"] == "s3"]
+    check("the derived S3 probes", set(probes) >= set(json.loads(sample(nodes, "probes.json"))), probes)
+    for name in probes:
+        node.ctl("-t", "60s", "wait", "60s", "up", name, seconds=90)
+    report, expected = shown(node), json.loads(sample(nodes, "dry-run.json"))
+    check("the result of a dry run", expected.items() <= report.items(), f"{report}, was {expected}")
+
+
+def incoming_orders(nodes, former):
+    """The earlier release's collector closes and opens this node, which writes a gc-closed that both can read."""
+    node = former.node
+    for name in ("ask", "close", "keep"):
+        send_order(nodes, former, name)
+    check("the registry is stopped", shown(node)["closed"] and not node.registry_pid(), shown(node))
+    written = (node.root / "var/lib/regha/gc-closed").read_bytes()
+    expected = recorded(nodes, "order-keep")
+    check("gc-closed", written[:2] == expected[:2] and written[4:].startswith(expected[4:]), written)
+    send_order(nodes, former, "open")
+    nodes.wait_serving(60)
+
+
+def closed_file(nodes, former):
+    """A node that finds gc-closed keeps its registry stopped until the order with the same token opens it."""
+    node, path = former.node, former.node.root / "var/lib/regha/gc-closed"
+    node.stop(60)
+    path.write_bytes(recorded(nodes, "gc-closed"))
+    node.run("chown", "regha:", "/var/lib/regha/gc-closed")
+    nodes.start([node])
+    node.ctl("-t", "30s", "wait", "30s", "active", "edge", seconds=60)
+    check("the registry is stopped", shown(node)["closed"] and not node.registry_pid(), shown(node))
+    send_order(nodes, former, "open")
+    wait_for("gc-closed to be removed", lambda: not path.exists(), 30)
+    s3_stage.wait_ready(nodes, node)
+
+
+def lock_file(nodes, former):
+    """A held lock blocks gc until it expires, and a released one does not."""
+    held = sample(nodes, "gc-lock.held")
+    nodes.put(LOCK, held, now_ms())
+    status, output = gc(former.node, "--untagged", "120h")
+    check("gc names the lock's holder", status != 0 and held.split(maxsplit=2)[2].decode().strip() in output, output)
+    check("nothing is changed", is_stored(nodes, image(nodes, "untagged")) and nodes.get(LOCK) == held)
+    for content, modified_ms in ((held, now_ms() - DAY_MS), (sample(nodes, "gc-lock.released"), now_ms())):
+        nodes.put(LOCK, content, modified_ms)
+        status, output = gc(former.node, "--untagged", "480h")
+        check(f"gc takes over {content}", status == 0, output)
+    lock = nodes.get(LOCK)
+    check("the earlier release can parse the lock", re.match(rb"0 \S{16} n1 in cluster", lock), lock)
+    check("a manifest untagged for 10 days outlives a limit of 20", is_stored(nodes, image(nodes, "untagged")))
+
+
+def untagged_file(nodes, former):
+    """Only gc-untagged shows that the manifest has had no tag for ten days."""
+    status, output = gc(former.node, "--untagged", "120h")
+    check("gc deletes the untagged image", status == 0 and not is_stored(nodes, image(nodes, "untagged")), output)
+    nodes.wait_serving(60)
+    Client(nodes).pull(image(nodes, "tagged"))
+
+
+def outgoing_orders(nodes, former):
+    """The orders of that collection differ from the recorded ones only in token, duration and appended fields."""
+    wait_for("an order of each kind", lambda: len(former.orders) == len(s3_stage.ORDERS), 30)
+    for name, body in former.orders.items():
+        expected = recorded(nodes, f"order-{name}")
+        check(f"the order {name}", body[:2] == expected[:2] and body[4:6] == expected[4:6] and
+              body[ORDER_NAMES_OFFSET:].startswith(expected[ORDER_NAMES_OFFSET:]), body)
+
+
+def run(nodes):
+    restore_bucket(nodes)
+    former = s3_stage.Former(nodes)
+    former.frames.recorded = speaker.open_frame(former.frames.key, recorded(nodes, "frame"), former.machine.address,
+                                                former.node.address)
+    return stage.run_parts((join, environment, incoming_orders, closed_file, lock_file, untagged_file,
+                            outgoing_orders), nodes, former)
+
+
+if __name__ == "__main__":
+    if not minio.find():
+        print("skipped: needs MinIO")
+        sys.exit(stage.SKIPPED)
+    stage.main(run, "s3", s3_stage.Stage)
