@@ -75,12 +75,10 @@ static bool has_body(struct MHD_Connection *connection)
            MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Transfer-Encoding");
 }
 
-/* MHD_AccessHandlerCallback has so many, and we need four. */
-#define REQUEST_PARAMETERS                                                                         \
-    void *owner, struct MHD_Connection *connection, const char *url, const char *method,           \
-        const char *version, const char *upload, size_t *upload_bytes, void **state
-
-static enum MHD_Result handle_request(REQUEST_PARAMETERS)
+/* The signature is MHD_AccessHandlerCallback. */
+static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connection,
+                                      const char *url, const char *method, const char *version,
+                                      const char *upload, size_t *upload_bytes, void **state)
 {
     struct listener *listener = owner;
     const struct http_page_request request = {

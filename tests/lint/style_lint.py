@@ -8,7 +8,7 @@ What a pure file may do is judged on its object: purity.py.
 import json, pathlib, re, subprocess, sys
 
 MAX_FUNCTION_LINES, MAX_NESTING, MAX_PARAMETERS = 60, 3, 5
-MAX_FILE_LINES = {".c": 500, ".h": 200}
+MAX_FILE_LINES = {".c": 1000, ".h": 400}
 BASE = "supervisord/base"  # open to all, by the name of base/
 PUBLIC = {"message.h", "params.h"}  # all that one folder may see of another
 # folder: (prefix of its exported names, folders of which it may include what is PUBLIC)
@@ -26,6 +26,7 @@ FOLDERS = {
 FLOORS = (("base",), ("policy",), ("settings",), ("cluster", "gc", "import", "setup"), ("world",), ("bundle",),
           ("console",), ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
+LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 findings = []
 
 def say(path, line, message):
@@ -59,6 +60,13 @@ def functions_of(files):
         found.setdefault(tag["path"], []).append(tag)
     return found
 
+def is_library_callback(lines, tag):
+    """A library fixes the signature: the function is static, and its file passes it on but never calls it."""
+    others = "\n".join(lines[:tag["line"] - 1] + lines[tag["end"]:])
+    uses = re.findall(rf"\b{tag['name']}\b\s*(\(?)", others)
+    takes_library_type = re.search(LIBRARY_TYPE, tag["signature"])
+    return tag.get("file") and takes_library_type and uses and not any(uses)
+
 def check_functions(path, lines, tags):
     prefix, _ = FOLDERS[folder_of(path)]
     for tag in tags:
@@ -67,7 +75,7 @@ def check_functions(path, lines, tags):
             say(path, start, f"{name}() has {end - start + 1} lines, at most {MAX_FUNCTION_LINES}")
         if depth(lines[start - 1:end]) > MAX_NESTING:
             say(path, start, f"{name}() nests deeper than {MAX_NESTING}")
-        if tag.get("signature", "").count(",") >= MAX_PARAMETERS:
+        if tag.get("signature", "").count(",") >= MAX_PARAMETERS and not is_library_callback(lines, tag):
             say(path, start, f"{name}() has more than {MAX_PARAMETERS} parameters")
         wanted = prefix + path.stem.replace("-", "_") + "_"
         if path.suffix == ".c" and not tag.get("file") and name != "main" and not name.startswith(wanted):

@@ -8,6 +8,9 @@ import pathlib, subprocess, sys, tempfile
 
 STYLE_LINT = pathlib.Path(__file__).with_name("style_lint.py")
 PURE = "is Pure by its head or by regha_pure() in CMakeLists.txt, must be by both"
+CALLBACK = "int vrrp_socket_f(struct MHD_Connection *a, int b, int c, int d, int e, int f) { }\n"
+PASSED = "static void start(void) { library(vrrp_socket_f); }\n"
+TOO_MANY = "vrrp_socket_f() has more than 5 parameters"
 ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/fsm.c", '#include "vrrp/packet.h"\n#include "base/err.h"', None),
     ("vrrp/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
@@ -28,6 +31,15 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/socket.h", "/* socket - kernel. Pure. */", PURE),
     ("vrrp/socket.c", "static void copy(char *to, char *from) { strncpy(to, from, 9); }", "strncpy() is banned"),
     ("vrrp/socket.c", "void send(void) { }", "exported send() must start with vrrp_socket_"),
+    ("vrrp/socket.c", "\n" * 1000, None),
+    ("vrrp/socket.c", "\n" * 1001, "1001 lines, at most 1000"),
+    ("vrrp/socket.h", "\n" * 400, None),
+    ("vrrp/socket.h", "\n" * 401, "401 lines, at most 400"),
+    ("vrrp/socket.c", "static " + CALLBACK + PASSED, None),
+    ("vrrp/socket.c", CALLBACK + PASSED, TOO_MANY),
+    ("vrrp/socket.c", "static " + CALLBACK, TOO_MANY),
+    ("vrrp/socket.c", "static " + CALLBACK.replace("MHD_Connection", "ours") + PASSED, TOO_MANY),
+    ("vrrp/socket.c", "static " + CALLBACK + PASSED + "static void call(void) { vrrp_socket_f(); }", TOO_MANY),
 ]
 
 # An include that runs upwards is refused in every folder of reghad: (folder, one above it).
