@@ -57,7 +57,7 @@ regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 
 # The collector of garbage. Before glibc 2.34 its timer is in librt.
-regha_floor(gc gc_message settings PkgConfig::CURL PkgConfig::JSON rt)
+regha_floor(gc gc_message settings s3 PkgConfig::JSON rt)
 regha_program(regha-gc gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 

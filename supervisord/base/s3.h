@@ -61,7 +61,7 @@ struct s3_parameter {
     const char *value; /* "": no value, as in ?versions; NULL: the parameter is omitted */
 };
 
-#define S3_QUERY_MAX 8
+#define S3_QUERY_MAX 12
 
 struct s3_request {
     const char *method;
@@ -70,6 +70,8 @@ struct s3_request {
     const char *body;   /* a string that stays valid until the response; NULL: none */
     const char *header; /* one more header, "If-Match: VALUE"; NULL: none */
     int64_t time_s;     /* Unix time of the signature; 0: now */
+    /* Not 0: a presigned request, which the store rejects this many seconds after `time_s`. */
+    unsigned expires_s;
 };
 
 struct curl_slist;
@@ -82,5 +84,8 @@ struct curl_slist;
  */
 int s3_prepare(void *easy, const struct s3_config *config, const struct s3_request *request,
                struct curl_slist **headers, struct err *err);
+
+/* True if the registry's proxy settings apply to the bucket's host. */
+bool s3_uses_proxy(const struct s3_config *config);
 
 #endif

@@ -62,6 +62,8 @@ static int send_lane(struct lane *lane)
         .is_one_level = verb == GC_STORE_FOLDERS,
         .token = lane->token,
         .deadline = store->deadline,
+        .store_time_ns = store->told_ns,
+        .store_deadline_ns = verb == GC_STORE_DELETE ? store->told_deadline_ns : 0,
     };
 
     if (failed == 0)
@@ -349,13 +351,13 @@ static int expect_refusal(struct bucket *bucket, const char *condition)
 static int inspect(struct bucket *bucket)
 {
     const struct gc_http *http = &bucket->single;
-    int failed = ask(bucket, (struct gc_http_request){.query = "replication="});
+    int failed = ask(bucket, (struct gc_http_request){.query = {{"replication", ""}}});
 
     if (failed == 0 && http->status == 200 && strstr(http->body, "<Rule>"))
         return err_set(bucket->store.err, ENOTSUP,
                        "the bucket is replicated, and writers at the other end cannot be closed");
     if (failed == 0)
-        failed = ask(bucket, (struct gc_http_request){.query = "versioning="});
+        failed = ask(bucket, (struct gc_http_request){.query = {{"versioning", ""}}});
     bucket->store.is_versioned = failed == 0 && strstr(http->body, "<Status>Enabled<");
     return failed;
 }

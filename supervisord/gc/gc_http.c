@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/gc/gc_http.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +8,8 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#define PATIENCE_NS (30 * NS_PER_S)
+#define PATIENCE_NS   (30 * NS_PER_S)
+#define EXPIRES_MAX_S 604800 /* the limit of SigV4 */
 
 bool gc_http_prefix(const struct gc_config *config, char ret_prefix[GC_KEY_BYTES])
 {
@@ -22,91 +22,63 @@ bool gc_http_prefix(const struct gc_config *config, char ret_prefix[GC_KEY_BYTES
                     length > 0 ? "/" : "") < GC_KEY_BYTES;
 }
 
-static void escape(FILE *out, const char *text, bool is_path)
+static bool copy(char *to, size_t size, const char *from)
 {
-    for (; *text; text++)
-        if (isalnum((unsigned char)*text) || strchr("-._~", *text) || (is_path && *text == '/'))
-            fputc(*text, out);
-        else
-            fprintf(out, "%%%02X", (unsigned char)*text);
+    return (size_t)snprintf(to, size, "%s", from) < size;
 }
 
-static void write_bucket(FILE *out, const struct gc_config *config)
-{
-    const char *endpoint = config->endpoint;
+#define COPY(to, from) copy(to, sizeof(to), from)
 
-    if (!strstr(endpoint, "://"))
-        fputs(config->is_secure ? "https://" : "http://", out);
-    if (endpoint[0])
-        fprintf(out, "%s%s", endpoint, endpoint[strlen(endpoint) - 1] == '/' ? "" : "/");
-    else
-        fprintf(out, "s3.%s.amazonaws.com%s/", config->region,
-                strncmp(config->region, "cn-", 3) == 0 ? ".cn" : "");
-    escape(out, config->bucket, false);
+static bool to_s3_config(const struct gc_config *config, struct s3_config *s3)
+{
+    *s3 = (struct s3_config){.plain_http = !config->is_secure, .skip_verify = config->skips_verify};
+    return COPY(s3->endpoint, config->endpoint) && COPY(s3->region, config->region) &&
+           COPY(s3->bucket, config->bucket) && COPY(s3->ca_file, config->ca_file) &&
+           COPY(s3->access_key, config->access_key) && COPY(s3->secret_key, config->secret_key) &&
+           COPY(s3->session_token, config->session_token);
 }
 
-/* libcurl before 8.3 signs a query as it stands, so it is written sorted and escaped. */
-static void write_target(FILE *out, const char *prefix, const struct gc_http_request *request)
+/*
+ * Closing a connection discards an unsent DELETE only up to the proxy, which may deliver it minutes
+ * later. A presigned request expires, so the store itself rejects a late one.
+ */
+static void limit_lifetime(struct s3_request *s3, const struct gc_http_request *request)
 {
-    fputc(request->query || request->is_list ? '?' : '/', out);
-    if (request->query) {
-        fputs(request->query, out);
-        return;
+    const int64_t left_s = (request->store_deadline_ns - request->store_time_ns) / NS_PER_S;
+
+    s3->time_s = request->store_time_ns / NS_PER_S;
+    s3->expires_s = (unsigned)(left_s < 1 ? 1 : left_s < EXPIRES_MAX_S ? left_s : EXPIRES_MAX_S);
+}
+
+static int set_request(struct gc_http *http, const struct gc_config *config,
+                       const struct gc_http_request *request, struct err *err)
+{
+    char prefix[GC_KEY_BYTES], key[2 * GC_KEY_BYTES];
+    struct s3_request s3 = {
+        .method = request->method, .body = request->body, .header = request->condition};
+    struct s3_config s3_config;
+    size_t count = 0;
+
+    if (!gc_http_prefix(config, prefix) || !to_s3_config(config, &s3_config) ||
+        (size_t)snprintf(key, sizeof(key), "%s%s", prefix, request->key ? request->key : "") >=
+            sizeof(key))
+        return err_set(err, ENAMETOOLONG, "a storage setting or an object key is too long");
+    for (; count < GC_HTTP_QUERY_MAX; count++)
+        s3.query[count] = request->query[count];
+    if (request->is_list) {
+        const bool has_token = request->token && request->token[0];
+
+        s3.query[count++] = (struct s3_parameter){"list-type", "2"};
+        s3.query[count++] = (struct s3_parameter){"prefix", key};
+        s3.query[count++] = (struct s3_parameter){"delimiter", request->is_one_level ? "/" : NULL};
+        s3.query[count] =
+            (struct s3_parameter){"continuation-token", has_token ? request->token : NULL};
+    } else if (request->key) {
+        s3.key = key;
     }
-    if (request->token && request->token[0]) {
-        fputs("continuation-token=", out);
-        escape(out, request->token, false);
-        fputc('&', out);
-    }
-    if (request->is_list)
-        fprintf(out, "%slist-type=2&prefix=", request->is_one_level ? "delimiter=%2F&" : "");
-    escape(out, prefix, !request->is_list);
-    escape(out, request->key, !request->is_list);
-}
-
-static bool set_url(CURL *easy, const struct gc_config *config,
-                    const struct gc_http_request *request)
-{
-    char prefix[GC_KEY_BYTES], *url = NULL;
-    size_t length;
-    FILE *out = gc_http_prefix(config, prefix) ? open_memstream(&url, &length) : NULL;
-
-    if (!out)
-        return false;
-    write_bucket(out, config);
-    write_target(out, prefix, request);
-    const bool is_set = fclose(out) == 0 && curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK;
-    free(url);
-    return is_set;
-}
-
-static bool add_header(struct gc_http *http, const char *name, const char *value)
-{
-    char *line;
-
-    if (!value || !value[0])
-        return true;
-    if (asprintf(&line, "%s%s", name, value) < 0)
-        return false;
-    struct curl_slist *headers = curl_slist_append(http->headers, line);
-    free(line);
-    if (headers)
-        http->headers = headers;
-    return headers;
-}
-
-static bool set_headers(struct gc_http *http, const struct gc_config *config,
-                        const struct gc_http_request *request)
-{
-    const char *body = request->body ? request->body : "";
-    char digest[DIGEST_TEXT_BYTES];
-
-    digest_of(body, strlen(body), digest);
-    return add_header(http, "x-amz-content-sha256: ", digest) &&
-           add_header(http, "x-amz-security-token: ", config->session_token) &&
-           add_header(http, "Content-Type: ", request->body ? "text/plain" : NULL) &&
-           add_header(http, "", request->condition) &&
-           curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers) == CURLE_OK;
+    if (request->store_deadline_ns != 0 && s3_uses_proxy(&s3_config))
+        limit_lifetime(&s3, request);
+    return s3_prepare(http->easy, &s3_config, &s3, &http->headers, err);
 }
 
 static size_t take_body(const char *bytes, size_t size, size_t count, void *owner)
@@ -156,25 +128,19 @@ static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purp
                                                                               : CURL_SOCKOPT_OK;
 }
 
-static void set_transport(struct gc_http *http, const struct gc_config *config,
-                          struct monotime deadline)
+static void set_transport(struct gc_http *http, struct monotime deadline)
 {
     const int64_t left_ns = monotime_since(monotime_now(), deadline);
     const long limit_ms = (long)((left_ns < PATIENCE_NS ? left_ns : PATIENCE_NS) / NS_PER_MS);
     CURL *easy = http->easy;
 
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, limit_ms > 0 ? limit_ms : 1L);
-    curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     /* With HTTP/2 the connection of a request that was given up would stay. */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, discard_on_close);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skips_verify ? 0L : 1L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skips_verify ? 0L : 2L);
-    if (config->ca_file[0])
-        curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca_file);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
@@ -185,7 +151,6 @@ int gc_http_prepare(struct gc_http *http, const struct gc_config *config,
                     const struct gc_http_request *request, struct err *err)
 {
     CURL *easy = http->easy ? http->easy : curl_easy_init();
-    char provider[96];
 
     if (!easy)
         return err_set(err, ENOMEM, "out of memory");
@@ -193,18 +158,10 @@ int gc_http_prepare(struct gc_http *http, const struct gc_config *config,
     curl_slist_free_all(http->headers);
     free(http->body);
     *http = (struct gc_http){.easy = easy, .body = calloc(1, 1)};
-    if (!http->body || !set_url(easy, config, request) || !set_headers(http, config, request) ||
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) != CURLE_OK)
+    if (!http->body)
         return err_set(err, ENOMEM, "out of memory");
-    snprintf(provider, sizeof(provider), "aws:amz:%s:s3", config->region);
-    if (curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, provider) != CURLE_OK)
-        return err_set(err, ENOTSUP, "this libcurl cannot sign requests to S3");
-    curl_easy_setopt(easy, CURLOPT_USERNAME, config->access_key);
-    curl_easy_setopt(easy, CURLOPT_PASSWORD, config->secret_key);
-    if (request->body)
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body);
-    set_transport(http, config, request->deadline);
-    return 0;
+    set_transport(http, request->deadline);
+    return set_request(http, config, request, err);
 }
 
 void gc_http_finish(struct gc_http *http, CURLcode code)

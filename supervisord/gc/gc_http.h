@@ -6,10 +6,12 @@
 #define SUPERVISORD_GC_GC_HTTP_H
 
 #include "base/curl_options.h"
+#include "base/s3.h"
 #include "supervisord/gc/gc_config.h"
 #include "supervisord/gc/gc_store.h"
 
-#define GC_HTTP_TRIES 4
+#define GC_HTTP_TRIES     4
+#define GC_HTTP_QUERY_MAX (S3_QUERY_MAX - 4) /* a listing adds four parameters */
 
 /* Keeps its connection from one request to the next. All zero at first. */
 struct gc_http {
@@ -26,13 +28,15 @@ struct gc_http {
 /* Texts may be NULL. */
 struct gc_http_request {
     const char *method;
-    const char *key;   /* of an object, or the beginning of those to list */
-    const char *query; /* of the bucket itself: "versioning=" */
+    const char *key; /* below the registry's prefix: an object, or what to list; NULL: the bucket */
+    struct s3_parameter query[GC_HTTP_QUERY_MAX];
     bool is_list, is_one_level;
     const char *token;     /* of a list's next page */
     const char *condition; /* a header */
     const char *body;      /* lives until the answer */
     struct monotime deadline;
+    /* By the store's clock: its latest known time, and when a DELETE becomes unsafe (0: never). */
+    int64_t store_time_ns, store_deadline_ns;
 };
 
 /* The beginning of all keys of the registry: "ROOT/docker/registry/v2/". False: it is too long. */

@@ -20,7 +20,7 @@ import time
 CACHE = pathlib.Path("/var/cache/regha-lab")
 BASE = "systemd,systemd-sysv,libpam-systemd,dbus,iproute2,procps,sudo,openssh-server,ca-certificates"
 PACKAGES = ("libpam-systemd", "polkitd", "ca-certificates", "nftables", "libcap-ng0", "libev4",
-            "libconfig9", "libyaml-0-2", "libjson-c5", "libsodium23", "libmicrohttpd12", "libcurl4",
+            "libconfig9", "libyaml-0-2", "libjson-c5", "libsodium23", "libmd0", "libmicrohttpd12", "libcurl4",
             "libnl-3-200", "libnl-route-3-200", "libnftables1", "libmnl0", "docker-registry",
             "podman", "crun")
 # None of them concerns a test, and Debian starts its registry as soon as it is installed.

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/strbuf.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+void strbuf_init(struct strbuf *buf, char *data, size_t size)
+{
+    *buf = (struct strbuf){.data = data, .size = size};
+    data[0] = '\0';
+}
+
+/* Accounts for `length` more bytes and returns how many of them fit. */
+static size_t advance(struct strbuf *buf, size_t length)
+{
+    const size_t room = buf->size - 1 - buf->length;
+    const size_t taken = length < room ? length : room;
+
+    buf->truncated |= taken < length;
+    buf->length += taken;
+    buf->data[buf->length] = '\0';
+    return taken;
+}
+
+void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length)
+{
+    char *const end = buf->data + buf->length;
+
+    memcpy(end, bytes, advance(buf, length));
+}
+
+void strbuf_add(struct strbuf *buf, const char *string)
+{
+    strbuf_add_bytes(buf, string, strlen(string));
+}
+
+void strbuf_format(struct strbuf *buf, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    const int length =
+        vsnprintf(buf->data + buf->length, buf->size - buf->length, format, arguments);
+    va_end(arguments);
+    buf->truncated |= length < 0;
+    advance(buf, length < 0 ? 0 : (size_t)length);
+}
+
+void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length, const char *keep)
+{
+    for (size_t i = 0; i < length; i++) {
+        const char c = bytes[i];
+
+        if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+            (c != '\0' && (strchr("-._~", c) || strchr(keep, c))))
+            strbuf_add_bytes(buf, &c, 1);
+        else
+            strbuf_format(buf, "%%%02X", (unsigned char)c);
+    }
+}
