@@ -18,7 +18,8 @@ TREE = "docker/registry/v2/"
 IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.image.index.v1+json"
 SECRET = "very-secret"
 DAY = 86400
-JOB, ORDER, ANSWER = 64, 65, 66
+JOB, ORDER, ANSWER, REPORT, OFFENDER = range(64, 69)
+Offender = collections.namedtuple("Offender", "repository tag problem remedy")
 Report = collections.namedtuple("Report", "phase stored stored_bytes manifests garbage garbage_bytes garbage_manifests deleted "
                                 "deleted_bytes deleted_manifests spared untagged requests closes closed_ns has_deleted versioned reason")
 
@@ -187,6 +188,13 @@ def text(words):
     return struct.pack("<H", len(words)) + words.encode()
 
 
+def texts(body, count):
+    for _ in range(count):
+        end = 2 + int.from_bytes(body[:2], "little")
+        yield body[2:end].decode()
+        body = body[end:]
+
+
 def message(kind, body):
     return struct.pack("<BBH", kind, 1, len(body)) + body
 
@@ -199,15 +207,22 @@ class Reghad:
         with theirs:
             self.process = subprocess.Popen(argv, stdin=theirs, env=environment or {})
         self.socket.settimeout(120)
-        self.orders, self.report = [], None
+        self.orders, self.offenders, self.report = [], [], None
 
-    def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False):
-        spans = [int(seconds * 1e9) for seconds in (untagged, 3600, closed, 0.1)]
+    def run(self, on=None, untagged=0, closed=30, rate=0, dry_run=False, readonly=False, peers=False, grace=3600,
+            consistent=False, remove_dangling=False):
+        spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, 0.1)]
+        job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text("c")
+        if consistent or remove_dangling:  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too
+            job += struct.pack("<2?", consistent, remove_dangling)
         with self.socket:
-            self.socket.send(message(JOB, struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, 30 * 10**9) + text("n1") + text("c")))
+            self.socket.send(message(JOB, job))
             while got := self.socket.recv(4096):
-                if got[0] != ORDER:
-                    self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), got[4 + 115 + 2:].decode())
+                if got[0] == OFFENDER:
+                    self.offenders.append(Offender(*texts(got[4:], 4)))
+                    continue
+                if got[0] == REPORT:
+                    self.report = Report(*struct.unpack_from("<B14Q2?", got, 4), *texts(got[4 + 115:], 1))
                     continue
                 self.orders.append(("ask", "close", "keep", "open")[got[4]])
                 refusal = (on or {}).get(self.orders[-1], lambda: None)()

@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Real MinIO and real registries on loopback, with minimal clients for both. Servers are context managers."""
+import hashlib
+import hmac
+import html
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+import urllib.parse
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab"))
+import golang
+from machine import wait_for
+from minio import ENVIRONMENT, PASSWORD, USER
+from pretended import IMAGE, INDEX, TREE, Store
+
+LAYER, CONFIG = "application/vnd.oci.image.layer.v1.tar", "application/vnd.oci.image.config.v1+json"
+ACCEPT = ", ".join((IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json",
+                    "application/vnd.docker.distribution.manifest.list.v2+json"))
+
+
+def find_minio():
+    """The path of MinIO, or None. Never starts a Go build."""
+    configured = os.environ.get("REGHA_MINIO")
+    return None if configured == "none" else configured or shutil.which("minio") or golang.cached("minio")
+
+
+def find_registry(version):
+    """The path of Distribution 2 or 3, or None. Never starts a Go build."""
+    return shutil.which("docker-registry") if version == 2 else golang.cached("registry")
+
+
+def digest_of(content, algorithm="sha256"):
+    return f"{algorithm}:{hashlib.new(algorithm, content).hexdigest()}"
+
+
+def send(port, method, target, body=None, headers=None):
+    """One request to loopback. The response has its content in `body`."""
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
+    try:
+        connection.request(method, target, body, headers or {})
+        response = connection.getresponse()
+        response.body = response.read()
+        return response
+    finally:
+        connection.close()
+
+
+class Server:
+    def __init__(self):
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            self.port = free.getsockname()[1]
+        self.process = None
+
+    def spawn(self, argv, environment, log, is_ready):
+        def poll():
+            assert self.process.poll() is None, log.read_text()
+            try:
+                return is_ready()
+            except OSError:
+                return False
+        with open(log, "ab") as output:
+            self.process = subprocess.Popen(argv, env=environment, stdout=output, stderr=output)
+        try:
+            wait_for(str(argv[0]), poll, 120, every=0.05)
+        except BaseException:
+            self.stop()
+            raise
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+
+
+class Minio(Server):
+    """One server with one drive in `directory`."""
+
+    def __init__(self, directory, **environment):
+        super().__init__()
+        directory, self.numbers = pathlib.Path(directory), itertools.count()
+        self.spawn([find_minio(), "server", "--quiet", "--address", f"127.0.0.1:{self.port}", directory / "drive"],
+                   {**ENVIRONMENT, "HOME": str(directory), "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", **environment},
+                   directory / "minio.log", lambda: self.request("PUT", "/ready").status in (200, 409))
+
+    def request(self, method, path, query=None, body=b"", headers=None):
+        """Signed with Signature Version 4. `path` is /BUCKET[/KEY], not percent-encoded."""
+        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        scope, path = f"{now[:8]}/us-east-1/s3/aws4_request", urllib.parse.quote(path)
+        query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
+        headers = dict(sorted({"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now,
+                               **{name.lower(): value for name, value in (headers or {}).items()}}.items()))
+        canonical = "\n".join((method, path, query, *(f"{name}:{value}" for name, value in headers.items()), "", ";".join(headers),
+                               "UNSIGNED-PAYLOAD"))
+        signature = f"AWS4{PASSWORD}".encode()
+        for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"):
+            signature = hmac.digest(signature, part.encode(), "sha256")
+        headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={USER}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}"
+        return send(self.port, method, f"{path}?{query}" if query else path, body, headers)
+
+    def bucket(self, versioning=None, root=""):
+        """A new, empty bucket. `versioning` is "Enabled" or "Suspended"; `root` is the registry's rootdirectory."""
+        bucket = S3Bucket(self, f"bucket{next(self.numbers)}", root)
+        assert self.request("PUT", f"/{bucket.name}").status == 200
+        if versioning:
+            bucket.set_versioning(versioning)
+        return bucket
+
+    @staticmethod
+    def wait_for_next_second():
+        """gc reads the store's clock from the Date header, so a key only counts as old from the next second on."""
+        time.sleep(1.01 - time.time() % 1)
+
+
+class S3Bucket(Store):
+    """Keys are relative to ROOT/docker/registry/v2/, except in request()."""
+
+    def __init__(self, minio, name, root):
+        self.minio, self.name, self.root = minio, name, root
+        self.prefix = f"{root.strip('/')}/{TREE}".lstrip("/")
+        self.yaml = self.yaml_for(minio.port)
+
+    def yaml_for(self, port):
+        """The storage section of config.yml. More keys of `storage` can be appended."""
+        return (f"storage:\n  s3:\n    region: us-east-1\n    regionendpoint: http://127.0.0.1:{port}\n    bucket: {self.name}\n"
+                f"    rootdirectory: '{self.root}'\n    accesskey: {USER}\n    secretkey: {PASSWORD}\n    secure: false\n"
+                "    forcepathstyle: true\n")
+
+    def request(self, method, full_key="", query=None, body=b"", headers=None):
+        response = self.minio.request(method, f"/{self.name}/{full_key}" if full_key else f"/{self.name}", query, body, headers)
+        assert response.status < 300 or response.status == 404, (method, full_key, response.body)
+        return response
+
+    def set_versioning(self, status):
+        self.request("PUT", "", {"versioning": ""}, f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>".encode())
+
+    def put(self, key, content):
+        self.request("PUT", self.prefix + key, body=content.encode() if isinstance(content, str) else content)
+
+    def get(self, key):
+        response = self.request("GET", self.prefix + key)
+        return response.body if response.status == 200 else None
+
+    def remove(self, key):
+        self.request("DELETE", self.prefix + key)
+
+    def keys(self):
+        """What a listing shows, without gc's own files."""
+        keys, query = set(), {"list-type": "2", "prefix": self.prefix}
+        while True:
+            page = self.request("GET", "", query).body.decode()
+            keys |= {html.unescape(key)[len(self.prefix):] for key in re.findall("<Key>(.*?)</Key>", page)}
+            if not (token := re.search("<NextContinuationToken>(.+?)<", page)):
+                return {key for key in keys if not key.startswith("regha/")}
+            query["continuation-token"] = token[1]
+
+    def versions(self, prefix):
+        """(key, version ID) of the first 1,000 versions and delete markers."""
+        page = self.request("GET", "", {"versions": "", "prefix": self.prefix + prefix}).body.decode()
+        return [(key[len(self.prefix):], version) for key, version in re.findall("<Key>(.*?)</Key>.*?<VersionId>(.*?)<", page)]
+
+
+class Registry(Server):
+    """Distribution `version` without a blob cache. `storage` is the `yaml` of a store; `more` has other sections."""
+
+    def __init__(self, version, storage, directory, more=""):
+        super().__init__()
+        self.config = pathlib.Path(directory) / f"registry-{self.port}.yml"
+        self.config.write_text(f"version: 0.1\nlog:\n  level: error\n  accesslog:\n    disabled: true\n{storage}"
+                               "  redirect:\n    disable: true\n  delete:\n    enabled: true\n"
+                               "  maintenance:\n    uploadpurging:\n      enabled: false\n"
+                               f"http:\n  addr: 127.0.0.1:{self.port}\n  secret: test\n{more}")
+        self.spawn([find_registry(version), "serve", self.config], {"OTEL_TRACES_EXPORTER": "none"}, self.config.with_suffix(".log"),
+                   lambda: self.request("GET", "/v2/").status == 200)
+
+    def request(self, method, target, body=None, media_type="application/octet-stream", expect=None):
+        response = send(self.port, method, target, body, {"Accept": ACCEPT, "Content-Type": media_type})
+        assert expect in (None, response.status), (method, target, response.status, response.body)
+        return response
+
+    def blob(self, repository, content, media_type=LAYER, algorithm="sha256"):
+        """Uploads a blob and returns its descriptor."""
+        url = urllib.parse.urlsplit(self.request("POST", f"/v2/{repository}/blobs/uploads/", expect=202).headers["Location"])
+        self.request("PUT", f"{url.path}?{url.query}&digest={digest_of(content, algorithm)}", content, expect=201)
+        return {"mediaType": media_type, "digest": digest_of(content, algorithm), "size": len(content)}
+
+    def manifest(self, repository, content, tag=None, media_type=None):
+        """Pushes a manifest, given as a dict or as bytes, and returns its descriptor."""
+        if isinstance(content, dict):
+            content, media_type = json.dumps(content).encode(), media_type or content.get("mediaType")
+        self.request("PUT", f"/v2/{repository}/manifests/{tag or digest_of(content)}", content, media_type or IMAGE, expect=201)
+        return {"mediaType": media_type or IMAGE, "digest": digest_of(content), "size": len(content)}
+
+    def image_body(self, repository, algorithm="sha256"):
+        """Uploads a new config and a new layer, and returns a manifest for them without pushing it."""
+        config = self.blob(repository, json.dumps({"id": os.urandom(8).hex()}).encode(), CONFIG, algorithm)
+        return {"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [self.blob(repository, os.urandom(32), LAYER, algorithm)]}
+
+    def image(self, repository, tag=None, **more):
+        return self.manifest(repository, {**self.image_body(repository), **more}, tag)
+
+    def index(self, repository, children, tag=None):
+        return self.manifest(repository, {"schemaVersion": 2, "mediaType": INDEX, "manifests": children}, tag)
+
+    def has_blob(self, repository, digest):
+        response = self.request("GET", f"/v2/{repository}/blobs/{digest}")
+        return response.status == 200 and digest_of(response.body, digest.partition(":")[0]) == digest
+
+    def missing(self, repository, reference):
+        """The manifests and blobs that a pull of this tag or digest does not get."""
+        response = self.request("GET", f"/v2/{repository}/manifests/{reference}")
+        if response.status != 200:
+            return [reference]
+        body = json.loads(response.body)
+        blobs = [each["digest"] for each in (body.get("config"), *body.get("layers", [])) if each]
+        blobs += [each["blobSum"] for each in body.get("fsLayers", [])]
+        return [digest for digest in blobs if not self.has_blob(repository, digest)] + [
+            digest for child in body.get("manifests", []) for digest in self.missing(repository, child["digest"])]
