@@ -9,7 +9,7 @@
 #ifndef REGISTRY_LAUNCHER_BUNDLE_DIR_H
 #define REGISTRY_LAUNCHER_BUNDLE_DIR_H
 
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 #include "registry-launcher/helper.h"
 #include "registry-launcher/message.h"
 

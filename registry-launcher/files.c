@@ -15,8 +15,8 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/registry_environment_file.h"
 #include "base/sealed.h"
-#include "registry-launcher/environment_file.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/policy.h"
 
@@ -121,7 +121,8 @@ static int take_environment(const struct registry_files *files, struct bundle *b
 {
     static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     struct registry_environment environment;
-    int failed = registry_environment_file_compose(files->params, lines, &environment, err);
+    int failed = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(files->params),
+                                                   lines, &environment, err);
 
     for (size_t at = 0; failed == 0 && at < environment.count; at++)
         failed = take_variable(bundle, environment.texts[at], err);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/monotime.h"
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 
 /* A longer drain is most likely a wrong unit of time. */
 #define DRAIN_MAX_NS (3600 * NS_PER_S)

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 #include "registry-launcher/message.h"
 
 /* NULL: it makes sense; else what is wrong, in words. */

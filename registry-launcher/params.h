@@ -62,4 +62,9 @@ struct registry_params {
         certificate[REGISTRY_CERTIFICATE_BYTES]; /* whose end is told; "": none, or a longer path */
 };
 
+/* The argument of registry_environment_file_compose(). */
+#define REGISTRY_PARAMS_ENVIRONMENT(params)                                                        \
+    ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \
+                                          (params)->environment_file})
+
 #endif

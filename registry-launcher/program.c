@@ -14,10 +14,10 @@
 #include <systemd/sd-journal.h>
 
 #include "base/cleanup.h"
+#include "base/registry_environment_file.h"
 #include "registry-launcher/bundle_dir.h"
 #include "registry-launcher/bundle_paths.h"
 #include "registry-launcher/child.h"
-#include "registry-launcher/environment_file.h"
 #include "registry-launcher/goal_check.h"
 
 __attribute__((format(printf, 3, 4))) static void
@@ -111,8 +111,8 @@ static bool compose(const struct registry_backend_start *start,
 
     if (start->digest[0] == '\0')
         return take_arguments(start->params, program, err) &&
-               registry_environment_file_compose(start->params, lines, &program->environment,
-                                                 err) == 0;
+               registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params), lines,
+                                                 &program->environment, err) == 0;
     return registry_bundle_dir_path(start->folder, start->params->name, start->digest, path) == 0 &&
            registry_bundle_dir_program(path, start->digest, program, err) == 0;
 }
@@ -138,9 +138,12 @@ void registry_program_replace(const struct registry_backend_start *start, const 
                               struct err *err)
 {
     struct registry_bundle_dir_program program;
+    char variable[sizeof(REGISTRY_ENVIRONMENT_PROGRAM "=") + REGISTRY_PATH_BYTES];
 
     if (!compose(start, &program, err))
         return;
+    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_PROGRAM "=%s", program.argv[0]);
+    (void)registry_environment_add(&program.environment, variable); /* else: version unknown */
     program.argv[0] = path;
     const int failed = registry_child_execute(program.argv, program.environment.texts);
     (void)err_set(err, -failed, "cannot execute %.100s: %s", path, strerror(-failed));

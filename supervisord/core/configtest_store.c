@@ -3,27 +3,22 @@
 
 #include <string.h>
 
-#include "base/cleanup.h"
-#include "base/file.h"
 #include "base/loop.h"
 #include "probes/message.h"
-#include "supervisord/settings/store_yaml.h"
+#include "supervisord/settings/host.h"
 #include "supervisord/settings/url.h"
 #include "supervisord/setup/setup_reach.h"
 
 static int find_keys(void *owner, const char *config, struct probe_credential *ret_keys)
 {
-    CLEANUP(file_free)
-    struct file file = {.bytes = NULL};
-    struct bundle bundle = {.count = 1};
-    struct err unused;
+    const struct s3_config *s3 = owner;
 
-    (void)owner;
-    const int failed = file_read(config, REGISTRY_YAML_BYTES_MAX, &file, &unused);
-    if (failed < 0)
-        return failed;
-    bundle.items[0] = (struct bundle_item){BUNDLE_CONFIG, "", file.bytes, file.length_bytes};
-    return store_yaml_keys(&bundle, ret_keys);
+    (void)config;
+    snprintf(ret_keys->user, sizeof(ret_keys->user), "%.*s", (int)sizeof(ret_keys->user) - 1,
+             s3->access_key);
+    snprintf(ret_keys->password, sizeof(ret_keys->password), "%.*s",
+             (int)sizeof(ret_keys->password) - 1, s3->secret_key);
+    return 0;
 }
 
 static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
@@ -36,7 +31,7 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
 }
 
 /* One attempt of the probe, which ends by its timeout at the latest. */
-static void try_bucket(const struct probe_params *probe, FILE *err)
+static void try_bucket(const struct probe_params *probe, struct s3_config *s3, FILE *err)
 {
     struct loop *loop = NULL;
     struct probe_set *set = NULL;
@@ -44,7 +39,7 @@ static void try_bucket(const struct probe_params *probe, FILE *err)
 
     if (loop_new(NS_PER_S, &loop, &why) == 0 &&
         probe_set_new(loop, handle_result, loop, &set, &why) == 0)
-        probe_set_keys(set, (struct probe_keys){.find = find_keys});
+        probe_set_keys(set, (struct probe_keys){.owner = s3, .find = find_keys});
     if (!set || probe_set_apply(set, probe, 1, &why) < 0)
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, why.text);
     else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)
@@ -54,19 +49,24 @@ static void try_bucket(const struct probe_params *probe, FILE *err)
     loop_free(loop);
 }
 
-/* Its environment may have other keys than its file, and only the launcher reads that. */
+/* An environment file that cannot be read may have other keys, so nothing is tried then. */
 static void warn_of_bucket(const struct settings *settings,
                            const struct settings_registry *registry, FILE *err)
 {
-    if (registry->environment_bytes > 0 || registry->params.environment_file[0] != '\0')
+    struct registry_storage storage;
+    struct err unused;
+
+    if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &unused) != 0 ||
+        storage.inaccessible[0] != '\0')
         return;
     for (size_t at = 0; at < settings->probe_count; at++) {
         const struct probe_params *probe = &settings->probes[at];
 
         if (strcmp(probe->keys_of, registry->params.config) == 0 &&
             probe->bucket.write_key[0] == '\0')
-            try_bucket(probe, err);
+            try_bucket(probe, &storage.s3, err);
     }
+    explicit_bzero(&storage, sizeof(storage));
 }
 
 /* Only what is to be on this machine: what others have is for the probes. */
@@ -78,9 +78,8 @@ static void warn_of_store(const struct settings *settings, const struct settings
     struct address address;
     struct url url;
 
-    if (host->find_facts(host->owner, registry->params.config, &facts) < 0 ||
-        strcmp(facts->storage, "s3") != 0 || url_parse(facts->endpoint, &url) != URL_FINE ||
-        address_parse(url.host, &address) < 0 ||
+    if (host->find_facts(host->owner, &registry->params, &facts) < 0 ||
+        url_parse(facts->endpoint, &url) != URL_FINE || address_parse(url.host, &address) < 0 ||
         host->find_address(host->owner, &address, interface) < 0)
         return;
     if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)

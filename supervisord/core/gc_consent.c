@@ -105,11 +105,6 @@ static bool is_same_path(const char *a, const char *b)
     }
 }
 
-static const char *root_of(const struct registry_facts *facts)
-{
-    return facts->root[0] || facts->bucket[0] ? facts->root : "/var/lib/registry";
-}
-
 static int judge_others(const struct core *core, const struct world_registry *registry,
                         struct err *err)
 {
@@ -120,9 +115,9 @@ static int judge_others(const struct core *core, const struct world_registry *re
         const struct registry_facts *theirs = facts_of(core, other);
 
         /* One store may have several endpoints, so those prove nothing. */
-        if (other != registry && (!ours || !theirs ||
-                                  (strcmp(ours->bucket, theirs->bucket) == 0 &&
-                                   is_same_path(root_of(ours), root_of(theirs)))))
+        if (other != registry &&
+            (!ours || !theirs ||
+             (strcmp(ours->bucket, theirs->bucket) == 0 && is_same_path(ours->root, theirs->root))))
             return err_set(err, ENOTSUP,
                            "registry %s may have the same storage, and would not be closed",
                            other->settings.params.name);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/store_watch.h"
 
+#include <string.h>
+
 #include "supervisord/policy/role_store.h"
 #include "supervisord/world/world_ready.h"
 
@@ -13,7 +15,17 @@ static bool is_store(const struct probe_state *state)
 
 static int find_keys(void *owner, const char *config, struct probe_credential *ret_keys)
 {
-    return facts_keys(owner, config, ret_keys);
+    struct s3_config s3;
+    const int r = facts_s3(owner, config, &s3);
+
+    if (r == 0) {
+        snprintf(ret_keys->user, sizeof(ret_keys->user), "%.*s", (int)sizeof(ret_keys->user) - 1,
+                 s3.access_key);
+        snprintf(ret_keys->password, sizeof(ret_keys->password), "%.*s",
+                 (int)sizeof(ret_keys->password) - 1, s3.secret_key);
+    }
+    explicit_bzero(&s3, sizeof(s3));
+    return r;
 }
 
 void store_watch_open(struct core *core)

@@ -28,7 +28,7 @@ struct lane {
 
 struct bucket {
     struct gc_store store; /* first, so that one is the other */
-    const struct gc_config *config;
+    const struct s3_config *config;
     char prefix[GC_KEY_BYTES];
     CURLM *multi;
     const struct gc_store_handlers *handlers;
@@ -395,7 +395,7 @@ static void close_bucket(struct gc_store *store)
     free(bucket);
 }
 
-int gc_bucket_open(const struct gc_config *config, struct gc_store **ret_store, struct err *err)
+int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
 {
     static const struct gc_store_driver driver = {run,   write_object, lock,
                                                   renew, read_clock,   close_bucket};

@@ -9,10 +9,10 @@
 #ifndef SUPERVISORD_GC_GC_BUCKET_H
 #define SUPERVISORD_GC_GC_BUCKET_H
 
-#include "supervisord/gc/gc_config.h"
+#include "base/s3.h"
 #include "supervisord/gc/gc_store.h"
 
 /* `config` and `err` live as long as the store. */
-int gc_bucket_open(const struct gc_config *config, struct gc_store **ret_store, struct err *err);
+int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err);
 
 #endif

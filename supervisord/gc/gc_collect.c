@@ -29,7 +29,7 @@
 struct collection {
     int socket;
     const struct gc_job *job;
-    const struct gc_config_redis *redis;
+    const struct registry_storage_redis *redis;
     struct gc_store *store;
     struct gc_report *report;
     struct err *err;
@@ -444,7 +444,7 @@ static int collect(struct collection *collection)
 }
 
 int gc_collect_run(int socket, const struct gc_job *job, struct gc_store *store,
-                   const struct gc_config_redis *redis, struct gc_report *report)
+                   const struct registry_storage_redis *redis, struct gc_report *report)
 {
     struct sigevent death = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
     struct collection collection = {

@@ -21,12 +21,12 @@
 #ifndef SUPERVISORD_GC_GC_COLLECT_H
 #define SUPERVISORD_GC_GC_COLLECT_H
 
-#include "supervisord/gc/gc_config.h"
 #include "supervisord/gc/gc_message.h"
 #include "supervisord/gc/gc_store.h"
+#include "supervisord/settings/registry_storage.h"
 
 /* `socket` leads to reghad. Returns 0, or a negative errno with a sentence in the store's `err`. */
 int gc_collect_run(int socket, const struct gc_job *job, struct gc_store *store,
-                   const struct gc_config_redis *redis, struct gc_report *report);
+                   const struct registry_storage_redis *redis, struct gc_report *report);
 
 #endif

@@ -11,31 +11,15 @@
 #define PATIENCE_NS   (30 * NS_PER_S)
 #define EXPIRES_MAX_S 604800 /* the limit of SigV4 */
 
-bool gc_http_prefix(const struct gc_config *config, char ret_prefix[GC_KEY_BYTES])
+bool gc_http_prefix(const struct s3_config *config, char ret_prefix[GC_KEY_BYTES])
 {
-    const char *root = config->root + strspn(config->root, "/");
+    const char *root = config->root_directory + strspn(config->root_directory, "/");
     size_t length = strlen(root);
 
     while (length > 0 && root[length - 1] == '/')
         length--;
     return snprintf(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length, root,
                     length > 0 ? "/" : "") < GC_KEY_BYTES;
-}
-
-static bool copy(char *to, size_t size, const char *from)
-{
-    return (size_t)snprintf(to, size, "%s", from) < size;
-}
-
-#define COPY(to, from) copy(to, sizeof(to), from)
-
-static bool to_s3_config(const struct gc_config *config, struct s3_config *s3)
-{
-    *s3 = (struct s3_config){.plain_http = !config->is_secure, .skip_verify = config->skips_verify};
-    return COPY(s3->endpoint, config->endpoint) && COPY(s3->region, config->region) &&
-           COPY(s3->bucket, config->bucket) && COPY(s3->ca_file, config->ca_file) &&
-           COPY(s3->access_key, config->access_key) && COPY(s3->secret_key, config->secret_key) &&
-           COPY(s3->session_token, config->session_token);
 }
 
 /*
@@ -50,16 +34,15 @@ static void limit_lifetime(struct s3_request *s3, const struct gc_http_request *
     s3->expires_s = (unsigned)(left_s < 1 ? 1 : left_s < EXPIRES_MAX_S ? left_s : EXPIRES_MAX_S);
 }
 
-static int set_request(struct gc_http *http, const struct gc_config *config,
+static int set_request(struct gc_http *http, const struct s3_config *config,
                        const struct gc_http_request *request, struct err *err)
 {
     char prefix[GC_KEY_BYTES], key[2 * GC_KEY_BYTES];
     struct s3_request s3 = {
         .method = request->method, .body = request->body, .header = request->condition};
-    struct s3_config s3_config;
     size_t count = 0;
 
-    if (!gc_http_prefix(config, prefix) || !to_s3_config(config, &s3_config) ||
+    if (!gc_http_prefix(config, prefix) ||
         (size_t)snprintf(key, sizeof(key), "%s%s", prefix, request->key ? request->key : "") >=
             sizeof(key))
         return err_set(err, ENAMETOOLONG, "a storage setting or an object key is too long");
@@ -76,9 +59,9 @@ static int set_request(struct gc_http *http, const struct gc_config *config,
     } else if (request->key) {
         s3.key = key;
     }
-    if (request->store_deadline_ns != 0 && s3_uses_proxy(&s3_config))
+    if (request->store_deadline_ns != 0 && s3_uses_proxy(config))
         limit_lifetime(&s3, request);
-    return s3_prepare(http->easy, &s3_config, &s3, &http->headers, err);
+    return s3_prepare(http->easy, config, &s3, &http->headers, err);
 }
 
 static size_t take_body(const char *bytes, size_t size, size_t count, void *owner)
@@ -147,7 +130,7 @@ static void set_transport(struct gc_http *http, struct monotime deadline)
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, http);
 }
 
-int gc_http_prepare(struct gc_http *http, const struct gc_config *config,
+int gc_http_prepare(struct gc_http *http, const struct s3_config *config,
                     const struct gc_http_request *request, struct err *err)
 {
     CURL *easy = http->easy ? http->easy : curl_easy_init();

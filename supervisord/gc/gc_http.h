@@ -7,7 +7,6 @@
 
 #include "base/curl_options.h"
 #include "base/s3.h"
-#include "supervisord/gc/gc_config.h"
 #include "supervisord/gc/gc_store.h"
 
 #define GC_HTTP_TRIES     4
@@ -40,10 +39,10 @@ struct gc_http_request {
 };
 
 /* The beginning of all keys of the registry: "ROOT/docker/registry/v2/". False: it is too long. */
-bool gc_http_prefix(const struct gc_config *config, char ret_prefix[GC_KEY_BYTES]);
+bool gc_http_prefix(const struct s3_config *config, char ret_prefix[GC_KEY_BYTES]);
 
 /* Make `easy` ready to be performed; gc_http_finish() follows that. */
-int gc_http_prepare(struct gc_http *http, const struct gc_config *config,
+int gc_http_prepare(struct gc_http *http, const struct s3_config *config,
                     const struct gc_http_request *request, struct err *err);
 void gc_http_finish(struct gc_http *http, CURLcode code);
 

@@ -114,10 +114,10 @@ static int forget(int fd, const struct gc_blob *blob, struct err *err)
     return failed;
 }
 
-int gc_redis_forget(const struct gc_config_redis *redis, const struct gc_job *job,
+int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_job *job,
                     struct gc_blob *const *blobs, size_t count, struct err *err)
 {
-    if (!redis->address)
+    if (!redis->address[0])
         return 0;
     if (job->readonly)
         return err_set(

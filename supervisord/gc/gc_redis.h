@@ -9,14 +9,14 @@
 #ifndef SUPERVISORD_GC_GC_REDIS_H
 #define SUPERVISORD_GC_GC_REDIS_H
 
-#include "supervisord/gc/gc_config.h"
 #include "supervisord/gc/gc_mark.h"
+#include "supervisord/settings/registry_storage.h"
 
 /*
  * Connects and logs in, also for no blobs. Does nothing for a registry without such a cache. Returns 0,
  * or a negative errno with a sentence.
  */
-int gc_redis_forget(const struct gc_config_redis *redis, const struct gc_job *job,
+int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_job *job,
                     struct gc_blob *const *blobs, size_t count, struct err *err);
 
 #endif

@@ -113,11 +113,12 @@ static void watch_storage(struct derive *derive)
     const struct settings *settings = derive->settings;
 
     for (size_t at = 0; at < settings->registry_count; at++) {
-        const char *path = settings->registries[at].params.config;
+        const struct registry_params *params = &settings->registries[at].params;
+        const char *path = params->config;
         const struct registry_facts *facts;
         struct url url;
 
-        if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, path, &facts) < 0 ||
+        if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||
             facts->endpoint[0] == '\0' || url_parse(facts->endpoint, &url) != URL_FINE)
             continue;
         if (!is_on_nodes(derive, url.host))

@@ -107,15 +107,17 @@ static void judge_place(const struct judged *judged, const struct registry_place
     const char *config = judged->registry->params.config;
     const struct settings_node *node;
     const enum place_rule_where where = find_where(judged->derive, place, &node);
-    char advice[ADDRESS_TEXT_BYTES + 64];
+    char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
 
     /* The only node has no other one that would miss it. */
     if (!rule->faults[where] || is_nowhere(place, where) ||
         (where != PLACE_RULE_HERE && judged->derive->settings->node_count < 2))
         return;
     write_advice(judged, rule->advice, advice);
-    derive_warn(judged->derive, config, "%s, line %u: %s is %s%s%s%s, and %s: write %s", config,
-                place->line, rule->key, place->host, node ? " (node " : "", node ? node->name : "",
+    if (place->line != 0)
+        snprintf(origin, sizeof(origin), "line %u", place->line);
+    derive_warn(judged->derive, config, "%s, %s: %s is %s%s%s%s, and %s: write %s", config, origin,
+                rule->key, place->host, node ? " (node " : "", node ? node->name : "",
                 node ? ")" : "", rule->faults[where], advice);
 }
 

@@ -251,7 +251,7 @@ static const struct registry_facts *find_facts(struct derive *derive,
 
     if (path[0] == '\0')
         return NULL;
-    const int result = host->find_facts(host->owner, path, &facts);
+    const int result = host->find_facts(host->owner, &registry->params, &facts);
     if (result == 0)
         return facts;
     if (result == -EAGAIN) /* not known yet: the daemon reads the settings again when it is */
@@ -298,10 +298,10 @@ void derive_registry_complete(struct derive *derive, size_t at)
     complete_user(derive, registry);
     const bool is_our_command = complete_command(derive, registry);
     check_command(derive, registry);
+    complete_environment(derive, registry);
     const struct registry_facts *facts = find_facts(derive, registry);
     complete_drain(derive, registry, facts);
     complete_handover(derive, registry, facts, is_our_command);
-    complete_environment(derive, registry);
     if (facts)
         take_facts(derive, registry, facts);
 }

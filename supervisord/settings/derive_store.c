@@ -25,11 +25,11 @@ static bool write_url(const struct registry_facts *facts, char url[PROBE_URL_BYT
     struct url parsed;
 
     if (facts->endpoint[0] == '\0')
-        snprintf(url, PROBE_URL_BYTES, "https://s3.%s.amazonaws.com%s", facts->region,
+        snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", facts->region,
                  is_china ? ".cn" : "");
     else
         snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->endpoint);
-    return url_parse(url, &parsed) == URL_FINE && !parsed.has_path && parsed.scheme[0] == 'h';
+    return url_parse(url, &parsed) == URL_FINE && parsed.scheme[0] == 'h';
 }
 
 /* "" and "/" are the bucket itself; other folders end without a slash. */
@@ -79,6 +79,12 @@ static bool is_sound(const struct probe_params *probe)
     return probe_request_mistake(&whole) == NULL;
 }
 
+/* Distribution 3 needs no region with an endpoint, but the probe's key must have a valid value. */
+static bool is_region_name(const char *region)
+{
+    return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_NULL) != 0;
+}
+
 static bool make_bucket(const struct settings_registry *registry,
                         const struct registry_facts *facts, struct probe_params *ret_probe)
 {
@@ -89,10 +95,11 @@ static bool make_bucket(const struct settings_registry *registry,
                                  .timeout_ns = READ_TIMEOUT_NS};
 
     snprintf(probe.bucket.name, sizeof(probe.bucket.name), "%s", facts->bucket);
-    snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%s",
-             facts->region[0] ? facts->region : "us-east-1");
+    snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%.*s",
+             (int)sizeof(probe.bucket.region) - 1,
+             is_region_name(facts->region) ? facts->region : "us-east-1");
     snprintf(probe.keys_of, sizeof(probe.keys_of), "%s", registry->params.config);
-    if (!facts->has_keys || !write_url(facts, probe.url) ||
+    if (!facts->is_accessible || !write_url(facts, probe.url) ||
         !write_key(facts->root, READ_KEY, probe.bucket.read_key) || !is_sound(&probe))
         return false;
     *ret_probe = probe;
@@ -115,12 +122,28 @@ static void add_writer(struct derive *derive, const struct settings_registry *re
     derive_note(derive, added, "interval", write_interval);
 }
 
+/* A CA file that only the registry can read must not make the storage look down. */
+static bool can_verify(struct derive *derive, const struct settings_registry *registry,
+                       const struct registry_facts *facts)
+{
+    const struct settings_host *host = derive->host;
+    struct err err;
+
+    if (facts->ca_file[0] == '\0' || !facts->endpoint_verify || !host->find_file ||
+        strncmp(facts->endpoint, "http://", strlen("http://")) == 0 ||
+        host->find_file(host->owner, facts->ca_file, &err) == 0)
+        return true;
+    derive_warn(derive, registry->params.config, "bucket %s is not probed: CA file %s",
+                facts->bucket, err.text);
+    return false;
+}
+
 static const char *add_bucket(struct derive *derive, const struct settings_registry *registry,
                               const struct registry_facts *facts)
 {
     struct probe_params probe;
 
-    if (!make_bucket(registry, facts, &probe))
+    if (!make_bucket(registry, facts, &probe) || !can_verify(derive, registry, facts))
         return "";
     const struct probe_params *same = find_same(derive, &probe);
     if (same)
@@ -143,9 +166,8 @@ static const char *add_folder(struct derive *derive, const struct settings_regis
                                  .interval_ns = WRITE_INTERVAL_NS,
                                  .name = DERIVE_FOLDER};
 
-    snprintf(probe.url, sizeof(probe.url), "file://%s",
-             facts->root[0] ? facts->root : "/var/lib/registry");
-    if (!is_sound(&probe))
+    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root);
+    if (!facts->is_accessible || length >= (int)sizeof(probe.url) || !is_sound(&probe))
         return "";
     const struct probe_params *same = find_same(derive, &probe);
     if (same)

@@ -11,7 +11,7 @@
 #include "base/sealed.h"
 #include "registry-launcher/message.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/settings/store_yaml.h"
+#include "supervisord/settings/registry_release.h"
 
 static struct facts_entry *find_entry(struct facts *facts, const char *path)
 {
@@ -35,9 +35,10 @@ static struct facts_entry *entry_of(struct facts *facts, const char *path)
  * If a registry's file cannot be read now, that is no mistake in regha.conf: the last facts count,
  * or those of the bundle in force.
  */
-static int answer_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
+static int answer_facts(void *owner, const struct registry_params *params,
+                        const struct registry_facts **ret_facts)
 {
-    const struct facts_entry *entry = facts_find(host_owner(owner), path);
+    const struct facts_entry *entry = facts_find(host_owner(owner), params->config);
 
     if (!entry || !(entry->known || entry->has_running))
         return -EAGAIN;
@@ -71,8 +72,35 @@ int facts_read_settings(struct facts *facts, const char *path, FILE *mistakes, F
 /* The bytes of a configuration: all bytes count when it is compared. */
 struct parsed {
     struct registry_facts facts;
-    struct probe_credential keys;
+    struct registry_storage storage;
 };
+
+/* Fills in the environment and the release. Returns false if memory runs out. */
+static bool describe_program(const struct bundle *bundle, struct arena *arena,
+                             struct registry_source *source)
+{
+    const char **environment = arena_allocate(arena, bundle->count + 1, sizeof(*environment));
+    const char *program = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; environment && i < bundle->count; i++) {
+        const struct bundle_item *item = &bundle->items[i];
+
+        if (item->kind == BUNDLE_ARGUMENT && !program)
+            program = item->data;
+        if (item->kind != BUNDLE_ENVIRONMENT)
+            continue;
+        const size_t size_bytes = strlen(item->name) + item->data_bytes + sizeof("=");
+        char *variable = arena_allocate(arena, 1, size_bytes);
+        if (!variable)
+            return false;
+        snprintf(variable, size_bytes, "%s=%s", item->name, item->data);
+        environment[count++] = variable;
+    }
+    source->environment = environment;
+    source->release = program ? registry_release_of(program) : 0;
+    return environment;
+}
 
 static int parse(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_parsed,
                  struct err *err)
@@ -82,13 +110,14 @@ static int parse(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_p
     if (bundle_decode(bytes, length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what the launcher captured is no bundle");
     const struct bundle_item *config = bundle_config(&bundle);
-    struct registry_facts *facts = &ret_parsed->facts;
-    const int failed = registry_yaml_read(config->data, config->data_bytes, facts, err);
-    if (failed == 0) {
-        store_yaml_take(config->data, config->data_bytes, facts);
-        facts->has_keys = store_yaml_keys(&bundle, &ret_parsed->keys) == 0;
-    }
-    return failed;
+    struct registry_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
+    struct arena *arena = arena_new();
+    const int r =
+        arena && describe_program(&bundle, arena, &source)
+            ? registry_yaml_resolve(&source, &ret_parsed->facts, &ret_parsed->storage, err)
+            : err_set(err, ENOMEM, "no memory");
+    arena_free(arena);
+    return r;
 }
 
 /*
@@ -139,9 +168,9 @@ int facts_take(struct facts *facts, const char *path, int fd, size_t length_byte
     entry->error[0] = '\0';
     const bool is_same = entry->known &&
                          memcmp(&entry->facts, &parsed.facts, sizeof(parsed.facts)) == 0 &&
-                         memcmp(&entry->keys, &parsed.keys, sizeof(parsed.keys)) == 0;
+                         memcmp(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3)) == 0;
     memcpy(&entry->facts, &parsed.facts, sizeof(parsed.facts));
-    memcpy(&entry->keys, &parsed.keys, sizeof(parsed.keys));
+    memcpy(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
     explicit_bzero(&parsed, sizeof(parsed));
     entry->known = true;
     combine(entry);
@@ -158,24 +187,28 @@ bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size
         return false;
     memset(&parsed, 0, sizeof(parsed));
     const bool has_running = bytes && parse(bytes, length_bytes, &parsed, &err) == 0;
-    const bool changed = has_running != entry->has_running ||
-                         memcmp(&parsed.facts, &entry->running, sizeof(parsed.facts)) != 0 ||
-                         memcmp(&parsed.keys, &entry->running_keys, sizeof(parsed.keys)) != 0;
+    const bool changed =
+        has_running != entry->has_running ||
+        memcmp(&parsed.facts, &entry->running, sizeof(parsed.facts)) != 0 ||
+        memcmp(&parsed.storage.s3, &entry->running_s3, sizeof(parsed.storage.s3)) != 0;
     entry->has_running = has_running;
     memcpy(&entry->running, &parsed.facts, sizeof(parsed.facts));
-    memcpy(&entry->running_keys, &parsed.keys, sizeof(parsed.keys));
+    memcpy(&entry->running_s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
     explicit_bzero(&parsed, sizeof(parsed));
     combine(entry);
     return changed;
 }
 
-int facts_keys(const struct facts *facts, const char *path, struct probe_credential *ret_keys)
+int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3)
 {
     const struct facts_entry *entry = facts_find(facts, path);
 
-    if (!entry || !(entry->has_running ? entry->running.has_keys : entry->facts.has_keys))
+    if (!entry)
         return -ENOENT;
-    *ret_keys = entry->has_running ? entry->running_keys : entry->keys;
+    const struct registry_facts *active = entry->has_running ? &entry->running : &entry->facts;
+    if (!active->is_accessible || active->bucket[0] == '\0')
+        return -ENOENT;
+    *ret_s3 = entry->has_running ? entry->running_s3 : entry->s3;
     return 0;
 }
 
@@ -190,7 +223,7 @@ static bool is_used(const struct settings *settings, const char *path)
 void facts_keep(struct facts *facts, const struct settings *settings)
 {
     for (size_t at = 0; at < FACTS_MAX; at++)
-        if (!is_used(settings, facts->entries[at].path))
+        if (facts->entries[at].path[0] != '\0' && !is_used(settings, facts->entries[at].path))
             memset(&facts->entries[at], 0, sizeof(facts->entries[at]));
 }
 

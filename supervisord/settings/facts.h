@@ -19,9 +19,9 @@ struct facts_entry {
     bool known;
     struct registry_facts facts;
     bool has_running;
-    struct registry_facts running; /* of the bundle in force, which these files may not be */
-    struct registry_facts both;    /* as the settings are completed with */
-    struct probe_credential keys, running_keys; /* of its store; all zero: it names none */
+    struct registry_facts running;   /* of the bundle in force, which these files may not be */
+    struct registry_facts both;      /* as the settings are completed with */
+    struct s3_config s3, running_s3; /* contain secrets */
     char error[192]; /* why the newest capture could not be understood; "": it could */
 };
 
@@ -47,8 +47,8 @@ int facts_take(struct facts *facts, const char *path, int fd, size_t length_byte
  */
 bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size_t length_bytes);
 
-/* The keys of its store, of the bundle in force if there is one: secrets. 0, or -ENOENT. */
-int facts_keys(const struct facts *facts, const char *path, struct probe_credential *ret_keys);
+/* The S3 settings with their secrets, from the active bundle if there is one. 0, or -ENOENT. */
+int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);
 
 /* Forget what was captured from elsewhere than where the registries of `settings` are. */
 void facts_keep(struct facts *facts, const struct settings *settings);

@@ -13,11 +13,12 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/registry_environment_file.h"
+#include "base/texts.h"
 #include "probes/message.h"
 #include "supervisord/settings/host_look.h"
 #include "supervisord/settings/networks.h"
 #include "supervisord/settings/registry_release.h"
-#include "supervisord/settings/store_yaml.h"
 
 #define KEY_FILE_BYTES_MAX 256
 
@@ -112,47 +113,89 @@ static uint32_t set_aside(void *owner, const struct settings *settings)
     return networks_set_aside(host->networks, settings) < 0 ? 0 : networks_hash(host->networks);
 }
 
-static int read_facts(struct host_facts *entry)
+/* An unreadable environment file may supply what the configuration lacks, so that is no error. */
+static int resolve_with_environment(const struct registry_params *params, const struct file *config,
+                                    struct registry_facts *facts, struct registry_storage *storage,
+                                    struct err *err)
+{
+    char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    struct registry_environment environment;
+    const struct registry_source source = {config->bytes, config->length_bytes, environment.texts,
+                                           registry_release_of(params->argv)};
+    struct err why;
+    const int composed = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(params),
+                                                           lines, &environment, &why);
+    const bool is_invalid = composed == -EINVAL || composed == -EFBIG;
+    const int r = is_invalid ? err_set(err, EINVAL, "%s", why.text)
+                             : registry_yaml_resolve(&source, facts, storage, err);
+
+    explicit_bzero(lines, sizeof(lines));
+    if (composed == 0 || is_invalid)
+        return r;
+    if (r < 0 || (facts && facts->refused_by != 0))
+        return err_set(err, EACCES, "depends on its environment_file (%.180s)", why.text);
+    *err = why;
+    return HOST_WITHOUT_ENVIRONMENT_FILE;
+}
+
+int host_resolve_registry(const struct registry_params *params, const char *yaml,
+                          struct registry_facts *ret_facts, struct registry_storage *ret_storage,
+                          struct err *err)
 {
     CLEANUP(file_free)
-    struct file file = {.bytes = NULL};
-    int result = file_read(entry->path, REGISTRY_YAML_BYTES_MAX, &file, &entry->err);
+    struct file file = {.bytes = yaml ? strdup(yaml) : NULL,
+                        .length_bytes = yaml ? strlen(yaml) : 0};
 
-    if (result == 0)
-        result = registry_yaml_read(file.bytes, file.length_bytes, &entry->facts, &entry->err);
-    if (result == 0)
-        store_yaml_take(file.bytes, file.length_bytes, &entry->facts);
-    return result == -EAGAIN ? -EIO : result;
+    if (yaml && !file.bytes)
+        return err_set(err, ENOMEM, "no memory");
+    const int r = yaml ? 0 : file_read(params->config, REGISTRY_YAML_BYTES_MAX, &file, err);
+    return r < 0 ? r : resolve_with_environment(params, &file, ret_facts, ret_storage, err);
+}
+
+static int read_facts(struct host_facts *entry, const struct registry_params *params)
+{
+    struct registry_facts *facts = &entry->facts;
+    char remark[ERR_TEXT_BYTES + 48];
+    const int r = host_resolve_registry(params, NULL, facts, NULL, &entry->err);
+
+    if (r != HOST_WITHOUT_ENVIRONMENT_FILE)
+        return r == -EAGAIN ? -EIO : r;
+    snprintf(remark, sizeof(remark), "checked without its environment_file: %s", entry->err.text);
+    (void)texts_add(facts->remarks, &facts->remarks_bytes, sizeof(facts->remarks), remark);
+    return 0;
 }
 
 static struct host_facts *find_entry(struct host *host, const char *path)
 {
-    for (size_t at = 0; at < host->fact_count; at++)
-        if (strcmp(host->facts[at].path, path) == 0)
-            return &host->facts[at];
-    if (host->fact_count == SETTINGS_REGISTRIES_MAX)
-        return NULL;
-    struct host_facts *entry = &host->facts[host->fact_count++];
-    snprintf(entry->path, sizeof(entry->path), "%s", path);
-    entry->result = read_facts(entry);
-    return entry;
+    for (size_t i = 0; i < host->fact_count; i++)
+        if (strcmp(host->facts[i].path, path) == 0)
+            return &host->facts[i];
+    return NULL;
 }
 
-static int find_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
+static int find_facts(void *owner, const struct registry_params *params,
+                      const struct registry_facts **ret_facts)
 {
-    const struct host_facts *entry = find_entry(owner, path);
+    struct host *host = owner;
+    struct host_facts *entry = find_entry(host, params->config);
 
-    if (!entry)
+    if (!entry && host->fact_count == SETTINGS_REGISTRIES_MAX)
         return -ENOMEM;
+    if (!entry) {
+        entry = &host->facts[host->fact_count++];
+        snprintf(entry->path, sizeof(entry->path), "%s", params->config);
+        entry->result = read_facts(entry, params);
+    }
     if (entry->result == 0)
         *ret_facts = &entry->facts;
     return entry->result;
 }
 
-int host_no_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
+int host_no_facts(void *owner, const struct registry_params *params,
+                  const struct registry_facts **ret_facts)
 {
     (void)owner;
-    (void)path;
+    (void)params;
     (void)ret_facts;
     return -EAGAIN;
 }

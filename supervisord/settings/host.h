@@ -27,7 +27,18 @@ void host_free(struct host *host); /* NULL is fine */
 struct settings_host host_settings(struct host *host);
 
 /* A find_facts that knows nothing: for what does not depend on the registries' configurations. */
-int host_no_facts(void *owner, const char *path, const struct registry_facts **ret_facts);
+int host_no_facts(void *owner, const struct registry_params *params,
+                  const struct registry_facts **ret_facts);
+
+/*
+ * Resolves the registry of `params` with the configuration `yaml`, or with its file if `yaml` is NULL.
+ * Either result may be NULL. Returns 0, a negative errno, or HOST_WITHOUT_ENVIRONMENT_FILE: that file
+ * cannot be read, `err` has the reason, and the results lack its variables.
+ */
+#define HOST_WITHOUT_ENVIRONMENT_FILE 1
+int host_resolve_registry(const struct registry_params *params, const char *yaml,
+                          struct registry_facts *ret_facts, struct registry_storage *ret_storage,
+                          struct err *err);
 
 /* Data of the caller's, for its own find_facts. */
 void host_set_owner(struct host *host, void *owner);

@@ -28,8 +28,8 @@ enum registry_place_kind {
 
 struct registry_place {
     uint8_t kind;
-    uint16_t port; /* 0: none is written */
-    uint32_t line;
+    uint16_t port;                  /* 0: none is written */
+    uint32_t line;                  /* 0: the value is from the environment */
     char host[REGISTRY_PLACE_HOST]; /* a name, or an address without brackets; "": none */
 };
 

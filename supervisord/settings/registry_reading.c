@@ -16,9 +16,13 @@ struct place {
     const struct registry_key *key; /* of all values there, where the names are free */
 };
 
-static void write_sentence(char *said, size_t size_bytes, unsigned line, const char *sentence)
+static void write_sentence(char *said, size_t size_bytes, const struct yaml_tree_node *node,
+                           const char *sentence)
 {
-    const int length = snprintf(said, size_bytes, "line %u: %s", line, sentence);
+    const int length =
+        node && node->variable
+            ? snprintf(said, size_bytes, "%.60s: %s", node->variable, sentence)
+            : snprintf(said, size_bytes, "line %u: %s", node ? node->line : 1, sentence);
 
     for (int at = 0; at < length && (size_t)at < size_bytes && said[at]; at++)
         said[at] = (unsigned char)said[at] < ' ' || said[at] == '\x7f' ? '?' : said[at];
@@ -35,8 +39,7 @@ void registry_reading_refuse(struct registry_reading *reading, unsigned versions
     va_end(args);
     for (unsigned version = REGISTRY_2; version <= REGISTRY_3; version <<= 1)
         if (versions & version & ~reading->refused_by)
-            write_sentence(reading->said[version - 1], sizeof(reading->said[0]),
-                           node ? node->line : 1, sentence);
+            write_sentence(reading->said[version - 1], sizeof(reading->said[0]), node, sentence);
     reading->refused_by |= versions;
 }
 
@@ -50,7 +53,7 @@ void registry_reading_wonder(struct registry_reading *reading, const struct yaml
     vsnprintf(sentence, sizeof(sentence), format, args);
     va_end(args);
     if (reading->stranger[0] == '\0')
-        write_sentence(reading->stranger, sizeof(reading->stranger), node->line, sentence);
+        write_sentence(reading->stranger, sizeof(reading->stranger), node, sentence);
 }
 
 void registry_reading_remark(struct registry_reading *reading, const struct yaml_tree_node *node,
@@ -62,7 +65,7 @@ void registry_reading_remark(struct registry_reading *reading, const struct yaml
     va_start(args, format);
     vsnprintf(sentence, sizeof(sentence), format, args);
     va_end(args);
-    write_sentence(said, sizeof(said), node->line, sentence);
+    write_sentence(said, sizeof(said), node, sentence);
     if (strlen(said) + 1 > sizeof(reading->remarks) - reading->remarks_bytes)
         return;
     memcpy(reading->remarks + reading->remarks_bytes, said, strlen(said) + 1);

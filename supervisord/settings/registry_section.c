@@ -201,12 +201,19 @@ static void judge_maintenance(struct registry_reading *reading,
             "storage.maintenance.readonly: must be a mapping with enabled, true or false");
 }
 
-static void judge_cache(struct registry_reading *reading, const struct yaml_tree_node *storage)
+const struct yaml_tree_node *registry_section_cache(const struct registry_reading *reading)
 {
-    const struct yaml_tree_node *cache = yaml_tree_find(storage, "cache");
+    const struct yaml_tree_node *cache =
+        yaml_tree_find(registry_reading_next(reading, REGISTRY_MEANS_STORAGE, NULL), "cache");
     const struct yaml_tree_node *type = yaml_tree_find(cache, "blobdescriptor");
 
-    type = type ? type : yaml_tree_find(cache, "layerinfo");
+    return type ? type : yaml_tree_find(cache, "layerinfo");
+}
+
+static void judge_cache(struct registry_reading *reading)
+{
+    const struct yaml_tree_node *type = registry_section_cache(reading);
+
     if (!type || strcmp(type->text, "redis") != 0)
         return;
     if (!*registry_reading_text(reading, REGISTRY_MEANS_REDIS))
@@ -271,7 +278,7 @@ static void judge_storage(struct registry_reading *reading)
                                 "storage.tag: is a second driver to this version");
     judge_redirect(reading, node);
     judge_maintenance(reading, yaml_tree_find(node, "maintenance"));
-    judge_cache(reading, node);
+    judge_cache(reading);
     if (*driver)
         judge_user(reading, REGISTRY_OPTION_STORAGE, "storage", driver,
                    (const struct yaml_tree_node *const[2]){choice.first ? choice.first->name : node,

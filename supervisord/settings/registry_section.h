@@ -17,6 +17,9 @@ void registry_section_judge(struct registry_reading *reading);
 const char *registry_section_driver(const struct registry_reading *reading,
                                     const struct yaml_tree_node **ret_options);
 
+/* The type of the blob descriptor cache, under its current or its former key; NULL: not set. */
+const struct yaml_tree_node *registry_section_cache(const struct registry_reading *reading);
+
 /* The kind of authentication, "" if there is none, and its options. */
 const char *registry_section_auth(const struct registry_reading *reading,
                                   const struct yaml_tree_node **ret_options);

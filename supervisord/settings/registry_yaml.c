@@ -9,6 +9,7 @@
 #include "base/monotime.h"
 #include "base/texts.h"
 #include "supervisord/settings/registry_option.h"
+#include "supervisord/settings/registry_overlay.h"
 #include "supervisord/settings/registry_section.h"
 #include "supervisord/settings/url.h"
 #include "supervisord/settings/yaml_value.h"
@@ -24,6 +25,7 @@ _Static_assert(REGISTRY_READING_SAID <= sizeof(((struct registry_facts *)0)->ref
 struct work {
     struct registry_reading reading;
     struct registry_facts facts;
+    struct registry_storage storage;
 };
 
 #define refuse(work, node, ...)                                                                    \
@@ -40,7 +42,7 @@ static void add_file(struct work *work, const struct yaml_tree_node *node, const
 {
     struct registry_facts *facts = &work->facts;
 
-    if (!node || node->text[0] == '\0')
+    if (!node || node->text[0] == '\0' || node->variable)
         return;
     if (node->text[0] != '/')
         refuse(work, node, "%s: is \"%.64s\", must be an absolute path", name, node->text);
@@ -86,7 +88,7 @@ static void add_place(struct work *work, const struct yaml_tree_node *node,
         !registry_place_parse(node->text, place))
         return;
     place->kind = (uint8_t)kind;
-    place->line = node->line;
+    place->line = node->variable ? 0 : node->line;
     facts->place_count++;
 }
 
@@ -272,22 +274,38 @@ static void take_http(struct work *work)
     work->facts.has_secret = find(work, REGISTRY_MEANS_SECRET);
 }
 
-/* Without a scheme it is https unless told otherwise, as the driver has it. */
-static void take_endpoint(struct work *work, const struct yaml_tree_node *options)
+/* take_text() for the value that the driver makes of `option`. */
+static void take_option(struct work *work, const char *option, const char *value, char *field,
+                        size_t size_bytes)
 {
-    const struct yaml_tree_node *node = yaml_tree_find(options, "regionendpoint");
-    char bare[REGISTRY_PATH_BYTES - sizeof("https://")] = "", *endpoint = work->facts.endpoint;
+    const struct yaml_tree_node *options;
+    char path[REGISTRY_READING_PATH];
 
-    if (!node || !*registry_option_text(options, "regionendpoint"))
+    snprintf(path, sizeof(path), "storage.%s.%s", registry_section_driver(&work->reading, &options),
+             option);
+    const struct yaml_tree_node *node = yaml_tree_find(options, option);
+    if (!node)
         return;
-    take_text(work, node, "storage.s3.regionendpoint", bare, sizeof(bare));
+    struct yaml_tree_node formatted = *node;
+    formatted.text = value;
+    take_text(work, &formatted, path, field, size_bytes);
+}
+
+static void take_s3(struct work *work, const struct s3_config *s3)
+{
+    struct registry_facts *facts = &work->facts;
+    char bare[REGISTRY_PATH_BYTES - sizeof("https://")] = "";
+
+    take_option(work, "regionendpoint", s3->endpoint, bare, sizeof(bare));
     while (*bare && bare[strlen(bare) - 1] == '/')
         bare[strlen(bare) - 1] = '\0';
-    snprintf(endpoint, sizeof(work->facts.endpoint), "%s%s",
-             strstr(bare, "://") || !*bare                    ? ""
-             : registry_option_truth(options, "secure", true) ? "https://"
-                                                              : "http://",
-             bare);
+    const char *scheme = s3->plain_http ? "http://" : "https://";
+    snprintf(facts->endpoint, sizeof(facts->endpoint), "%s%s",
+             strstr(bare, "://") || !*bare ? "" : scheme, bare);
+    take_option(work, "bucket", s3->bucket, facts->bucket, sizeof(facts->bucket));
+    memcpy(facts->region, s3->region, sizeof(facts->region));
+    memcpy(facts->root, s3->root_directory, sizeof(facts->root));
+    memcpy(facts->ca_file, s3->ca_file, sizeof(facts->ca_file));
 }
 
 /* Where each driver has the address of its storage, if that is not its maker's. */
@@ -316,12 +334,11 @@ static void take_storage(struct work *work)
             add_place(work, yaml_tree_find(options, endpoints[at].option), REGISTRY_PLACE_STORE);
     if (strcmp(driver, "gcs") == 0)
         add_file(work, yaml_tree_find(options, "keyfile"), "storage.gcs.keyfile");
-    if (strcmp(driver, "s3") != 0 && strcmp(driver, "s3aws") != 0)
-        return;
-    take_endpoint(work, options);
-    if (yaml_tree_find(options, "bucket"))
-        take_text(work, yaml_tree_find(options, "bucket"), "storage.s3.bucket", facts->bucket,
-                  sizeof(facts->bucket));
+    facts->is_accessible = work->storage.inaccessible[0] == '\0';
+    facts->has_inmemory_cache = work->storage.cache == REGISTRY_STORAGE_CACHE_INMEMORY;
+    memcpy(facts->root, work->storage.directory, sizeof(facts->root));
+    if (work->storage.driver == REGISTRY_STORAGE_S3)
+        take_s3(work, &work->storage.s3);
 }
 
 /*
@@ -393,16 +410,13 @@ static void take_redis(struct work *work)
                  {REGISTRY_MEANS_REDIS_KEY, "redis.tls.key"},
                  {REGISTRY_MEANS_REDIS_CA, "redis.tls.rootcas"},
                  {REGISTRY_MEANS_REDIS_OLD_CA, "redis.tls.clientcas"}};
-    const struct yaml_tree_node *cache = yaml_tree_find(
-        registry_reading_next(&work->reading, REGISTRY_MEANS_STORAGE, NULL), "cache");
-    const char *type = registry_option_text(cache, "blobdescriptor");
     bool has_tls = false;
 
     for (size_t at = 0; at < sizeof(files) / sizeof(files[0]); at++) {
         add_files(work, files[at].means, files[at].name);
         has_tls = has_tls || find(work, files[at].means);
     }
-    if (strcmp(*type ? type : registry_option_text(cache, "layerinfo"), "redis") != 0)
+    if (work->storage.cache != REGISTRY_STORAGE_CACHE_REDIS)
         return;
     work->facts.redis_tls = has_tls;
     add_places(work, REGISTRY_MEANS_REDIS, REGISTRY_PLACE_REDIS);
@@ -442,39 +456,94 @@ static int conclude(struct work *work, struct err *err)
     return 0;
 }
 
-static int read_tree(const struct yaml_tree_node *root, struct registry_facts *ret_facts,
-                     struct err *err)
+/*
+ * The file list and the redirect decision determine the bundle's digest. They come from the file
+ * alone, because all releases must compute the same digest, and because the captured environment
+ * includes the variable that regha derives from the redirect.
+ */
+static void take_bundle_inputs(struct work *work, struct work *file,
+                               const struct yaml_tree_node *file_root)
 {
-    struct work work;
+    struct registry_facts *facts = &work->facts;
+    const struct yaml_tree_node *options;
 
-    memset(&work, 0, sizeof(work)); /* facts are compared as a whole, padding too */
-    registry_reading_take(&work.reading, root);
-    if (work.reading.refused_by != REGISTRY_ANY)
-        registry_section_judge(&work.reading);
-    if (work.reading.refused_by != REGISTRY_ANY)
-        take_all(&work);
-    const int result = conclude(&work, err);
-    if (result == 0)
-        memcpy(ret_facts, &work.facts, sizeof(work.facts));
-    return result;
+    registry_reading_take(&file->reading, file_root);
+    take_all(file);
+    (void)registry_section_driver(&work->reading, &options);
+    const struct yaml_tree_node *endpoint = yaml_tree_find(options, "regionendpoint");
+    if (endpoint && registry_place_is_loopback(facts->redirect.host) &&
+        !registry_place_is_loopback(file->facts.redirect.host))
+        registry_reading_remark(&work->reading, endpoint,
+                                "clients cannot follow redirects to %s: set "
+                                "REGISTRY_STORAGE_REDIRECT_DISABLE=true",
+                                facts->redirect.host);
+    facts->files_bytes = file->facts.files_bytes;
+    memcpy(facts->files, file->facts.files, sizeof(facts->files));
+    memcpy(&facts->redirect, &file->facts.redirect, sizeof(facts->redirect));
+    facts->redirect_written = file->facts.redirect_written;
+    facts->has_redirect_endpoint = file->facts.has_redirect_endpoint;
+}
+
+/* `work` has two zeroed elements; the second is for the file without environment. */
+static int resolve(const struct registry_source *source, bool wants_facts, struct arena *arena,
+                   struct work work[2], struct err *err)
+{
+    const unsigned versions = source->release == 2   ? REGISTRY_2
+                              : source->release == 3 ? REGISTRY_3
+                                                     : REGISTRY_ANY;
+    struct registry_reading *reading = &work->reading;
+    const struct yaml_tree_node *file_root = NULL;
+    int r = yaml_tree_read(source->yaml, source->yaml_bytes, arena, &file_root, err);
+    const struct yaml_tree_node *root = file_root;
+
+    if (r == 0)
+        r = registry_overlay_apply(&root, source->environment, versions, arena, err);
+    if (r < 0)
+        return r;
+    registry_reading_take(reading, root);
+    if (reading->refused_by != REGISTRY_ANY)
+        registry_section_judge(reading);
+    const unsigned accepting = versions & ~reading->refused_by;
+    if (reading->refused_by == REGISTRY_ANY || (!wants_facts && accepting == 0))
+        return err_set(err, EINVAL, "%s", reading->said[versions == REGISTRY_3]);
+    registry_storage_extract(reading, source->environment, accepting ? accepting : versions,
+                             &work->storage);
+    if (!wants_facts)
+        return 0;
+    take_all(work);
+    if (root != file_root)
+        take_bundle_inputs(work, &work[1], file_root);
+    return conclude(work, err);
+}
+
+int registry_yaml_resolve(const struct registry_source *source, struct registry_facts *ret_facts,
+                          struct registry_storage *ret_storage, struct err *err)
+{
+    if (source->yaml_bytes == 0)
+        return err_set(err, EINVAL, "is empty");
+    if (source->yaml_bytes > REGISTRY_YAML_BYTES_MAX)
+        return err_set(err, EINVAL, "has %zu bytes, must have at most %zu", source->yaml_bytes,
+                       REGISTRY_YAML_BYTES_MAX);
+    struct arena *arena = arena_new();
+    struct work *work = arena ? arena_allocate(arena, 2, sizeof(*work)) : NULL;
+    const int r =
+        work ? resolve(source, ret_facts, arena, work, err) : err_set(err, ENOMEM, "no memory");
+
+    /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
+    if (work && r == 0 && ret_facts)
+        memcpy(ret_facts, &work->facts, sizeof(*ret_facts));
+    if (work && r == 0 && ret_storage)
+        memcpy(ret_storage, &work->storage, sizeof(*ret_storage));
+    if (work)
+        explicit_bzero(&work->storage, sizeof(work->storage));
+    arena_free(arena);
+    return r;
 }
 
 int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_facts *ret_facts,
                        struct err *err)
 {
-    const struct yaml_tree_node *root = NULL;
+    const struct registry_source source = {.yaml = bytes, .yaml_bytes = length_bytes};
 
-    if (length_bytes == 0)
-        return err_set(err, EINVAL, "is empty");
-    if (length_bytes > REGISTRY_YAML_BYTES_MAX)
-        return err_set(err, EINVAL, "has %zu bytes, must have at most %zu", length_bytes,
-                       REGISTRY_YAML_BYTES_MAX);
-    struct arena *arena = arena_new();
-    if (!arena)
-        return err_set(err, ENOMEM, "no memory");
-    int result = yaml_tree_read(bytes, length_bytes, arena, &root, err);
-    if (result == 0)
-        result = read_tree(root, ret_facts, err);
-    arena_free(arena);
-    return result;
+    return registry_yaml_resolve(&source, ret_facts, NULL, err);
 }

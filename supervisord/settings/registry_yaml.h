@@ -5,7 +5,8 @@
  *
  * Reads the YAML of docker-registry 2.8 and Distribution 3 as they do, and refuses what both refuse.
  * Foreign bytes: yaml_tree has the bounds, registry_reading and registry_section the registry's own
- * rules. Never keeps a secret, only whether there is one.
+ * rules. registry_overlay applies the environment first. The facts contain no secret; the storage
+ * model does.
  */
 #ifndef SUPERVISORD_REGISTRY_YAML_H
 #define SUPERVISORD_REGISTRY_YAML_H
@@ -17,6 +18,7 @@
 #include "base/err.h"
 #include "registry-launcher/params.h"
 #include "supervisord/settings/registry_place.h"
+#include "supervisord/settings/registry_storage.h"
 
 #define REGISTRY_YAML_BYTES_MAX  ((size_t)1024 * 1024)
 #define REGISTRY_YAML_PLACES_MAX 16
@@ -48,9 +50,11 @@ struct registry_facts {
     bool redis_tls;
     uint8_t place_count;
     struct registry_place places[REGISTRY_YAML_PLACES_MAX];
-    char region[32]; /* this and the next two are filled in by store_yaml_take() */
-    char root[64];   /* the folder that it keeps its images in; "": the driver's */
-    bool has_keys;   /* for its store, in its configuration or environment */
+    char region[S3_NAME_BYTES];
+    char root[S3_PATH_BYTES];    /* the key prefix in the bucket, or the directory */
+    char ca_file[S3_PATH_BYTES]; /* that the registry trusts for S3; empty: the system's */
+    bool is_accessible;          /* regha has what it needs to access the storage */
+    bool has_inmemory_cache;     /* of blob descriptors */
     uint16_t files_bytes;
     char files[REGISTRY_LIST_BYTES]; /* paths it refers to: htpasswd, certificates, token keys */
     char certificate[REGISTRY_PATH_BYTES]; /* http.tls.certificate */
@@ -62,7 +66,23 @@ struct registry_facts {
     char refusal[192]; /* and why */
 };
 
-/* `bytes` need not end with NUL. Returns 0, or -EINVAL and a sentence with the line. */
+/* Everything that determines a registry's settings. */
+struct registry_source {
+    const char *yaml; /* need not end with NUL */
+    size_t yaml_bytes;
+    const char *const *environment; /* NAME=value, NULL-terminated; NULL: empty */
+    int release;                    /* from registry_release_of(); 0: unknown */
+};
+
+/*
+ * Either result may be NULL. Without `ret_facts` the keys that only regha requires are not checked,
+ * and an error in `release` alone is an error, too. Returns 0, -ENOMEM, or -EINVAL and a message that
+ * names the line or the variable.
+ */
+int registry_yaml_resolve(const struct registry_source *source, struct registry_facts *ret_facts,
+                          struct registry_storage *ret_storage, struct err *err);
+
+/* The facts of a file without environment. */
 int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_facts *ret_facts,
                        struct err *err);
 

@@ -6,22 +6,15 @@
 /* Each with all names that begin so. */
 static const char *const reserved[] = {"REGISTRY_STORAGE_MAINTENANCE"};
 static const char *const read_of_file[] = {
-    "REGISTRY_AUTH",
-    "REGISTRY_HTTP_ADDR",
-    "REGISTRY_HTTP_DRAINTIMEOUT",
-    "REGISTRY_HTTP_HOST",
-    "REGISTRY_HTTP_NET",
-    "REGISTRY_HTTP_TLS",
-    "REGISTRY_PROXY_REMOTEURL",
-    "REGISTRY_STORAGE_S3_REGIONENDPOINT",
-    "REGISTRY_STORAGE_S3_SECURE",
-    "REGISTRY_STORAGE_S3_SKIPVERIFY",
+    "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
+    "REGISTRY_HTTP_HOST", "REGISTRY_HTTP_NET",  "REGISTRY_HTTP_TLS",
 };
 
 /* Regha gets along without these; what it derives of the file is then not what the registry does. */
 static const char *const better_in_file[] = {
-    "REGISTRY_HTTP_DEBUG_ADDR", "REGISTRY_HTTP_PREFIX",   "REGISTRY_MIDDLEWARE",
-    "REGISTRY_REDIS_ADDR",      "REGISTRY_STORAGE_CACHE",
+    "REGISTRY_HTTP_DEBUG_ADDR",
+    "REGISTRY_HTTP_PREFIX",
+    "REGISTRY_MIDDLEWARE",
 };
 
 static bool is_letter(char byte)

@@ -151,8 +151,9 @@ struct settings_host {
      * that is another one when its networks are; 0: not known. NULL: there are none of ours.
      */
     uint32_t (*set_aside)(void *owner, const struct settings *settings);
-    /* The facts of registry `at` (config path `path`), or -EAGAIN if they are not known yet. */
-    int (*find_facts)(void *owner, const char *path, const struct registry_facts **ret_facts);
+    /* The facts from a registry's configuration and environment; -EAGAIN: not known yet. */
+    int (*find_facts)(void *owner, const struct registry_params *params,
+                      const struct registry_facts **ret_facts);
     /* Why find_facts() failed otherwise, in words; NULL: only its number is known. */
     const char *(*facts_error)(void *owner, const char *path);
     /*

@@ -26,6 +26,7 @@ struct anchor {
 struct builder {
     struct arena *arena;
     struct err *err;
+    const char *variable;
     unsigned line;
     size_t values;
     size_t depth;
@@ -112,7 +113,8 @@ static int make(struct builder *builder, enum yaml_tree_kind kind, struct yaml_t
         return refuse_memory(builder);
     if (++builder->values > YAML_TREE_VALUES_MAX)
         return refuse(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
-    *node = (struct yaml_tree_node){.kind = kind, .line = builder->line, .text = ""};
+    *node = (struct yaml_tree_node){
+        .kind = kind, .line = builder->line, .variable = builder->variable, .text = ""};
     *ret_node = node;
     return 0;
 }
@@ -275,20 +277,36 @@ static int read_events(struct builder *builder, yaml_parser_t *parser, const cha
     return result;
 }
 
+static int build(struct builder *builder, const char *bytes, size_t length_bytes,
+                 const struct yaml_tree_node **ret_root)
+{
+    yaml_parser_t parser;
+
+    if (!yaml_parser_initialize(&parser))
+        return refuse_memory(builder);
+    yaml_parser_set_input_string(&parser, (const unsigned char *)bytes, length_bytes);
+    const int r = read_events(builder, &parser, bytes, length_bytes);
+    yaml_parser_delete(&parser);
+    if (r == 0)
+        *ret_root = builder->root;
+    return r;
+}
+
 int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
                    const struct yaml_tree_node **ret_root, struct err *err)
 {
     struct builder builder = {.arena = arena, .err = err, .line = 1};
-    yaml_parser_t parser;
 
-    if (!yaml_parser_initialize(&parser))
-        return refuse_memory(&builder);
-    yaml_parser_set_input_string(&parser, (const unsigned char *)bytes, length_bytes);
-    const int result = read_events(&builder, &parser, bytes, length_bytes);
-    yaml_parser_delete(&parser);
-    if (result == 0)
-        *ret_root = builder.root;
-    return result;
+    return build(&builder, bytes, length_bytes, ret_root);
+}
+
+int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
+                            const struct yaml_tree_node **ret_root)
+{
+    struct err unused; /* the message can quote a part of the value, which may be a secret */
+    struct builder builder = {.arena = arena, .err = &unused, .variable = name, .line = 1};
+
+    return build(&builder, value, strlen(value), ret_root);
 }
 
 /* In a list of maps the first one counts most, so it comes last. */

@@ -28,8 +28,9 @@ struct yaml_tree_item;
 struct yaml_tree_node {
     enum yaml_tree_kind kind;
     unsigned line;
-    const char *text; /* of a scalar; else "" */
-    bool is_plain;    /* a scalar without quotes: it may stand for a number, or for nothing */
+    const char *variable; /* the environment variable that the node comes from; NULL: the file */
+    const char *text;     /* of a scalar; else "" */
+    bool is_plain;        /* a scalar without quotes: it may stand for a number, or for nothing */
     const struct yaml_tree_item *first, *last; /* of a list or map */
     unsigned depth;                            /* with what is in it; 0: not read to its end yet */
     unsigned values;
@@ -48,6 +49,10 @@ struct yaml_tree_item {
  */
 int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
                    const struct yaml_tree_node **ret_root, struct err *err);
+
+/* The same for the value of the environment variable `name`, which the nodes then point to. */
+int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
+                            const struct yaml_tree_node **ret_root);
 
 /* Calls `take` for each pair of the map, merged ones in their place: of two alike the last counts. */
 void yaml_tree_each(const struct yaml_tree_node *map,

@@ -143,7 +143,7 @@ struct yaml_value yaml_value_read(const char *text, bool is_plain)
         return (struct yaml_value){.kind = YAML_VALUE_NOTHING};
     if (is_one_of(text, truths) || is_one_of(text, lies))
         return (struct yaml_value){.kind = YAML_VALUE_TRUTH, .truth = is_one_of(text, truths)};
-    return read_number(text);
+    return text[0] == '_' ? (struct yaml_value){.kind = YAML_VALUE_TEXT} : read_number(text);
 }
 
 bool yaml_value_truth(const char *text, bool *ret_truth)

@@ -34,7 +34,7 @@ static void take_settings(const struct settings *settings, struct setup_answers 
 }
 
 /* Its mistakes are told by reghad -t; one with any counts as another file. */
-static void look_at_regha(struct setup_here *here)
+static void look_at_regha(struct setup_here *here, struct registry_params *ret_params)
 {
     const char *const given = here->given->texts[SETUP_PART_REGHA];
     struct settings *settings;
@@ -47,36 +47,56 @@ static void look_at_regha(struct setup_here *here)
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (unread && settings_read(path, &here->questions, unread, unread, &settings) == 0) {
         take_settings(settings, &here->configured);
+        if (settings->registry_count > 0)
+            *ret_params = settings->registries[0].params;
         settings_free(settings);
     }
     if (unread)
         fclose(unread);
 }
 
-static void look_at_registry(struct setup_here *here)
+/* A value that does not fit is left empty, so that setup prompts for it. */
+static void suggest(char *answer, size_t size_bytes, const char *value)
+{
+    if (strlen(value) < size_bytes)
+        memcpy(answer, value, strlen(value) + 1);
+}
+
+/* Temporary keys expire, so they must not be copied into the file that setup writes. */
+static void take_s3(const struct s3_config *s3, struct setup_answers *answers)
+{
+    if (strcmp(s3->region, REGISTRY_STORAGE_NULL) != 0)
+        suggest(answers->region, sizeof(answers->region), s3->region);
+    if (s3->session_token[0] != '\0')
+        return;
+    suggest(answers->access_key, sizeof(answers->access_key), s3->access_key);
+    suggest(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
+}
+
+static void look_at_registry(struct setup_here *here, const struct registry_params *params)
 {
     const char *const given = here->given->texts[SETUP_PART_REGISTRY];
     struct setup_answers *answers = &here->configured;
+    struct registry_storage storage;
     struct registry_facts facts;
     struct err unused;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
     if (file_read(SETUP_CONFIG_REGISTRY, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
-        registry_yaml_read(file.bytes, file.length_bytes, &facts, &unused) == 0)
+        host_resolve_registry(params, file.bytes, &facts, NULL, &unused) >= 0)
         here->has_images = strcmp(facts.storage, "filesystem") == 0;
     const char *const yaml = given ? given : file.bytes;
-    if (!yaml || registry_yaml_read(yaml, strlen(yaml), &facts, &unused) < 0)
+    if (!yaml || host_resolve_registry(params, yaml, &facts, &storage, &unused) < 0)
         return;
     here->has_tls = facts.tls;
-    if (strcmp(facts.storage, "s3") != 0)
+    if (storage.driver != REGISTRY_STORAGE_S3)
         return;
     snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.endpoint);
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
-    setup_config_find(yaml, "region", answers->region, sizeof(answers->region));
-    setup_config_find(yaml, "accesskey", answers->access_key, sizeof(answers->access_key));
-    setup_config_find(yaml, "secretkey", answers->secret_key, sizeof(answers->secret_key));
+    take_s3(&storage.s3, answers);
+    explicit_bzero(&storage, sizeof(storage));
     setup_config_find(yaml, "certificate", answers->certificate, sizeof(answers->certificate));
     setup_config_find(yaml, "key", answers->private_key, sizeof(answers->private_key));
 }
@@ -137,8 +157,9 @@ int setup_here_look(struct setup_here *here, const struct setup_parts *given, st
         return failed;
     here->questions = host_settings(here->host);
     here->questions.find_facts = host_no_facts;
-    look_at_regha(here);
-    look_at_registry(here);
+    struct registry_params params = {.environment_bytes = 0};
+    look_at_regha(here, &params);
+    look_at_registry(here, &params);
     look_at_minio(&here->guessed);
     guess_self(&here->guessed);
     return 0;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* All that the collector reads from a store or a registry's configuration, and an order of another node. */
+/* All that the collector reads from a store, and an order of another node. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/gc/gc_config.h"
 #include "supervisord/gc/gc_manifest.h"
 #include "supervisord/gc/gc_page.h"
 #include "supervisord/gc/gc_untagged.h"
@@ -41,7 +40,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     const char *raw = (const char *)bytes;
     char token[GC_PAGE_TOKEN_BYTES], digest[DIGEST_TEXT_BYTES], *text = strndup(raw, length);
     struct arena *arena = arena_new();
-    struct gc_config config;
     struct gc_order order;
     struct err err;
 
@@ -52,8 +50,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     (void)gc_manifest_read(raw, length, take_name, NULL, &err);
     gc_untagged_parse(&(struct gc_mark){.arena = arena}, raw, length);
     (void)wire_decode(&gc_message_order, bytes, length, &order, sizeof(order));
-    char *yaml = text, *environment[] = {strsep(&yaml, "\n"), NULL};
-    (void)gc_config_read(yaml ? yaml : "", environment, arena, &config, &err);
     arena_free(arena);
     free(text);
     return 0;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

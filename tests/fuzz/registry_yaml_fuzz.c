@@ -8,10 +8,11 @@
 #include <string.h>
 
 #include "base/certificate.h"
-#include "supervisord/settings/store_yaml.h"
+#include "supervisord/settings/registry_yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
+#define VARIABLES_MAX  128
 #define IS_TEXT(field) (memchr((field), '\0', sizeof(field)) != NULL)
 
 static void check_accepted(const struct registry_facts *facts)
@@ -30,21 +31,57 @@ static void check_accepted(const struct registry_facts *facts)
     assert(facts->files_bytes == 0 || facts->files[facts->files_bytes - 1] == '\0');
 }
 
+static void check_storage(const struct registry_storage *storage)
+{
+    const struct s3_config *s3 = &storage->s3;
+
+    assert(IS_TEXT(storage->directory) && IS_TEXT(storage->inaccessible));
+    assert(IS_TEXT(s3->bucket) && IS_TEXT(s3->root_directory) && IS_TEXT(s3->session_token));
+    if (storage->inaccessible[0] != '\0')
+        return;
+    if (storage->driver == REGISTRY_STORAGE_S3)
+        assert(s3->bucket[0] && s3->region[0] && s3->access_key[0] && s3->secret_key[0]);
+    else
+        assert(storage->driver == REGISTRY_STORAGE_FILESYSTEM && storage->directory[0] == '/');
+}
+
+/* Leading lines that start with a capital letter are the environment; the rest is the file. */
+static void resolve(char *bytes, size_t size)
+{
+    const char *environment[VARIABLES_MAX + 1] = {NULL};
+    struct registry_source source = {bytes, size, environment, (int)(size % 4)};
+    struct registry_storage storage;
+    struct registry_facts facts;
+    struct err err = {""};
+    char *end;
+
+    for (size_t i = 0; i < VARIABLES_MAX && (end = memchr(source.yaml, '\n', source.yaml_bytes)) &&
+                       *source.yaml >= 'A' && *source.yaml <= 'Z';
+         i++) {
+        *end = '\0';
+        environment[i] = source.yaml;
+        source.yaml_bytes -= (size_t)(end + 1 - source.yaml);
+        source.yaml = end + 1;
+    }
+    if (registry_yaml_resolve(&source, &facts, &storage, &err) == 0) {
+        check_accepted(&facts);
+        if (facts.refused_by == 0)
+            check_storage(&storage);
+    } else {
+        assert(err.text[0] != '\0' && strchr(err.text, '\n') == NULL);
+    }
+    if (registry_yaml_resolve(&source, NULL, &storage, &err) == 0)
+        check_storage(&storage);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     /* Memory of exactly this size, so that reading beyond it is seen. */
     char *const copy = malloc(size != 0 ? size : 1);
-    struct registry_facts facts;
-    struct err err = {""};
 
     assert(copy != NULL);
     memcpy(copy, bytes, size);
-    if (registry_yaml_read(copy, size, &facts, &err) == 0) {
-        store_yaml_take(copy, size, &facts);
-        check_accepted(&facts);
-    } else {
-        assert(err.text[0] != '\0' && strchr(err.text, '\n') == NULL);
-    }
+    resolve(copy, size);
     (void)certificate_end(copy, size); /* of another file that comes with it */
     free(copy);
     return 0;

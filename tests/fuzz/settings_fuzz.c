@@ -32,10 +32,11 @@ static const struct registry_facts known = {
 };
 
 /* A path that ends in x has not been read yet. */
-static int find_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
+static int find_facts(void *owner, const struct registry_params *params,
+                      const struct registry_facts **ret_facts)
 {
     (void)owner;
-    if (path[strlen(path) - 1] == 'x')
+    if (params->config[strlen(params->config) - 1] == 'x')
         return -EAGAIN;
     *ret_facts = &known;
     return 0;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "supervisord/settings/store_yaml.h"
+#include "supervisord/settings/registry_yaml.h"
 
 static const struct {
     const char *interface;
@@ -69,8 +69,6 @@ static int read_facts(struct host_fixture *fixture, const char *path, struct reg
     int result = file_read(found, REGISTRY_YAML_BYTES_MAX, &file, &err);
     if (result == 0) {
         result = registry_yaml_read(file.bytes, file.length_bytes, facts, &err);
-        if (result == 0)
-            store_yaml_take(file.bytes, file.length_bytes, facts);
         file_free(&file);
     }
     if (result < 0)
@@ -78,14 +76,15 @@ static int read_facts(struct host_fixture *fixture, const char *path, struct reg
     return result;
 }
 
-static int find_facts(void *owner, const char *path, const struct registry_facts **ret_facts)
+static int find_facts(void *owner, const struct registry_params *params,
+                      const struct registry_facts **ret_facts)
 {
     struct host_fixture *fixture = owner;
     struct registry_facts *facts = &fixture->facts[fixture->fact_count++ % 4];
 
     if (fixture->facts_are_unknown)
         return -EAGAIN;
-    const int result = read_facts(fixture, path, facts);
+    const int result = read_facts(fixture, params->config, facts);
     if (result == 0)
         *ret_facts = facts;
     return result;

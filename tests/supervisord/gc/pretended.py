@@ -74,7 +74,7 @@ class Store:
 class Folder(Store):
     def __init__(self, root):
         self.tree = pathlib.Path(root) / TREE
-        self.yaml = f"storage:\n  filesystem:\n    rootdirectory: {root}\n"
+        self.yaml = f"version: 0.1\nstorage:\n  filesystem:\n    rootdirectory: {root}\n"
 
     def put(self, key, content):
         (self.tree / key).parent.mkdir(parents=True, exist_ok=True)
@@ -136,7 +136,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.asked, self.lock = {}, [], threading.RLock()
         self.fault, self.garble = lambda verb, key: None, lambda page: page
-        self.yaml = (f"storage:\n  s3:\n    regionendpoint: http://127.0.0.1:{self.server_port}\n    bucket: bucket\n"
+        self.yaml = (f"version: 0.1\nstorage:\n  s3:\n    region: us-east-1\n    regionendpoint: http://127.0.0.1:{self.server_port}\n    bucket: bucket\n"
                      f"    rootdirectory: /some/root/\n    accesskey: user\n    secretkey: {SECRET}\n")
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 

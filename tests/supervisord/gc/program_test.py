@@ -194,11 +194,11 @@ class Either:
         self.assertIn("names a deleted blob", self.collect(on={"open": lambda: self.store.image(self.garbage) and None}).reason)
 
     def test_configurations_that_leave_doubt(self):
-        self.refuses("REGISTRY_STORAGE in", environment={"REGISTRY_STORAGE": "inmemory"})
+        self.refuses("neither s3 nor filesystem", environment={"REGISTRY_STORAGE": "inmemory"})
         self.refuses("PROGRAM serve FILE", verb="run")
         self.store.yaml += "proxy:\n  remoteurl: http://127.0.0.1:1\n"
         self.refuses("pull-through")
-        self.store.yaml = "storage:\n  azure: {}\n"
+        self.store.yaml = "version: 0.1\nstorage: inmemory\n"
         self.refuses("neither s3 nor filesystem")
 
 

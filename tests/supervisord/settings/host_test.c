@@ -294,13 +294,17 @@ static void test_facts(void **state)
     assert_int_equal(host_new(&host, &err), 0);
     const struct settings_host asked = host_settings(host);
     write_key(stage, "version: 0.1\nstorage: inmemory\nhttp: {addr: \":5000\"}\n", 0644);
-    assert_int_equal(asked.find_facts(asked.owner, stage->path, &facts), 0);
+    struct registry_params params = {.environment_bytes = 0};
+    snprintf(params.config, sizeof(params.config), "%s", stage->path);
+    assert_int_equal(asked.find_facts(asked.owner, &params, &facts), 0);
     assert_int_equal(facts->port, 5000);
     assert_null(asked.facts_error(asked.owner, stage->path));
-    assert_int_equal(asked.find_facts(asked.owner, "/nowhere", &facts), -ENOENT);
+    params = (struct registry_params){.config = "/nowhere"};
+    assert_int_equal(asked.find_facts(asked.owner, &params, &facts), -ENOENT);
     assert_string_equal(asked.facts_error(asked.owner, "/nowhere"),
                         "cannot be opened: No such file or directory");
-    assert_int_equal(asked.find_facts(asked.owner, "/", &facts), -EISDIR);
+    params = (struct registry_params){.config = "/"};
+    assert_int_equal(asked.find_facts(asked.owner, &params, &facts), -EISDIR);
     assert_null(host_owner(host));
     host_set_owner(host, &err);
     assert_ptr_equal(host_owner(host), &err);

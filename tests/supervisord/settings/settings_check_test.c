@@ -759,7 +759,7 @@ static void environment_of_nobody(struct bench *bench)
 
 static void environment_beside_file(struct bench *bench)
 {
-    set_environment(bench, "REGISTRY_REDIS_ADDR=r:1", sizeof("REGISTRY_REDIS_ADDR=r:1"));
+    set_environment(bench, "REGISTRY_HTTP_PREFIX=/r/", sizeof("REGISTRY_HTTP_PREFIX=/r/"));
 }
 
 static void environment_twice(struct bench *bench)

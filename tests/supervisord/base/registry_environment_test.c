@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,7 +55,11 @@ static const struct {
     {"no name", "A=1\n=2\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 2, NULL},
     {"no value", "A=1\n\nB\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 3, NULL},
     {"the dynamic loader", "LD_PRELOAD=/x\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
-    {"a carriage return", "A=1\r\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
+    {"CRLF", "A=1\r\n\r\nB=2\r", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|A=1|B=2"},
+    {"a byte order mark", "\xef\xbb\xbfX=1\n", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|X=1"},
+    {"blank lines and indented comments", " \t\n  # A=1\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+     "FIRST=here"},
+    {"CR inside a line", "A=1\r\nB=2\rC=3\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 2, NULL},
     {"a NUL byte", "A=1\0B=2\n", 8, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
     {"twice", "A=1\nB=2\nA=3\n", 0, REGISTRY_ENVIRONMENT_TWICE, 3, NULL},
     {"what the goal says already is replaced", "FIRST=there\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,

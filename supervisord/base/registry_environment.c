@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/environment.h"
+#include "base/registry_environment.h"
 
 #include <string.h>
 
@@ -67,9 +67,12 @@ static bool cut(char *line, char *end, char **ret_next)
 {
     char *at = line;
 
-    for (; at < end && *at != '\n'; at++)
-        if ((unsigned char)*at < ' ' && *at != '\t')
+    for (; at < end && *at != '\n'; at++) {
+        if (*at == '\r' && (at + 1 == end || at[1] == '\n'))
+            *at = '\0';
+        else if ((unsigned char)*at < ' ' && *at != '\t')
             return false;
+    }
     *at = '\0';
     *ret_next = at + 1;
     return true;
@@ -93,20 +96,29 @@ static enum registry_environment_result add_line(struct registry_environment *en
     return REGISTRY_ENVIRONMENT_FINE;
 }
 
+static bool is_blank_or_comment(const char *line)
+{
+    line += strspn(line, " \t");
+    return *line == '\0' || *line == '#';
+}
+
 enum registry_environment_result registry_environment_add_file(struct registry_environment *to,
                                                                char *bytes, size_t length_bytes,
                                                                size_t *ret_line)
 {
+    static const char bom[] = "\xef\xbb\xbf";
+    const bool has_bom = length_bytes >= strlen(bom) && memcmp(bytes, bom, strlen(bom)) == 0;
+    char *const first = has_bom ? bytes + strlen(bom) : bytes;
     char *const end = bytes + length_bytes;
     enum registry_environment_result result = REGISTRY_ENVIRONMENT_FINE;
     size_t number = 0;
     char *next;
 
-    for (char *line = bytes; line < end && result == REGISTRY_ENVIRONMENT_FINE; line = next) {
+    for (char *line = first; line < end && result == REGISTRY_ENVIRONMENT_FINE; line = next) {
         number++;
         if (!cut(line, end, &next))
             result = REGISTRY_ENVIRONMENT_BAD_LINE;
-        else if (line[0] != '\0' && line[0] != '#')
+        else if (!is_blank_or_comment(line))
             result = add_line(to, line, bytes);
     }
     if (result != REGISTRY_ENVIRONMENT_FINE)

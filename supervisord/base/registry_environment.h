@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * environment - the variables of a registry: from its goal, from a file, and from its start.
+ * registry_environment - the variables of a registry: from its goal, from a file, and from its start.
  *
  * Pure. No name is one of the dynamic loader's (LD_PRELOAD): by them a goal could put code of its
  * own into the program that the local policy allows. The launcher's own environment is not passed
  * on: an inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
  */
-#ifndef REGISTRY_LAUNCHER_ENVIRONMENT_H
-#define REGISTRY_LAUNCHER_ENVIRONMENT_H
+#ifndef BASE_REGISTRY_ENVIRONMENT_H
+#define BASE_REGISTRY_ENVIRONMENT_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -41,10 +41,10 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
 bool registry_environment_has(const struct registry_environment *environment, const char *prefix);
 
 /*
- * Add the lines of a file: NAME=value, taken as it stands; empty ones and those that begin with '#'
- * are passed over; a variable that was there before the file is replaced. `bytes` is cut into texts
- * and must stay; `bytes[length_bytes]` is written, too. `ret_line` is where a mistake is, counted
- * from 1.
+ * Adds the NAME=value lines of a file, without unquoting. Blank lines, '#' comments, a UTF-8 byte
+ * order mark and the CR of CRLF are ignored. A variable from before the file is replaced. `bytes` is
+ * split in place and must stay valid; `bytes[length_bytes]` is written, too. `ret_line` is the line
+ * of an error, counted from 1.
  */
 enum registry_environment_result registry_environment_add_file(struct registry_environment *to,
                                                                char *bytes, size_t length_bytes,
@@ -65,6 +65,8 @@ enum registry_environment_result registry_environment_add_file(struct registry_e
  */
 #define REGISTRY_ENVIRONMENT_TRACES    "OTEL_"
 #define REGISTRY_ENVIRONMENT_NO_TRACES REGISTRY_ENVIRONMENT_TRACES "TRACES_EXPORTER=none"
+/* Tells regha-gc the path of the registry's program, from which it learns the version. */
+#define REGISTRY_ENVIRONMENT_PROGRAM "REGHA_REGISTRY_PROGRAM"
 /* Names that begin so are reserved for read-only and purging. */
 #define REGISTRY_ENVIRONMENT_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/environment_file.h"
+#include "base/registry_environment_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "registry-launcher/goal_check.h"
 
 /* As the registry's user; no other user may read it, for it holds secrets. */
 static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
@@ -54,6 +54,8 @@ static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES
     const ssize_t length = read_environment(path, bytes, err);
     if (length < 0)
         return (int)length;
+    if (length >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0))
+        return err_set(err, EINVAL, "%.120s:1: is UTF-16; save the file as UTF-8", path);
     const enum registry_environment_result result =
         registry_environment_add_file(environment, bytes, (size_t)length, &line);
     if (result != REGISTRY_ENVIRONMENT_FINE)
@@ -62,22 +64,18 @@ static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES
     return 0;
 }
 
-int registry_environment_file_compose(const struct registry_params *params,
+int registry_environment_file_compose(struct registry_environment_source source,
                                       char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
                                       struct registry_environment *ret_environment, struct err *err)
 {
-    const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1];
-    const size_t count =
-        registry_goal_check_split(params->environment, params->environment_bytes, texts);
-
     ret_environment->count = 0;
     ret_environment->texts[0] = NULL;
-    for (size_t at = 0; at < count; at++) {
+    for (size_t i = 0; i < source.variables_bytes; i += strlen(source.variables + i) + 1) {
         const enum registry_environment_result result =
-            registry_environment_add(ret_environment, texts[at]);
+            registry_environment_add(ret_environment, source.variables + i);
         if (result != REGISTRY_ENVIRONMENT_FINE)
             return err_set(err, EINVAL, "its environment %s",
                            registry_environment_file_explain(result));
     }
-    return add_file(params->environment_file, lines, ret_environment, err);
+    return add_file(source.path, lines, ret_environment, err);
 }

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * registry_environment_file - combines a registry's `environment` and `environment_file`.
+ *
+ * Shared by the launcher, `reghad -t` and setup. The file contains secrets, so only its owner may
+ * have access, and no message contains its text.
+ */
+#ifndef BASE_REGISTRY_ENVIRONMENT_FILE_H
+#define BASE_REGISTRY_ENVIRONMENT_FILE_H
+
+#include "base/err.h"
+#include "base/registry_environment.h"
+
+struct registry_environment_source {
+    const char *variables; /* consecutive NUL-terminated NAME=value strings */
+    size_t variables_bytes;
+    const char *path; /* of the file; empty: none */
+};
+
+/*
+ * The result points into `source` and `lines`. Returns 0, -EINVAL or -EFBIG for invalid content, or
+ * another negative errno if the file cannot be read; the result then lacks only the file.
+ */
+int registry_environment_file_compose(struct registry_environment_source source,
+                                      char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
+                                      struct registry_environment *ret_environment,
+                                      struct err *err);
+
+const char *registry_environment_file_explain(enum registry_environment_result result);
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The storage model. storage_test.py compares the S3 settings with real registries. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "supervisord/settings/registry_yaml.h"
+
+#define HEAD "version: 0.1\nhttp: {addr: ':5000'}\n"
+#define S3(options)                                                                                \
+    HEAD "storage: {s3: {region: us-east-1, bucket: b, accesskey: a, secretkey: s, " options "}}\n"
+#define NAMED    "regionendpoint: 'http://store:9000', "
+#define ENV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static struct registry_facts facts;
+static struct registry_storage storage;
+static struct err err;
+
+static int try_resolve(const char *yaml, const char *const *environment, int release)
+{
+    const struct registry_source source = {yaml, strlen(yaml), environment, release};
+
+    return registry_yaml_resolve(&source, &facts, &storage, &err);
+}
+
+static void resolve(const char *yaml, const char *const *environment, int release)
+{
+    if (try_resolve(yaml, environment, release) < 0)
+        fail_msg("%s", err.text);
+}
+
+static void facts_include_the_environment(void **unused)
+{
+    (void)unused;
+    resolve(HEAD "storage: inmemory\n",
+            ENV("REGISTRY_STORAGE_S3_BUCKET=images", "REGISTRY_STORAGE_S3_REGION=r",
+                "REGISTRY_STORAGE=s3", "REGISTRY_STORAGE_S3_REGIONENDPOINT=store:9000",
+                "REGISTRY_STORAGE_S3_SECURE=false", "REGISTRY_STORAGE_CACHE_LAYERINFO=inmemory",
+                "REGISTRY_PROXY_REMOTEURL=https://remote"),
+            2);
+    assert_string_equal(facts.bucket, "images");
+    assert_string_equal(facts.endpoint, "http://store:9000");
+    assert_true(facts.has_inmemory_cache && facts.is_proxy && storage.is_pull_through);
+    assert_false(facts.is_accessible);
+    assert_non_null(strstr(storage.inaccessible, "instance role"));
+}
+
+static void errors_name_the_variable_but_not_the_value(void **unused)
+{
+    (void)unused;
+    assert_int_equal(try_resolve(S3(""), ENV("REGISTRY_STORAGE_S3_SECRETKEY=*hidden"), 0), -EINVAL);
+    assert_non_null(strstr(err.text, "REGISTRY_STORAGE_S3_SECRETKEY: "));
+    assert_null(strstr(err.text, "hidden"));
+    assert_int_equal(try_resolve(S3(""), ENV("REGISTRY_STORAGE_S3_SECURE=hidden"), 0), -EINVAL);
+    assert_string_equal(err.text,
+                        "REGISTRY_STORAGE_S3_SECURE: storage.s3.secure: must be true or false");
+}
+
+/* Otherwise a derived variable would remove its own cause, and old nodes would disagree. */
+static void bundle_inputs_ignore_the_environment(void **unused)
+{
+    (void)unused;
+    resolve(S3("regionendpoint: 'http://127.0.0.1:9000'"),
+            ENV("REGISTRY_STORAGE_REDIRECT_DISABLE=true", "REGISTRY_HTTP_SECRET=derived",
+                "REGISTRY_REDIS_TLS_KEY={bundle}/1-key"),
+            3);
+    assert_string_equal(facts.redirect.host, "127.0.0.1");
+    assert_false(facts.redirect_written || facts.has_secret);
+    assert_int_equal(facts.files_bytes, 0);
+    resolve(S3(""), ENV("REGISTRY_STORAGE_S3_REGIONENDPOINT=http://127.0.0.1:9000"), 2);
+    assert_int_equal(facts.redirect.kind, REGISTRY_PLACE_NONE);
+    assert_non_null(strstr(facts.remarks, "clients cannot follow redirects"));
+}
+
+static void unknown_version_is_reported_only_if_it_matters(void **unused)
+{
+    (void)unused;
+    resolve(S3(NAMED), NULL, 0);
+    assert_string_equal(storage.ambiguous, "storage.s3.forcepathstyle");
+    resolve(S3(NAMED), NULL, 3);
+    assert_true(!storage.ambiguous && storage.s3.virtual_host);
+    resolve(S3(NAMED), NULL, 2);
+    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
+    resolve(S3(NAMED "forcepathstyle: true"), NULL, 0);
+    assert_null(storage.ambiguous);
+    resolve(S3("regionendpoint: 'http://192.0.2.1'"), NULL, 0);
+    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
+    resolve(S3("skipverify: true"), ENV("https_proxy=proxy:3128"), 0);
+    assert_non_null(strstr(storage.ambiguous, "skipverify"));
+}
+
+static void redis_includes_the_environment(void **unused)
+{
+    static const char yaml[] =
+        HEAD "storage: {inmemory: , cache: {blobdescriptor: redis}}\n"
+             "redis: {addr: 'old:1', addrs: ['new:1'], password: p, db: 1}\n";
+
+    (void)unused;
+    resolve(yaml, NULL, 0);
+    assert_string_equal(storage.ambiguous, "the redis section");
+    resolve(yaml, ENV("REGISTRY_REDIS_DB=010", "REGISTRY_REDIS_addr=ignored:1"), 2);
+    assert_string_equal(storage.redis.address, "old:1");
+    assert_string_equal(storage.redis.password, "p");
+    assert_string_equal(storage.redis.database, "8");
+    resolve(yaml, ENV("REGISTRY_REDIS_OPTIONS_DB=2", "REGISTRY_REDIS={addrs: ['other:1']}"), 3);
+    assert_string_equal(storage.redis.address, "other:1");
+    assert_string_equal(storage.redis.password, "");
+    assert_string_equal(storage.redis.database, "2");
+    assert_true(storage.redis.is_single_plain_server);
+    resolve(yaml, ENV("REGISTRY_REDIS_ADDRS=['a:1', 'b:1']"), 3);
+    assert_false(storage.redis.is_single_plain_server);
+}
+
+static void directory_follows_the_driver(void **unused)
+{
+    (void)unused;
+    resolve(HEAD "storage: filesystem\n", NULL, 0);
+    assert_string_equal(facts.root, "/var/lib/registry");
+    resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY=''"), 0);
+    assert_string_equal(storage.directory, "/");
+    resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY="), 0);
+    assert_non_null(strstr(storage.inaccessible, "absolute path"));
+}
+
+static void an_alias_is_not_modified(void **unused)
+{
+    (void)unused;
+    resolve(HEAD "storage: {s3: &a {region: us-east-1, bucket: b}, cache: *a}\n",
+            ENV("REGISTRY_STORAGE_CACHE_BUCKET=other"), 0);
+    assert_string_equal(storage.s3.bucket, "b");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(facts_include_the_environment),
+        cmocka_unit_test(errors_name_the_variable_but_not_the_value),
+        cmocka_unit_test(bundle_inputs_ignore_the_environment),
+        cmocka_unit_test(unknown_version_is_reported_only_if_it_matters),
+        cmocka_unit_test(redis_includes_the_environment),
+        cmocka_unit_test(directory_follows_the_driver),
+        cmocka_unit_test(an_alias_is_not_modified),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
