@@ -30,9 +30,23 @@
 #ifndef VRRP_DISPATCH_H
 #define VRRP_DISPATCH_H
 
-#include "vrrp/discards.h"
+#include "base/log.h"
+#include "vrrp/packet.h"
 #include "vrrp/router.h"
 #include "vrrp/socket.h"
+
+#define VRRP_DISCARDS_SOURCES 16
+
+struct vrrp_discards_source {
+    struct address source;
+    enum vrrp_drop drop; /* VRRP_ACCEPTED: unused */
+    struct log_limit limit;
+};
+
+struct vrrp_discards {
+    struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
+    uint64_t unheard; /* dropped without a line, because the table was full */
+};
 
 #define VRRP_DISPATCH_VRIDS    256
 #define VRRP_DISPATCH_FAMILIES 2 /* IPv4, IPv6 */

@@ -33,9 +33,24 @@
 #ifndef VRRP_FSM_H
 #define VRRP_FSM_H
 
-#include "vrrp/answers.h"
+#include <stdbool.h>
+
+#include "base/monotime.h"
 #include "vrrp/conditions.h"
 #include "vrrp/packet.h"
+
+struct vrrp_answers {
+    struct monotime next_advert; /* when lesser routers may be answered again */
+    struct monotime next_reply;  /* the same of resignations */
+    struct monotime since;       /* when another router's adverts began to come */
+    struct monotime heard;       /* the last one */
+    struct monotime announced;   /* when one was last answered by an announcement; 0: never */
+    struct monotime settle;      /* when to announce once more; MONOTIME_NEVER: it is done */
+};
+
+struct vrrp_answer {
+    bool advert, announcement;
+};
 
 enum vrrp_event_kind {
     VRRP_EVENT_STARTUP,  /* the interface can be used */

@@ -22,7 +22,19 @@
 #ifndef VRRP_PEERS_H
 #define VRRP_PEERS_H
 
-#include "vrrp/peer_routers.h"
+#include "vrrp/peer_frame.h"
+#include "vrrp/routers.h"
+
+void vrrp_peers_put_routers(const struct vrrp_routers *routers, struct vrrp_peer_frame *frame);
+
+/*
+ * If the entry `which` of `frame` is a resignation: its entry in `before`, the sender's last frame,
+ * where it was Active; else NULL. Where a VRID is listed twice it is on two interfaces, which
+ * frames do not name: nothing follows from that.
+ */
+const struct vrrp_peer_router *vrrp_peers_find_resigned(const struct vrrp_peer_frame *before,
+                                                        const struct vrrp_peer_frame *frame,
+                                                        size_t which);
 
 struct vrrp_peers_node {
     struct vrrp_peer peer;

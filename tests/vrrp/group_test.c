@@ -634,13 +634,13 @@ static void test_resigned_in_frame(void **state)
 
     fixture->goals[1].params.group[0] = '\0';
     become_active(fixture);
-    vrrp_peer_routers_put(&fixture->routers, &frame);
+    vrrp_peers_put_routers(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
     assert_int_equal(frame.routers[0].priority, 150);
     put_link(fixture, "wan", false);
     vrrp_routers_consider(&fixture->routers, fixture->now);
     frame.router_count = 0;
-    vrrp_peer_routers_put(&fixture->routers, &frame);
+    vrrp_peers_put_routers(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
     assert_int_equal(frame.routers[0].vrid, 2);
     assert_int_equal(frame.routers[0].priority, 0);
@@ -741,7 +741,7 @@ static void test_resignation_rows(void **state)
         struct vrrp_peer_frame frame = {.router_count = 2};
         memcpy(before.routers, resignations[at].before, sizeof(resignations[at].before));
         memcpy(frame.routers, resignations[at].now, sizeof(resignations[at].now));
-        const struct vrrp_peer_router *former = vrrp_peer_routers_resigned(&before, &frame, 0);
+        const struct vrrp_peer_router *former = vrrp_peers_find_resigned(&before, &frame, 0);
         if ((former != NULL) != resignations[at].is_resigned)
             fail_msg("%s", resignations[at].rule);
     }
