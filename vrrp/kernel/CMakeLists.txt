@@ -6,9 +6,9 @@ add_library(kernel_message STATIC message.c)
 target_link_libraries(kernel_message PUBLIC base)
 
 add_library(kernel STATIC address_request.c addresses.c announce.c breaker.c breaker_rules.c challenge.c device.c
-  goals.c guard.c hold.c link.c link_request.c macvlan.c netlink.c nft.c nft_elements.c nft_query.c observe.c
-  report.c route.c rules.c share.c share_clients.c share_routes.c share_rules.c share_spread.c
-  share_table.c share_words.c sockets.c stale_clients.c state.c sysctl_keep.c text.c wanted.c)
+  goals.c guard.c hold.c link.c macvlan.c netlink.c nft.c nft_elements.c nft_query.c observe.c
+  route.c rules.c share.c share_rules.c
+  share_table.c sockets.c stale_clients.c state.c sysctl_keep.c text.c wanted.c)
 target_link_libraries(kernel PUBLIC kernel_message vrrp_kernel_pure base PRIVATE PkgConfig::NL PkgConfig::NFTABLES)
 
 regha_program(regha-net main.c)

@@ -24,8 +24,22 @@
 #define VRRP_KERNEL_ADDRESSES_H
 
 #include "base/err.h"
+#include "base/log.h"
 #include "base/loop.h"
-#include "vrrp/kernel/report.h"
+#include "vrrp/kernel/state.h"
+
+/* Gets each state that is sent. */
+struct kernel_listener {
+    void *owner;
+    void (*send)(void *owner, const struct wire_layout *layout, const void *state);
+};
+
+struct kernel_report {
+    struct kernel_listener listener;
+    struct kernel_macs macs; /* as sent last, and the number of links.news then */
+    uint32_t links_news;
+    struct log_limit failed, restored, stray, refused, unmarked;
+};
 
 struct kernel_addresses;
 

@@ -2,15 +2,245 @@
 #include "vrrp/kernel/share.h"
 
 #include <errno.h>
+#include <linux/fib_rules.h>
 #include <linux/rtnetlink.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+
+#include "base/address.h"
 #include "base/log.h"
+#include "base/raw.h"
+#include "vrrp/kernel/challenge.h"
+#include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink.h"
-#include "vrrp/kernel/share_clients.h"
-#include "vrrp/kernel/share_routes.h"
+#include "vrrp/kernel/route.h"
+#include "vrrp/kernel/share_table.h"
 #include "vrrp/kernel/sockets.h"
+
+/*
+ * lets a node take packets for a virtual address, and answer, without holding it.
+ *
+ * A rule leads packets with KERNEL_SHARE_MARK_LOCAL to a routing table of ours, where the address is
+ * local. For all else it is not: the node answers no ARP or Neighbor Solicitation for it, asks none in its
+ * name, and reaches its other ports at the holder. So no sysctl is changed, and without the marks that
+ * share_rules sets neither rule nor route does anything.
+ *
+ * IPv4 sends only from addresses that some interface has. So the address is on lo as well, with scope host
+ * and a lifetime, and the route that the kernel adds for it to table `local` is removed.
+ *
+ * The kernel answers within the call. Source: rtnetlink(7), ip-rule(8); net/ipv4/route.c in Linux.
+ */
+
+struct nl_sock; /* of NETLINK_ROUTE */
+
+#define TABLE         KERNEL_ADDRESS_PRIORITY /* no other program uses this number */
+#define RULE_PRIORITY 1
+#define LOOPBACK      1 /* its index in every network namespace */
+
+/* systemd-networkd removes rules and routes that it did not make, except those of this protocol. */
+#define PROTOCOL RTPROT_KERNEL
+
+static int ask_rule(struct nl_sock *socket, int type, uint8_t family)
+{
+    struct fib_rule_hdr header = {.family = family, .action = FR_ACT_TO_TBL};
+    struct nl_msg *message = kernel_netlink_begin(
+        type, type == RTM_NEWRULE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
+    const bool whole = message != NULL && nla_put_u32(message, FRA_PRIORITY, RULE_PRIORITY) == 0 &&
+                       nla_put_u32(message, FRA_FWMARK, KERNEL_SHARE_MARK_LOCAL) == 0 &&
+                       nla_put_u32(message, FRA_TABLE, TABLE) == 0 &&
+                       nla_put_u8(message, FRA_PROTOCOL, PROTOCOL) == 0;
+
+    return kernel_netlink_ask(socket, message, whole);
+}
+
+static int ask_route(struct nl_sock *socket, int type, const struct address *address,
+                     uint32_t table)
+{
+    const size_t length = address_bytes(address);
+    struct rtmsg header = {.rtm_family = address->family,
+                           .rtm_dst_len = (uint8_t)(8 * length),
+                           .rtm_protocol = PROTOCOL,
+                           .rtm_scope = RT_SCOPE_HOST,
+                           .rtm_type = RTN_LOCAL};
+    struct nl_msg *message = kernel_netlink_begin(
+        type, type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
+    const bool whole =
+        message != NULL && nla_put(message, RTA_DST, (int)length, address->bytes) == 0 &&
+        nla_put_u32(message, RTA_OIF, LOOPBACK) == 0 && nla_put_u32(message, RTA_TABLE, table) == 0;
+
+    return kernel_netlink_ask(socket, message, whole);
+}
+
+/* It has none of our marks, or reconcile would remove it. The label tells people whose it is. */
+static int ask_address(struct nl_sock *socket, int type, const struct address *address,
+                       uint32_t valid_s)
+{
+    const struct ifa_cacheinfo lifetime = {.ifa_prefered = valid_s, .ifa_valid = valid_s};
+    struct ifaddrmsg header = {.ifa_family = AF_INET,
+                               .ifa_prefixlen = 32,
+                               .ifa_scope = RT_SCOPE_HOST,
+                               .ifa_index = LOOPBACK};
+    struct nl_msg *message = kernel_netlink_begin(
+        type, type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0, &header, sizeof(header));
+    const bool whole = message != NULL &&
+                       nla_put(message, IFA_LOCAL, ADDRESS_IPV4_BYTES, address->bytes) == 0 &&
+                       nla_put_string(message, IFA_LABEL, "lo:regha") == 0 &&
+                       nla_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime) == 0;
+
+    return kernel_netlink_ask(socket, message, whole);
+}
+
+static int unless(int failed, int harmless)
+{
+    return failed == -harmless ? 0 : failed;
+}
+
+/* Add what is missing, and renew the lifetime. Returns 0 or a negative errno. */
+/* The rule comes first: without any, the kernel refuses packets from an address that lo has. */
+static int kernel_share_routes_put(struct nl_sock *socket, const struct address *address,
+                                   uint32_t valid_s)
+{
+    int failed = unless(ask_rule(socket, RTM_NEWRULE, address->family), EEXIST);
+
+    if (failed == 0)
+        failed = unless(ask_route(socket, RTM_NEWROUTE, address, TABLE), EEXIST);
+    if (failed < 0 || address->family != AF_INET)
+        return failed;
+    failed = ask_address(socket, RTM_NEWADDR, address, valid_s);
+    return failed < 0 ? failed
+                      : unless(ask_route(socket, RTM_DELROUTE, address, RT_TABLE_LOCAL), ESRCH);
+}
+
+/* While the table is listed. */
+struct sweep {
+    struct nl_sock *socket;
+    bool (*is_wanted)(void *owner, const struct address *address);
+    void *owner;
+    size_t kept, removed;
+};
+
+/* After a failure the address ends with its lifetime, and the route is not used. */
+static void sweep_route(void *owner, struct nlmsghdr *message)
+{
+    struct sweep *sweep = owner;
+    const struct rtmsg *route = nlmsg_data(message);
+    const struct nlattr *to = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
+    struct address address = {.family = route->rtm_family};
+
+    if (to == NULL || nla_len(to) != (int)address_bytes(&address))
+        return;
+    address = address_from_bytes(address.family, nla_data(to));
+    if (sweep->is_wanted(sweep->owner, &address)) {
+        sweep->kept++;
+        return;
+    }
+    if (ask_route(sweep->socket, RTM_DELROUTE, &address, TABLE) < 0)
+        return;
+    sweep->removed++;
+    if (address.family == AF_INET)
+        (void)ask_address(sweep->socket, RTM_DELADDR, &address, 0);
+}
+
+/*
+ * Remove the addresses of a family that are not wanted, also those of a former regha-net, and the rule
+ * with the last one.
+ */
+static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
+                                      bool (*is_wanted)(void *owner, const struct address *address),
+                                      void *owner)
+{
+    const struct kernel_route_filter ours = {family, PROTOCOL, TABLE};
+    struct sweep sweep = {socket, is_wanted, owner, 0, 0};
+
+    if (kernel_route_visit(&ours, sweep_route, &sweep) == 0 && sweep.kept == 0 && sweep.removed > 0)
+        (void)ask_rule(socket, RTM_DELRULE, family);
+}
+
+/*
+ * challenges the clients of a node that has left the ring.
+ *
+ * A client that waits for data sends nothing, so no node could end its connection before its keepalive.
+ * The rules have noted the connections of the node before this one (share_rules). The answer to a
+ * challenge goes round the ring: a connection that some node has goes on, any other is ended by
+ * regha-vrrp. So it does no harm to ask too many. Clients that were sending are asked last, for they
+ * repeat their data by themselves, and are better off with the reset that they get for it.
+ */
+
+#define PATHS_MAX  4096 /* clients beyond it have their keepalive */
+#define PORT_BYTES 4    /* in a key: each part fills whole registers */
+
+struct paths {
+    const struct kernel_share_goal *goal;
+    size_t count;
+    struct kernel_challenge_path all[PATHS_MAX];
+};
+
+_Static_assert(sizeof(struct kernel_challenge_path) == 2 * (sizeof(struct address) + 2),
+               "no padding: paths are compared as bytes");
+
+static int compare(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct kernel_challenge_path));
+}
+
+/* The key is address and port of the client, then those that it connected to. */
+static void take_key(void *owner, const uint8_t *key, size_t key_bytes)
+{
+    struct paths *paths = owner;
+    const uint8_t family = paths->goal->addresses[0].family;
+    const size_t length = address_bytes(&paths->goal->addresses[0]);
+
+    if (key_bytes != 2 * (length + PORT_BYTES) || paths->count == PATHS_MAX)
+        return;
+    const uint8_t *peer = key + length + PORT_BYTES;
+    const struct kernel_challenge_path path = {
+        .asked = address_from_bytes(family, key),
+        .peer = address_from_bytes(family, peer),
+        .asked_port = (uint16_t)(key[length] << 8 | key[length + 1]),
+        .peer_port = (uint16_t)(peer[length] << 8 | peer[length + 1]),
+    };
+    if (kernel_share_goal_has(paths->goal, &path.peer, path.peer_port))
+        paths->all[paths->count++] = path;
+}
+
+/* NULL: no memory. A list that breaks off is better than none. */
+static struct paths *list(const struct kernel_share_table *table,
+                          const struct kernel_share_goal *goal, const char *name)
+{
+    const struct kernel_nft_query_object set = kernel_share_table_object(table, name);
+    struct paths *paths = calloc(1, sizeof(*paths));
+
+    if (paths == NULL)
+        return NULL;
+    paths->goal = goal;
+    (void)kernel_nft_query_keys(table->queries, &set, take_key, paths);
+    qsort(paths->all, paths->count, sizeof(paths->all[0]), compare);
+    return paths;
+}
+
+/* Those that this table knows of the port. Returns how many were challenged. */
+static size_t kernel_share_clients_challenge(const struct kernel_share_table *table,
+                                             const struct kernel_share_goal *goal,
+                                             const struct raw *raw)
+{
+    struct paths *clients = list(table, goal, KERNEL_SHARE_RULES_CLIENTS);
+    struct paths *senders = list(table, goal, KERNEL_SHARE_RULES_SENDERS);
+    size_t count = 0;
+    int error;
+
+    for (size_t at = 0; clients != NULL && senders != NULL && at < clients->count; at++)
+        if (!bsearch(&clients->all[at], senders->all, senders->count, sizeof(senders->all[0]),
+                     compare))
+            count += kernel_challenge_send(raw, &clients->all[at], 1, &error);
+    free(clients);
+    free(senders);
+    return count;
+}
+
+/* Goals and states of shared ports. */
 
 #define TICK_NS  NS_PER_S
 #define RENEW_NS (3 * NS_PER_S)

@@ -1,8 +1,180 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/share_rules.h"
 
-#include "vrrp/kernel/share_spread.h"
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
 #include "vrrp/kernel/text.h"
+
+/*
+ * lets the rules of a shared port be written once, for both families.
+ */
+
+#define LINE_BYTES 768
+
+static void write_address(FILE *file, const struct address *address)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    fputs(address_format_host(address, text), file);
+}
+
+static void write_virtual(FILE *file, const struct kernel_share_place *place)
+{
+    for (size_t at = 0; at < place->goal.address_count; at++) {
+        fputs(at == 0 ? "{ " : ", ", file);
+        write_address(file, &place->goal.addresses[at]);
+    }
+    fputs(" }", file);
+}
+
+static const char *find_word(const char *name, uint8_t family)
+{
+    static const struct {
+        const char *name, *ipv4, *ipv6; /* NULL: the same */
+    } words[] = {
+        {"ip", "ip", "ip6"},
+        {"ttl", "ip ttl", "ip6 hoplimit"},
+        {"type", "ipv4_addr", "ipv6_addr"},
+        {"lo", "127.0.0.1", "::1"},
+        {"test", KERNEL_SHARE_TEST_IPV4, KERNEL_SHARE_TEST_IPV6},
+        {"macvlans", "rg4-*", "rg6-*"},
+        {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
+        {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* no fragment */
+        {"syn", "tcp flags & (syn | ack | rst) == syn", NULL},
+        {"socket", "socket transparent <= 1", NULL}, /* there is one, in whichever state */
+        {"flow", "ip saddr . tcp sport . ip daddr . tcp dport",
+         "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
+    };
+
+    for (size_t at = 0; at < sizeof(words) / sizeof(words[0]); at++)
+        if (strcmp(words[at].name, name) == 0)
+            return family == AF_INET6 && words[at].ipv6 ? words[at].ipv6 : words[at].ipv4;
+    abort(); /* a mistake in our own rules */
+}
+
+static void write_word(FILE *file, const struct kernel_share_place *place, const char *name)
+{
+    if (strcmp(name, "id") == 0)
+        fprintf(file, "%08x", place->goal.id);
+    else if (strcmp(name, "port") == 0)
+        fprintf(file, "%u", place->goal.port);
+    else if (strcmp(name, "link") == 0)
+        fprintf(file, "%u", place->index);
+    else if (strcmp(name, "mac") == 0)
+        for (size_t at = 0; at < KERNEL_MAC_BYTES; at++)
+            fprintf(file, "%s%02x", at > 0 ? ":" : "", place->mac[at]);
+    else if (strcmp(name, "own") == 0)
+        write_address(file, &place->own);
+    else if (strcmp(name, "virtual") == 0)
+        write_virtual(file, place);
+    else
+        fputs(find_word(name, place->own.family), file);
+}
+
+/*
+ * As fprintf(), and each $word is replaced: $id, $port, $virtual (the addresses as a set), $link, $mac and
+ * $own by those of the place, all others by a table.
+ */
+__attribute__((format(printf, 3, 4))) static void
+kernel_share_words_put(FILE *file, const struct kernel_share_place *place, const char *format, ...)
+{
+    char line[LINE_BYTES], name[16];
+    va_list arguments;
+    int length;
+
+    va_start(arguments, format);
+    length = vsnprintf(line, sizeof(line), format, arguments);
+    va_end(arguments);
+    assert(length < LINE_BYTES);
+    for (const char *at = line; *at != '\0'; at += length) {
+        length = (int)strcspn(at, "$");
+        if (length > 0)
+            fwrite(at, 1, (size_t)length, file);
+        else if (sscanf(at, "$%15[a-z]%n", name, &length) == 1)
+            write_word(file, place, name);
+        assert(length > 0);
+    }
+}
+
+/*
+ * the chains that choose the node for a client's packet; a part of share_rules.
+ */
+
+#define TTL_KEPT 140 /* it is delivered here */
+#define TTL_LAST 150 /* the last node of the ring has it; and one more for each node still to ask */
+#define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
+#define TTL_COPY 190 /* only to be noted */
+
+/* Tries among all nodes before the one among those that serve. */
+#define ROUNDS 4
+
+static unsigned sum_weights(const struct kernel_share_goal *goal, bool of_all)
+{
+    unsigned sum = 0;
+
+    for (size_t at = 0; at < goal->node_count; at++)
+        sum += of_all || goal->nodes[at].serves ? goal->nodes[at].weight : 0U;
+    return sum;
+}
+
+static void write_round(FILE *file, const struct kernel_share_place *place, unsigned round)
+{
+    const struct kernel_share_goal *goal = &place->goal;
+    const bool of_all = round < ROUNDS;
+    unsigned first = 0;
+
+    /* Twice the weights: the kernel refuses a hash modulo 1. */
+    kernel_share_words_put(file, place, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
+                           2 * sum_weights(goal, of_all), round + 1);
+    for (size_t at = 0; at < goal->node_count; at++) {
+        const unsigned width = 2U * goal->nodes[at].weight;
+
+        if (goal->nodes[at].serves)
+            kernel_share_words_put(file, place, " %u-%u : goto to_$id_%zu,", first,
+                                   first + width - 1, at);
+        first += of_all || goal->nodes[at].serves ? width : 0;
+    }
+    kernel_share_words_put(file, place, " }\n");
+}
+
+/* They begin at spread_$id. `is_netdev`: for a table of that family. */
+/*
+ * Each node has a range as wide as its weight. A hash that falls on a node that does not serve is drawn
+ * again, so the shares are exact, and a node that comes or goes moves only its own. While no node serves,
+ * the holder takes all, as it does without sharing.
+ */
+static void kernel_share_spread_write(FILE *file, const struct kernel_share_place *place,
+                                      bool is_netdev)
+{
+    const struct kernel_share_goal *goal = &place->goal;
+    const unsigned serving = sum_weights(goal, false);
+    const unsigned rounds = serving == sum_weights(goal, true) ? 1 : ROUNDS + 1;
+    char text[ADDRESS_TEXT_BYTES];
+
+    for (size_t at = 0; at < goal->node_count; at++) {
+        if (!goal->nodes[at].serves)
+            continue;
+        kernel_share_words_put(file, place, "chain to_$id_%zu {\n", at);
+        if (at == goal->self)
+            kernel_share_words_put(file, place, " accept\n}\n");
+        else
+            kernel_share_words_put(file, place,
+                                   is_netdev ? " fwd $ip to %s device $link\n}\n"
+                                             : " dup to %s device $link drop\n}\n",
+                                   address_format_host(&goal->nodes[at].address, text));
+    }
+    kernel_share_words_put(file, place, "chain spread_$id {\n $ttl set %d\n",
+                           TTL_LAST + goal->node_count);
+    if (serving == 0)
+        kernel_share_words_put(file, place, " $syn $ttl set %d\n", TTL_KEPT);
+    for (unsigned round = 0; serving > 0 && round < rounds; round++)
+        write_round(file, place, round);
+    kernel_share_words_put(file, place, "}\n");
+}
+
+/* The table and its other chains. */
 
 /* A packet of this length is a part of an upload. */
 #define SENDER_BYTES 1000

@@ -30,9 +30,18 @@
 #ifndef VRRP_KERNEL_SHARE_RULES_H
 #define VRRP_KERNEL_SHARE_RULES_H
 
+#include <stdio.h>
 #include <sys/types.h>
 
-#include "vrrp/kernel/share_words.h"
+#include "vrrp/kernel/message.h"
+
+/* A goal, and where it is on this host. */
+struct kernel_share_place {
+    struct kernel_share_goal goal;
+    uint32_t index; /* of the interface */
+    uint8_t mac[KERNEL_MAC_BYTES];
+    struct address own; /* this node's there; family 0: none, and so no rules */
+};
 
 /* Rules apply to the addresses in this set. Unless the table is owned they end after so long. */
 #define KERNEL_SHARE_RULES_ADDRESSES "addresses"

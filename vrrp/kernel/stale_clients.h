@@ -16,7 +16,7 @@
 #include "base/address.h"
 #include "base/err.h"
 #include "base/loop.h"
-#include "vrrp/kernel/share_goal.h"
+#include "vrrp/kernel/message.h"
 
 struct kernel_stale_clients;
 
