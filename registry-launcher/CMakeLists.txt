@@ -9,7 +9,7 @@ target_link_libraries(registry_message PUBLIC base)
 
 add_library(registry_launcher STATIC bundle_choice.c bundle_dir.c bus.c cgroup.c child.c collector.c
   exec.c exec_probes.c files.c goals.c helper.c hooks.c instance.c policy.c port.c
-  port_owner.c process.c process_pair.c program.c report.c runner.c state_file.c supervise.c unit.c)
+  process.c process_pair.c program.c report.c runner.c state_file.c supervise.c unit.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM
   PRIVATE PkgConfig::SYSTEMD)

@@ -2,17 +2,283 @@
 #include "registry-launcher/port.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pwd.h>
+#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/address.h"
 #include "base/cleanup.h"
 #include "registry-launcher/goal_check.h"
+#include "registry-launcher/listen.h"
 #include "registry-launcher/policy.h"
-#include "registry-launcher/port_owner.h"
+
+/*
+ * which program listens on a port: its socket, user, unit and process.
+ *
+ * Reads much and may take long, so it is called in a helper's child, as the registry's user. A
+ * process of another user is found by the cgroup of its socket only. Source: sock_diag(7),
+ * cgroups(7).
+ */
+
+#define REPLY_BYTES 32768
+#define UNIT_BYTES  128
+#define NAME_BYTES  32
+#define WAIT_S      1
+
+struct port_owner {
+    bool found;
+    uint32_t inode;
+    uid_t user;
+    uint64_t cgroup; /* its number, which is the inode of its folder; 0: unknown */
+    char folder[PATH_MAX];
+    char unit[UNIT_BYTES];
+    pid_t pid; /* 0: unknown */
+    char name[NAME_BYTES];
+};
+
+static const uint8_t any[ADDRESS_IPV6_BYTES];
+
+static bool overlaps(const struct inet_diag_msg *socket, const struct registry_listen *listen)
+{
+    struct address address;
+    const size_t bytes = socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+
+    if (ntohs(socket->id.idiag_sport) != listen->port)
+        return false;
+    if (memcmp(socket->id.idiag_src, any, bytes) == 0 ||
+        address_parse(listen->host, &address) < 0 || memcmp(address.bytes, any, bytes) == 0)
+        return true;
+    return address.family == socket->idiag_family &&
+           memcmp(address.bytes, socket->id.idiag_src, bytes) == 0;
+}
+
+static void note_socket(struct port_owner *owner, struct nlmsghdr *header)
+{
+    const struct inet_diag_msg *socket = NLMSG_DATA(header);
+    const size_t head = NLMSG_ALIGN(NLMSG_LENGTH(sizeof(*socket)));
+
+    owner->found = true;
+    owner->inode = socket->idiag_inode;
+    owner->user = socket->idiag_uid;
+    for (size_t at = head; at + sizeof(struct rtattr) <= header->nlmsg_len;) {
+        struct rtattr attribute;
+        const char *bytes = (const char *)header + at;
+
+        memcpy(&attribute, bytes, sizeof(attribute));
+        if (attribute.rta_len < sizeof(attribute) || attribute.rta_len > header->nlmsg_len - at)
+            return;
+        if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
+            attribute.rta_len == RTA_LENGTH(sizeof(owner->cgroup)))
+            memcpy(&owner->cgroup, bytes + RTA_LENGTH(0), sizeof(owner->cgroup));
+        at += RTA_ALIGN(attribute.rta_len);
+    }
+}
+
+/* One datagram of the dump; false: it was the last one. */
+static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
+                       struct nlmsghdr *header, ssize_t length)
+{
+    for (unsigned left = (unsigned)length; NLMSG_OK(header, left);
+         header = NLMSG_NEXT(header, left)) {
+        if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
+            return false;
+        if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
+            return false;
+        if (!owner->found && overlaps(NLMSG_DATA(header), listen))
+            note_socket(owner, header);
+    }
+    return true;
+}
+
+static void find_socket(struct port_owner *owner, const struct registry_listen *listen,
+                        uint8_t family)
+{
+    const struct timeval wait = {.tv_sec = WAIT_S};
+    const struct {
+        struct nlmsghdr header;
+        struct inet_diag_req_v2 request;
+    } asked = {
+        {.nlmsg_len = sizeof(asked),
+         .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+         .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+        {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = 1U << TCP_LISTEN},
+    };
+    union {
+        struct nlmsghdr header;
+        char bytes[REPLY_BYTES];
+    } reply;
+
+    CLEANUP(cleanup_close)
+    int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait)) < 0 ||
+        send(fd, &asked, sizeof(asked), 0) < 0)
+        return;
+    for (;;) {
+        const ssize_t length = recv(fd, &reply, sizeof(reply), 0);
+        if (length <= 0 || !read_reply(owner, listen, &reply.header, length))
+            return;
+    }
+}
+
+/* The number of a cgroup is the inode of its folder. */
+static void find_folder(struct port_owner *owner, char *root)
+{
+    char *const roots[] = {root, NULL};
+    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_XDEV | FTS_NOCHDIR, NULL);
+
+    if (tree == NULL)
+        return;
+    for (const FTSENT *entry = fts_read(tree); entry != NULL; entry = fts_read(tree)) {
+        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->cgroup)
+            continue;
+        snprintf(owner->folder, sizeof(owner->folder), "%s", entry->fts_path);
+        break;
+    }
+    fts_close(tree);
+}
+
+static void copy_plain(char *to, size_t size_bytes, const char *from)
+{
+    size_t at = 0;
+
+    for (; at + 1 < size_bytes && from[at] != '\0' && from[at] != '\n'; at++)
+        to[at] = from[at] >= ' ' && from[at] < 0x7f ? from[at] : '?';
+    to[at] = '\0';
+}
+
+/* "/system.slice/docker-registry.service": the last part that names a unit. */
+static void find_unit(struct port_owner *owner)
+{
+    char hybrid[] = "/sys/fs/cgroup/unified", unified[] = "/sys/fs/cgroup";
+
+    if (owner->cgroup <= 1)
+        return;
+    find_folder(owner, hybrid);
+    if (owner->folder[0] == '\0')
+        find_folder(owner, unified);
+    const char *last = strrchr(owner->folder, '/');
+    if (last != NULL && (strstr(last, ".service") != NULL || strstr(last, ".scope") != NULL))
+        copy_plain(owner->unit, sizeof(owner->unit), last + 1);
+}
+
+static void find_pid_by_cgroup(struct port_owner *owner)
+{
+    char path[PATH_MAX + 16];
+    int pid;
+
+    if (owner->folder[0] == '\0')
+        return;
+    snprintf(path, sizeof(path), "%s/cgroup.procs", owner->folder);
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return;
+    if (fscanf(file, "%d", &pid) == 1 && pid > 0)
+        owner->pid = pid;
+    fclose(file);
+}
+
+static bool has_socket(const char *pid, uint32_t inode)
+{
+    char path[64], link[64], want[64];
+    bool has = false;
+
+    snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
+    snprintf(want, sizeof(want), "socket:[%u]", inode);
+    DIR *folder = opendir(path);
+    if (folder == NULL)
+        return false;
+    for (const struct dirent *entry = readdir(folder); entry != NULL && !has;
+         entry = readdir(folder)) {
+        const ssize_t length = readlinkat(dirfd(folder), entry->d_name, link, sizeof(link) - 1);
+
+        if (length > 0)
+            link[length] = '\0';
+        has = length > 0 && strcmp(link, want) == 0;
+    }
+    closedir(folder);
+    return has;
+}
+
+static void find_pid_by_socket(struct port_owner *owner)
+{
+    DIR *folder = opendir("/proc");
+
+    if (folder == NULL)
+        return;
+    for (const struct dirent *entry = readdir(folder); entry != NULL && owner->pid == 0;
+         entry = readdir(folder))
+        if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
+            has_socket(entry->d_name, owner->inode))
+            owner->pid = (pid_t)strtol(entry->d_name, NULL, 10);
+    closedir(folder);
+}
+
+static void find_name(struct port_owner *owner)
+{
+    char path[64], text[NAME_BYTES] = "";
+
+    snprintf(path, sizeof(path), "/proc/%d/comm", owner->pid);
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
+        return;
+    copy_plain(owner->name, sizeof(owner->name), text);
+}
+
+static void describe(const struct port_owner *owner, uint16_t port, char *words, size_t size_bytes)
+{
+    const struct passwd *user = owner->found ? getpwuid(owner->user) : NULL;
+
+    if (owner->name[0] != '\0' && owner->unit[0] != '\0')
+        snprintf(words, size_bytes, "port %u is taken by %s (pid %d, %s)", port, owner->name,
+                 owner->pid, owner->unit);
+    else if (owner->name[0] != '\0')
+        snprintf(words, size_bytes, "port %u is taken by %s (pid %d)", port, owner->name,
+                 owner->pid);
+    else if (owner->unit[0] != '\0')
+        snprintf(words, size_bytes, "port %u is taken by %s", port, owner->unit);
+    else if (user != NULL)
+        snprintf(words, size_bytes, "port %u is taken by a process of the user %.32s", port,
+                 user->pw_name);
+    else
+        snprintf(words, size_bytes, "port %u is taken", port);
+}
+
+/* "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", and less. */
+static void registry_port_owner_find(const struct registry_listen *listen, char *ret_words,
+                                     size_t size_bytes)
+{
+    struct port_owner owner = {.found = false};
+
+    find_socket(&owner, listen, AF_INET);
+    if (!owner.found)
+        find_socket(&owner, listen, AF_INET6);
+    if (owner.found) {
+        find_unit(&owner);
+        find_pid_by_socket(&owner);
+        if (owner.pid == 0)
+            find_pid_by_cgroup(&owner);
+        find_name(&owner);
+    }
+    describe(&owner, listen->port, ret_words, size_bytes);
+}
+
+/* The port check. */
 
 /* It reads all of /proc, and the owner of a port rarely changes. */
 #define SEARCH_EVERY_NS (10 * NS_PER_S)
