@@ -11,7 +11,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
-set(reader expand host note rival sequence text tree)
+set(reader expand host note rival text tree)
 list(TRANSFORM reader REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/import/import_\\1.c")
 add_library(import_reader STATIC ${reader})
 target_link_libraries(import_reader PUBLIC base supervisord_pure)

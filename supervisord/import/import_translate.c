@@ -4,9 +4,171 @@
 #include <string.h>
 
 #include "supervisord/import/import_judge.h"
+#include "supervisord/import/import_model.h"
 #include "supervisord/import/import_rule.h"
-#include "supervisord/import/import_user.h"
 #include "supervisord/import/import_word.h"
+
+/*
+ * which scripts keepalived ran as root, and what they cannot do as another user.
+ *
+ * Source: keepalived.conf(5), script_user: without it the user keepalived_script where there is one, else
+ * root.
+ */
+
+#define ROOT_CAN                                                                                   \
+    "as root it could signal other users' processes, read files that are root's alone and change " \
+    "the host"
+
+static bool is_below(const char *path, const char *folder)
+{
+    return strncmp(path, folder, strlen(folder)) == 0;
+}
+
+/* The reason why it cannot work whatever the program does; NULL: nothing. */
+static const char *hindrance(const char *path)
+{
+    if (is_below(path, "/root/"))
+        return "it may not enter /root: move it";
+    if (is_below(path, "/tmp/") || is_below(path, "/var/tmp/"))
+        return "regha-launcher has a /tmp of its own: move it";
+    return NULL;
+}
+
+/* Then keepalived 2 has no user for scripts that name none themselves, and runs none of them. */
+static bool has_no_user(const struct import_source *source)
+{
+    return source->secure.file != NULL && source->script_user == NULL &&
+           !source->host->has_script_user;
+}
+
+static bool has_script_without_user(const struct import_source *source)
+{
+    bool has = false;
+
+    for (const struct import_probe *probe = source->probes; probe != NULL; probe = probe->next)
+        has |= probe->is_script && probe->user == NULL;
+    for (const struct import_router *router = source->routers; router; router = router->next)
+        for (size_t state = 0; state < IMPORT_STATES; state++)
+            has |= router->scripts[state].text != NULL && router->script_user[state] == NULL;
+    return has;
+}
+
+static void judge(struct import_source *source, struct import_place place, const char *command,
+                  const char *user)
+{
+    const char *const runs = user != NULL ? user : source->script_user;
+    const bool was_root = runs != NULL ? strcmp(runs, "root") == 0
+                                       : !source->host->has_script_user && !has_no_user(source);
+    const char *const why = hindrance(command);
+
+    if (!was_root && why == NULL)
+        return;
+    const char *const text =
+        import_model_format(source->arena, "runs as hook_user now: %s%s%s; try it as regha-hook",
+                            why ? why : "", why && was_root ? "; " : "", was_root ? ROOT_CAN : "");
+    /* Most scripts are the same on every node. */
+    if (text != NULL && !import_note_has(source->notes, command, text))
+        import_note_add(source->notes, IMPORT_NOTE_BY_HAND, place, command, text);
+}
+
+/* Note each of them, once all statements of the file are known. */
+static void import_user_judge(struct import_source *source)
+{
+    if (has_no_user(source) && has_script_without_user(source))
+        import_note_add(source->notes, IMPORT_NOTE_BY_HAND, source->secure,
+                        "enable_script_security",
+                        "scripts run here: keepalived 2 ignores all that name no user, where there "
+                        "is neither a script_user nor the user keepalived_script; see that each "
+                        "one works");
+    for (const struct import_probe *probe = source->probes; probe; probe = probe->next)
+        if (probe->script != NULL)
+            judge(source, probe->place, probe->script, probe->user);
+    for (const struct import_router *router = source->routers; router; router = router->next)
+        for (size_t state = 0; state < IMPORT_STATES; state++)
+            if (router->scripts[state].text != NULL)
+                judge(source, router->scripts[state].place, router->scripts[state].text,
+                      router->script_user[state]);
+}
+
+/* The vrrp_sync_group block. */
+
+static struct import_router *find_router(struct import_source *source, const char *written)
+{
+    struct import_router *router = source->routers;
+
+    while (router != NULL && strcmp(router->written, written) != 0)
+        router = router->next;
+    return router;
+}
+
+/* The names of the members stand one to a line, or all in one. */
+static void take_members(struct import_source *source, const struct import_node *node, void *target)
+{
+    const char *const group = target;
+
+    for (const struct import_node *line = node->first; line != NULL; line = line->next) {
+        for (size_t at = 0; at < line->word_count; at++) {
+            struct import_router *const router = find_router(source, line->words[at]);
+            if (router == NULL)
+                import_rule_note(source, IMPORT_NOTE_BROKEN, line, "names no vrrp_instance");
+            else if (router->values[IMPORT_KEY_GROUP].text != NULL)
+                import_rule_note(source, IMPORT_NOTE_LEFT_OUT, line,
+                                 "is in a group already, and the first one counts");
+            else
+                router->values[IMPORT_KEY_GROUP] = (struct import_value){group, line->place};
+        }
+    }
+}
+
+static const struct import_rule group_rules[] = {
+    {"group", .take = take_members, .has_block = true},
+    {"track_interface", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
+     .why = "put it to the members: what one of them requires counts for its group"},
+    {"track_script track_process", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
+     .why = "put the probe to requires of a member: it counts for its group"},
+    {"track_file track_bfd", .kind = IMPORT_NOTE_BY_HAND, .has_block = true,
+     .why = "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
+    {"notify*", .kind = IMPORT_NOTE_BY_HAND,
+     .why =
+         "on_transition of a member tells the same, with INSTANCE and its name in place of GROUP"},
+    {"smtp_alert", .why = "no mail is sent: alert rules for Prometheus are shipped"},
+    {"global_tracking", .why = "what one member requires counts for its group"},
+    {"sync_group_tracking_weight", .why = "there are no weights"},
+    {.keyword = NULL},
+};
+
+/* Scripts with a weight count in a group that says so, and in no other. */
+static void take_weights(struct import_source *source, const struct import_node *node,
+                         const char *group)
+{
+    bool has_weights = false;
+
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        has_weights |= strcmp(line->words[0], "sync_group_tracking_weight") == 0 ||
+                       strcmp(line->words[0], "global_tracking") == 0;
+    for (struct import_router *router = source->routers; router != NULL; router = router->next)
+        router->has_group_weights |=
+            has_weights && import_note_is_same(router->values[IMPORT_KEY_GROUP].text, group);
+}
+
+static void import_group_take(struct import_source *source, const struct import_node *node,
+                              void *target)
+{
+    const char *const written = import_tree_word(node, 1);
+    const char *const name = import_model_name(source->arena, written ? written : "group");
+
+    (void)target;
+    if (name == NULL)
+        return;
+    const char *const quoted = import_model_quote(source->arena, name);
+    char *const kept = arena_text(source->arena, quoted);
+    if (kept == NULL)
+        return;
+    import_rule_apply_all(group_rules, source, node, kept);
+    take_weights(source, node, kept);
+}
+
+/* Global definitions, and the passes over the tree. */
 
 #define REPEAT_MOST 20
 

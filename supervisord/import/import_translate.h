@@ -17,14 +17,13 @@ void import_translate_all(struct import_source *source, const struct import_node
 /* A vrrp_script and a vrrp_track_process become probes. */
 import_rule_taker import_track_take_script, import_track_take_process;
 
-/* A vrrp_instance becomes a virtual router, and a vrrp_sync_group the group of its members. */
-import_rule_taker import_instance_take, import_group_take;
+/* A vrrp_instance becomes a virtual router. */
+import_rule_taker import_instance_take;
 
 /*
- * Parts of a vrrp_instance; `target` is its virtual router: virtual_ipaddress and the excluded
- * ones, notify, track_script or track_process, and track_interface.
+ * Parts of a vrrp_instance; `target` is its virtual router: notify, track_script or
+ * track_process, and track_interface.
  */
-import_rule_taker import_address_take, import_notify_take, import_track_scripts,
-    import_track_interfaces;
+import_rule_taker import_notify_take, import_track_scripts, import_track_interfaces;
 
 #endif
