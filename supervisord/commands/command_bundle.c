@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "supervisord/bundle/bundle_publish.h"
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/core/launcher.h"
 
 #define PUBLISH_WAIT_NS (20 * NS_PER_S)

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/world/world_ready.h"
 
 /* A client that went away without a word keeps its connection for so long. */

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/core/gc_lead.h"
 
 #define PATIENCE_NS (7 * 24 * NS_PER_HOUR)

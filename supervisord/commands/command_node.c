@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/core_operator.h"
 #include "supervisord/core/shares.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/console/metrics.h"
 #include "supervisord/world/redact.h"
 #include "supervisord/world/world_event.h"

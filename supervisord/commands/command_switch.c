@@ -3,7 +3,7 @@
 
 #include "base/edit.h"
 #include "supervisord/commands/command_remote.h"
-#include "supervisord/commands/command_verbs.h"
+#include "supervisord/commands/command_table.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/settings/router_family.h"
 #include "supervisord/world/world_lead.h"

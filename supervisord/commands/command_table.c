@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "supervisord/commands/command_verbs.h"
 #include "supervisord/console/fields_errors.h"
 #include "supervisord/console/trouble.h"
 

@@ -16,8 +16,30 @@
 #ifndef SUPERVISORD_CONTROL_H
 #define SUPERVISORD_CONTROL_H
 
+#include <sys/stat.h>
+
+#include "base/err.h"
 #include "base/loop.h"
 #include "supervisord/commands/command.h"
+
+#define CONTROL_SOCKET_PATH_BYTES 108 /* sun_path; unix(7) */
+
+struct control_socket {
+    int fd;
+    char path[CONTROL_SOCKET_PATH_BYTES]; /* where it really is */
+    dev_t device;
+    ino_t inode;
+};
+
+struct control_socket_groups {
+    gid_t user, operator; /* (gid_t)-1: there is no such group */
+};
+
+struct control_socket_groups control_socket_groups(void);
+
+/* The rule behind it. */
+enum command_level control_socket_judge(uid_t uid, const gid_t *groups, size_t count,
+                                        const struct control_socket_groups *wanted);
 
 #define CONTROL_CLIENTS 32
 #define CONTROL_KEPT    4 /* the last ones for root, and as many before for operators */

@@ -18,7 +18,6 @@
 #include <cmocka.h>
 
 #include "supervisord/commands/control.h"
-#include "supervisord/commands/control_socket.h"
 #include "supervisord/commands/session.h"
 #include "supervisord/core/core_operator.h"
 #include "tests/supervisord/replace.h"
