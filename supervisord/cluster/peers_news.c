@@ -1,10 +1,115 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/cluster/peers_news.h"
 
+#include <stddef.h>
 #include <string.h>
 
+#include "base/address.h"
+#include "base/integer.h"
+#include "base/monotime.h"
 #include "probes/message.h"
-#include "supervisord/cluster/item.h"
+
+/*
+ * the value of one item of a node's news, while it is read or written.
+ *
+ * Pure. Beyond its end a reader gets zeros, and a writer adds nothing. Numbers are little endian.
+ */
+
+struct item {
+    uint8_t *to;
+    const uint8_t *from;
+    size_t used_bytes, size_bytes;
+};
+
+#define NO_AGE UINT32_MAX
+
+static void item_put(struct item *item, const void *bytes, size_t length_bytes)
+{
+    if (length_bytes <= item->size_bytes - item->used_bytes)
+        memcpy(item->to + item->used_bytes, bytes, length_bytes);
+    item->used_bytes += length_bytes <= item->size_bytes - item->used_bytes ? length_bytes : 0;
+}
+
+static void item_put_number(struct item *item, uint64_t number, size_t length_bytes)
+{
+    uint8_t bytes[8];
+
+    integer_put(bytes, sizeof(bytes), number);
+    item_put(item, bytes, length_bytes);
+}
+
+/* Milliseconds: 49 days, and older is as old as that. -1: never, or it is not there at all. */
+static void item_put_age(struct item *item, int64_t age_ns)
+{
+    const int64_t age_ms = age_ns / NS_PER_MS;
+
+    if (age_ns < 0)
+        item_put_number(item, NO_AGE, 4);
+    else
+        item_put_number(item, age_ms < NO_AGE ? (uint32_t)age_ms : NO_AGE - 1, 4);
+}
+
+/* A text is the rest of the item, cut to the room there is. `text` is zero before. */
+static void item_put_text(struct item *item, const char *text)
+{
+    item_put(item, text, strlen(text));
+}
+
+/* of up to 4 bytes */
+static uint32_t item_get_number(struct item *item, size_t length_bytes)
+{
+    uint32_t number = 0;
+
+    for (size_t at = 0; at < length_bytes && item->used_bytes < item->size_bytes; at++)
+        number |= (uint32_t)item->from[item->used_bytes++] << (8 * at);
+    return number;
+}
+
+static int64_t item_get_age(struct item *item)
+{
+    if (item->size_bytes - item->used_bytes < 4)
+        return -1;
+    const uint32_t age_ms = item_get_number(item, 4);
+    return age_ms == NO_AGE ? -1 : age_ms * NS_PER_MS;
+}
+
+static void item_get_text(struct item *item, char *text, size_t size_bytes)
+{
+    const size_t left_bytes = item->size_bytes - item->used_bytes;
+    const size_t length_bytes = left_bytes < size_bytes ? left_bytes : size_bytes - 1;
+
+    for (size_t at = 0; at < length_bytes && item->from[item->used_bytes + at] != '\0'; at++)
+        text[at] = (char)item->from[item->used_bytes + at];
+    item->used_bytes = item->size_bytes;
+}
+
+/* of 8 */
+static uint64_t item_get_long(struct item *item)
+{
+    const uint64_t low = item_get_number(item, 4);
+
+    return low | (uint64_t)item_get_number(item, 4) << 32;
+}
+
+/* The family as a byte, which the reader takes first, then the address. Family 0: unknown, or cut. */
+static void item_put_address(struct item *item, const struct address *address)
+{
+    item_put_number(item, address->family, 1);
+    item_put(item, address->bytes, address_bytes(address));
+}
+
+static struct address item_get_address(struct item *item, uint8_t family)
+{
+    const size_t length_bytes = family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+
+    if ((family != AF_INET && family != AF_INET6) ||
+        item->size_bytes - item->used_bytes < length_bytes)
+        return (struct address){0};
+    item->used_bytes += length_bytes;
+    return address_from_bytes(family, item->from + item->used_bytes - length_bytes);
+}
+
+/* Encoding and decoding of the items. */
 
 /* News begin with these two bytes. A layout that older readers cannot skip needs others. */
 #define MAGIC_0 0x52

@@ -9,9 +9,34 @@
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
 
+#include "base/address.h"
 #include "base/log.h"
-#include "supervisord/cluster/request_cache.h"
+#include "base/monotime.h"
+#include "supervisord/cluster/request_frame.h"
 #include "supervisord/cluster/request_party.h"
+
+#define REQUEST_CACHE_ENTRIES 64
+#define REQUEST_CACHE_OF_NODE 16 /* at work at once */
+#define REQUEST_CACHE_BODY    (64 * 1024)
+#define REQUEST_CACHE_LIFE_NS (600 * NS_PER_S)
+
+struct request_cache_entry {
+    uint64_t call; /* 0: free */
+    struct address node;
+    uint8_t id[REQUEST_FRAME_ID_BYTES];
+    uint8_t type;
+    bool is_answered;
+    int32_t result;
+    uint8_t *body; /* of the answer */
+    size_t body_bytes;
+    struct monotime since;    /* asked, or answered */
+    struct monotime deadline; /* for the answer; from then on nobody waits for it */
+};
+
+struct request_cache {
+    uint64_t calls; /* ever */
+    struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
+};
 
 #define REQUEST_SERVER_VISITS      32
 #define REQUEST_SERVER_OF_NODE     8
