@@ -321,12 +321,12 @@ int process_end_signal(int fd, pid_t pid, int64_t start_ticks, int signal)
     return kill(pid, signal) < 0 ? -errno : 0;
 }
 
-int process_child_start(int (*work)(void *argument), void *argument)
+int process_child_start(int (*run)(void *argument), void *argument)
 {
     const pid_t pid = fork();
 
     if (pid == 0)
-        _exit(work(argument));
+        _exit(run(argument));
     if (pid < 0)
         return -errno;
     const int fd = process_end_open(pid);

@@ -87,10 +87,10 @@ bool process_end_is_exact(void);
 int process_end_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
 
 /*
- * Run `work` in a child, for what may have to wait (a disk); its exit status is what that returns.
+ * Call `run` in a child, for what may have to wait (a disk); its exit status is what that returns.
  * Returns what process_end_open() does, for process_child_end().
  */
-int process_child_start(int (*work)(void *argument), void *argument);
+int process_child_start(int (*run)(void *argument), void *argument);
 
 /* Reaps it, waiting if need be, and closes `fd`. Returns its status, or a negative errno. */
 int process_child_end(int fd);
