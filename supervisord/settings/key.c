@@ -2,13 +2,60 @@
 #include "supervisord/settings/key.h"
 
 #include <inttypes.h>
+#include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
 #include "base/edit.h"
 #include "base/integer.h"
-#include "supervisord/settings/key_value.h"
+
+/*
+ * kinds of values that have a form of their own.
+ */
+
+/* An extended regular expression without \1 to \9, for which time has no bound. */
+static bool key_value_is_pattern(const char *text)
+{
+    regex_t pattern;
+
+    for (const char *at = text; *at; at += at[0] == '\\' && at[1] ? 2 : 1)
+        if (at[0] == '\\' && at[1] >= '1' && at[1] <= '9')
+            return false;
+    if (regcomp(&pattern, text, REG_EXTENDED | REG_NOSUB) != 0)
+        return false;
+    regfree(&pattern);
+    return true;
+}
+
+/* "200-299" or "401" within the key's range, as two uint16_t; false, and nothing stored, else. */
+static bool key_value_store_span(const struct key *key, const char *text, void *field)
+{
+    char *end;
+    const long least = strtol(text, &end, 10);
+    const long most = *end == '-' ? strtol(end + 1, &end, 10) : least;
+
+    if (*text < '0' || *text > '9' || *end != '\0' || least < key->min || most > key->max ||
+        least > most)
+        return false;
+    const uint16_t span[] = {(uint16_t)least, (uint16_t)most};
+    memcpy(field, span, sizeof(span));
+    return true;
+}
+
+static void key_value_write_span(const struct key *key, const void *field, FILE *out)
+{
+    uint16_t span[2];
+
+    (void)key;
+    memcpy(span, field, sizeof(span));
+    if (span[0] == span[1])
+        fprintf(out, "%u", span[0]);
+    else
+        fprintf(out, "\"%u-%u\"", span[0], span[1]);
+}
+
+/* Reading and writing values by their rows. */
 
 #define PREFIX_BYTES 128
 /* One wrong letter in so many may be a typing error; with more it is another word. */

@@ -4,7 +4,523 @@
 #include <string.h>
 
 #include "probes/message.h"
+#include "supervisord/settings/router_family.h"
 #include "supervisord/settings/url.h"
+
+/* The findings so far; `count` goes on when `room` is full. */
+struct settings_check {
+    const struct settings *settings;
+    struct settings_finding *findings;
+    size_t room;
+    size_t count;
+    uint8_t seen[1 << 15]; /* a bit for the hash of each virtual address so far */
+};
+
+static void settings_check_find(struct settings_check *check, enum settings_fault fault,
+                                const void *field, const void *other)
+{
+    if (check->count < check->room)
+        check->findings[check->count] = (struct settings_finding){fault, field, other};
+    check->count++;
+}
+
+/* Checks of the keys of a probe. */
+
+#define OF(type)      (1u << PROBE_TYPE_##type)
+#define KEY_AT(field) offsetof(struct probe_params, field)
+#define OF_TLS        (~(OF(EXEC) | OF(FILE) | OF(PING) | OF(TCP)))
+
+/* Whose key it is; none of others. A field that is not set begins with a byte of 0. */
+static const struct {
+    size_t offset;
+    unsigned types;
+    enum settings_fault fault;
+} owners[] = {
+    {KEY_AT(check), OF(MINIO), SETTINGS_FAULT_ONLY_MINIO},
+    {KEY_AT(read), OF(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {KEY_AT(pull), OF(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {KEY_AT(debug_url), OF(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {KEY_AT(status_count), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(wanted.header), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(wanted.body), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(wanted.json), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(wanted.json_value), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(host), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(method), OF(HTTP) | OF(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
+    {KEY_AT(bucket.name), OF(S3), SETTINGS_FAULT_ONLY_S3},
+    {KEY_AT(bucket.region), OF(S3), SETTINGS_FAULT_ONLY_S3},
+    {KEY_AT(bucket.read_key), OF(S3), SETTINGS_FAULT_ONLY_S3},
+    {KEY_AT(bucket.write_key), OF(S3), SETTINGS_FAULT_ONLY_S3},
+    {KEY_AT(keys_of), OF(S3), SETTINGS_FAULT_ONLY_S3},
+    {KEY_AT(components), OF(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
+    {KEY_AT(arguments), OF(EXEC), SETTINGS_FAULT_ONLY_EXEC},
+    {KEY_AT(file.mount), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {KEY_AT(file.room), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {KEY_AT(credentials), OF(HTTP) | OF(REDIS) | OF(REGISTRY) | OF(S3),
+     SETTINGS_FAULT_NO_CREDENTIALS},
+    {KEY_AT(ca_file), OF_TLS, SETTINGS_FAULT_NO_TLS},
+    {KEY_AT(cert_file), OF_TLS, SETTINGS_FAULT_NO_TLS},
+    {KEY_AT(key_file), OF_TLS, SETTINGS_FAULT_NO_TLS},
+    {KEY_AT(server_name), OF_TLS, SETTINGS_FAULT_NO_TLS},
+};
+
+enum settings_fault settings_check_probe_owner(const struct probe_params *probe, size_t offset)
+{
+    for (size_t at = 0; at < sizeof(owners) / sizeof(owners[0]); at++)
+        if (owners[at].offset == offset && !(owners[at].types & 1u << probe->type))
+            return owners[at].fault;
+    return SETTINGS_FAULTS;
+}
+
+/* status_count counts what lies in status: the list is where its first element is. */
+static const void *field_at(const struct probe_params *probe, size_t offset)
+{
+    return offset == KEY_AT(status_count) ? (const void *)probe->status
+                                          : (const char *)probe + offset;
+}
+
+static void check_owners(struct settings_check *check, const struct probe_params *probe)
+{
+    for (size_t at = 0; at < sizeof(owners) / sizeof(owners[0]); at++)
+        if (((const char *)probe)[owners[at].offset] != 0 &&
+            !(owners[at].types & 1u << probe->type))
+            settings_check_find(check, owners[at].fault, field_at(probe, owners[at].offset), NULL);
+}
+
+static bool is_reference_byte(char byte)
+{
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-' ||
+           byte == '/' || byte == ':' || byte == '@';
+}
+
+/*
+ * "repository:tag" or "repository@digest", both parts there; nothing that a URL takes for its own.
+ */
+static bool is_reference(const char *text)
+{
+    size_t divide = 0;
+
+    for (size_t at = 0; text[at]; at++) {
+        if (!is_reference_byte(text[at]) || (text[at] == '.' && text[at + 1] == '.'))
+            return false;
+        if (text[at] == ':' || text[at] == '@')
+            divide = at;
+    }
+    return divide > 0 && text[divide + 1] != '\0' && text[0] != '/';
+}
+
+/* Whether the name needs no escapes: then it is the same in the URL and in the signed text. */
+static bool is_object(const char *text, bool may_have_slash)
+{
+    for (size_t at = 0; text[at]; at++) {
+        if (!is_reference_byte(text[at]) || text[at] == ':' || text[at] == '@')
+            return false;
+        if (text[at] == '/' && (!may_have_slash || text[at + 1] == '/'))
+            return false;
+        if (text[at] == '.' && text[at + 1] == '.')
+            return false;
+    }
+    return text[0] != '/';
+}
+
+static bool is_config(const struct settings *settings, const char *path)
+{
+    for (size_t at = 0; at < settings->registry_count; at++)
+        if (strcmp(settings->registries[at].params.config, path) == 0)
+            return true;
+    return false;
+}
+
+static void check_store(struct settings_check *check, const struct probe_params *probe)
+{
+    const struct probe_bucket *bucket = &probe->bucket;
+
+    if (probe->keys_of[0] && !is_config(check->settings, probe->keys_of))
+        settings_check_find(check, SETTINGS_FAULT_NO_CONFIG, probe->keys_of, NULL);
+    if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
+        (probe->credentials[0] == '\0' && probe->keys_of[0] == '\0'))
+        settings_check_find(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
+    if (!is_object(bucket->name, false))
+        settings_check_find(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
+    if (!is_object(bucket->read_key, true))
+        settings_check_find(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
+    if (!is_object(bucket->write_key, true))
+        settings_check_find(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
+    /* A write that hangs locks its object, and the read would hang with it. */
+    if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
+        settings_check_find(check, SETTINGS_FAULT_TWICE, bucket->write_key, bucket->read_key);
+}
+
+/* A name of RFC 9110 section 5.1, and behind a colon what it must be. */
+static bool is_header(const char *text)
+{
+    size_t name_bytes = 0;
+
+    while (is_reference_byte(text[name_bytes]) && text[name_bytes] != ':' &&
+           text[name_bytes] != '/' && text[name_bytes] != '@')
+        name_bytes++;
+    if (name_bytes == 0 || (text[name_bytes] != '\0' && text[name_bytes] != ':'))
+        return false;
+    return text[name_bytes] == '\0' || text[name_bytes + 1] != '\0';
+}
+
+static bool is_word(const char *text)
+{
+    while (*text > ' ' && *text <= '~')
+        text++;
+    return *text == '\0';
+}
+
+static void check_page(struct settings_check *check, const struct probe_params *probe)
+{
+    const struct probe_wanted *wanted = &probe->wanted;
+
+    if (wanted->header[0] && !is_header(wanted->header))
+        settings_check_find(check, SETTINGS_FAULT_HEADER_FORM, wanted->header, NULL);
+    if (wanted->json[0] && wanted->json[0] != '/')
+        settings_check_find(check, SETTINGS_FAULT_POINTER_FORM, wanted->json, NULL);
+    if (wanted->json_value[0] && !wanted->json[0])
+        settings_check_find(check, SETTINGS_FAULT_VALUE_ALONE, wanted->json_value, NULL);
+    if (!is_word(probe->host))
+        settings_check_find(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
+    if (probe->method == PROBE_METHOD_HEAD && (wanted->body[0] || wanted->json[0]))
+        settings_check_find(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
+}
+
+static void check_registry_probe(struct settings_check *check, const struct probe_params *probe)
+{
+    struct url url;
+
+    if (probe->read[0] && !is_reference(probe->read))
+        settings_check_find(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
+    if (probe->debug_url[0] &&
+        (!is_word(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_FINE ||
+         url.has_path || url.scheme[0] != 'h'))
+        settings_check_find(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
+}
+
+static void check_tls(struct settings_check *check, const struct probe_params *probe)
+{
+    const bool is_tls =
+        strncmp(probe->url, "https://", 8) == 0 || strncmp(probe->url, "rediss://", 9) == 0;
+
+    if (probe->url[0] == '\0')
+        return;
+    if (!is_tls && probe->cert_file[0])
+        settings_check_find(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
+    if (!is_tls && probe->server_name[0])
+        settings_check_find(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
+    if (probe->key_file[0] && !probe->cert_file[0])
+        settings_check_find(check, SETTINGS_FAULT_KEY_ALONE, probe->key_file, NULL);
+}
+
+/* Checks which keys belong to which type of probe, and what they must look like, but for its url. */
+static void settings_check_probe_keys(struct settings_check *check,
+                                      const struct probe_params *probe)
+{
+    check_owners(check, probe);
+    if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
+        settings_check_find(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
+    if (probe->type == PROBE_TYPE_S3)
+        check_store(check, probe);
+    if (probe->type == PROBE_TYPE_HTTP)
+        check_page(check, probe);
+    if (probe->type == PROBE_TYPE_REGISTRY)
+        check_registry_probe(check, probe);
+    if (OF_TLS & 1u << probe->type)
+        check_tls(check, probe);
+    else if (!probe->tls_verify)
+        settings_check_find(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
+}
+
+/* Checks that VRRP versions and address families require. */
+
+#define VERSION_2 2
+
+static bool shares_family(const struct vrrp_params *a, const struct vrrp_params *b)
+{
+    for (size_t at = 0; at < ROUTER_FAMILIES; at++)
+        if (router_family_count(a, router_families[at]) > 0 &&
+            router_family_count(b, router_families[at]) > 0)
+            return true;
+    return false;
+}
+
+/*
+ * A VRID is unique in its network and family (RFC 9568 section 1.2). On a host that is no node, or
+ * not yet, the networks of the virtual routers are not known.
+ */
+static void check_vrid(struct settings_check *check, size_t at)
+{
+    const struct settings_router *routers = check->settings->routers;
+    const struct vrrp_params *params = &routers[at].params;
+
+    for (size_t before = 0; before < at && params->vrid != 0 && params->interface[0]; before++)
+        if (!routers[at].is_homeless && !routers[before].is_homeless &&
+            routers[before].params.vrid == params->vrid &&
+            shares_family(&routers[before].params, params) &&
+            strcmp(routers[before].params.interface, params->interface) == 0) {
+            settings_check_find(check, SETTINGS_FAULT_TWICE, &params->vrid,
+                                &routers[before].params.vrid);
+            return;
+        }
+}
+
+static bool is_node(const struct settings *settings, const char *name)
+{
+    for (size_t at = 0; at < settings->node_count; at++)
+        if (strcmp(settings->nodes[at].name, name) == 0)
+            return true;
+    return false;
+}
+
+static const struct settings_priority *find_before(const struct settings_router *router, size_t end)
+{
+    const char *name = router->priorities[end].node;
+
+    for (size_t at = 0; at < end; at++)
+        if (strcmp(router->priorities[at].node, name) == 0)
+            return &router->priorities[at];
+    return NULL;
+}
+
+static void check_priorities(struct settings_check *check, const struct settings_router *router)
+{
+    for (size_t at = 0; at < router->priority_count; at++) {
+        const struct settings_priority *entry = &router->priorities[at];
+        const struct settings_priority *before = find_before(router, at);
+
+        if (before)
+            settings_check_find(check, SETTINGS_FAULT_TWICE, entry->node, before->node);
+        else if (entry->node[0] && !is_node(check->settings, entry->node))
+            settings_check_find(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
+        if (entry->priority == VRRP_PRIORITY_OWNER)
+            settings_check_find(check, SETTINGS_FAULT_OWNER, &entry->priority, NULL);
+    }
+}
+
+/* Another node's priority for this virtual router that is the same; NULL: there is none. */
+static const int *find_equal(const struct settings *settings, const struct settings_router *router,
+                             const struct settings_priority *entry)
+{
+    for (const struct settings_priority *at = router->priorities; at < entry; at++)
+        if (at->priority == entry->priority)
+            return &at->priority;
+    for (size_t at = 0; at < settings->node_count; at++) {
+        const struct settings_node *node = &settings->nodes[at];
+        if (router_family_priority(router, node) == &node->priority && !node->witness &&
+            node->priority == entry->priority)
+            return &node->priority;
+    }
+    return NULL;
+}
+
+/*
+ * With equal priorities the greater address wins, which is hardly ever meant. One warning is
+ * enough.
+ */
+static void warn_of_equals(struct settings_check *check, const struct settings_router *router)
+{
+    for (size_t at = 0; at < router->priority_count; at++) {
+        const struct settings_priority *entry = &router->priorities[at];
+        const int *equal = find_equal(check->settings, router, entry);
+
+        if (equal && entry->priority > VRRP_PRIORITY_MIN && !find_before(router, at) &&
+            is_node(check->settings, entry->node)) {
+            settings_check_find(check, SETTINGS_FAULT_PRIORITY_TWICE, &entry->priority, equal);
+            return;
+        }
+    }
+}
+
+static const struct address *first_ipv6(const struct vrrp_params *params)
+{
+    for (size_t at = 0; at < params->address_count; at++)
+        if (params->addresses[at].family == AF_INET6)
+            return &params->addresses[at];
+    return NULL;
+}
+
+static void check_version(struct settings_check *check, const struct vrrp_params *params)
+{
+    if (params->version != VERSION_2)
+        return;
+    if (first_ipv6(params))
+        settings_check_find(check, SETTINGS_FAULT_VERSION_2_IPV6, first_ipv6(params), NULL);
+    if (params->advert_interval_ns % NS_PER_S != 0)
+        settings_check_find(check, SETTINGS_FAULT_INTERVAL_SECONDS, &params->advert_interval_ns,
+                            NULL);
+}
+
+/* A link-local address comes first; where there is none it is derived, and needs room. */
+static void check_link_local(struct settings_check *check, const struct vrrp_params *params)
+{
+    const struct address *first = first_ipv6(params);
+
+    if (!first || params->version == VERSION_2 || address_is_link_local(first))
+        return;
+    for (size_t at = 0; at < params->address_count; at++) {
+        if (address_is_link_local(&params->addresses[at])) {
+            settings_check_find(check, SETTINGS_FAULT_LINK_LOCAL_ORDER, &params->addresses[at],
+                                NULL);
+            return;
+        }
+    }
+    if (router_family_count(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
+        settings_check_find(check, SETTINGS_FAULT_LINK_LOCAL_ROOM, first, NULL);
+}
+
+static void check_password(struct settings_check *check, const struct settings_router *router)
+{
+    const bool has_text = router->legacy_password[0] != '\0';
+    const bool has_file = router->legacy_password_file[0] != '\0';
+    const void *field = has_text ? router->legacy_password : router->legacy_password_file;
+
+    if (!has_text && !has_file)
+        return;
+    if (has_text && has_file)
+        settings_check_find(check, SETTINGS_FAULT_PASSWORD_TWICE, router->legacy_password_file,
+                            NULL);
+    else if (router->params.version == VERSION_2)
+        settings_check_find(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
+    else
+        settings_check_find(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
+}
+
+static bool is_of_group(const struct settings_router *router, const char *group)
+{
+    return strcmp(router->params.group, group) == 0;
+}
+
+static const struct vrrp_params *first_of_group(const struct settings *settings, const char *group)
+{
+    for (size_t at = 0; at < settings->router_count; at++)
+        if (is_of_group(&settings->routers[at], group))
+            return &settings->routers[at].params;
+    return NULL;
+}
+
+static bool requires_before(const struct settings_router *router, size_t end, const char *probe)
+{
+    for (size_t at = 0; at < end; at++)
+        if (strcmp(router->requires[at], probe) == 0)
+            return true;
+    return false;
+}
+
+/* How many probes routers[at] requires that no router of the group before it does. */
+static size_t count_new(const struct settings *settings, size_t at, const char *group)
+{
+    const struct settings_router *router = &settings->routers[at];
+    size_t count = 0;
+
+    for (size_t which = 0; which < router->require_count; which++) {
+        bool is_known = requires_before(router, which, router->requires[which]);
+
+        for (size_t before = 0; before < at && !is_known; before++)
+            is_known =
+                is_of_group(&settings->routers[before], group) &&
+                requires_before(&settings->routers[before], settings->routers[before].require_count,
+                                router->requires[which]);
+        count += !is_known;
+    }
+    return count;
+}
+
+/* `first` is the first virtual router of its group. */
+static void check_group_requires(struct settings_check *check, const struct vrrp_params *first)
+{
+    const struct settings *settings = check->settings;
+    size_t count = 0;
+
+    for (size_t at = 0; at < settings->router_count; at++)
+        if (is_of_group(&settings->routers[at], first->group))
+            count += count_new(settings, at, first->group);
+    if (count > SETTINGS_GROUP_REQUIRES_MAX)
+        settings_check_find(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
+}
+
+/* One election has one interval. */
+static void check_group(struct settings_check *check, const struct vrrp_params *params)
+{
+    const struct vrrp_params *first =
+        params->group[0] != '\0' ? first_of_group(check->settings, params->group) : NULL;
+
+    if (!first)
+        return;
+    if (params == first)
+        check_group_requires(check, first);
+    if (params->advert_interval_ns != first->advert_interval_ns)
+        settings_check_find(check, SETTINGS_FAULT_GROUP, &params->advert_interval_ns, NULL);
+}
+
+/* Whether the same has been said of the nodes for a virtual router before this one. */
+static bool is_known_of_nodes(const struct settings *settings, const struct vrrp_params *params,
+                              uint8_t family)
+{
+    for (size_t at = 0; &settings->routers[at].params != params; at++)
+        if (settings->routers[at].params.transport == VRRP_TRANSPORT_MULTICAST &&
+            router_family_count(&settings->routers[at].params, family) > 0)
+            return true;
+    return false;
+}
+
+/* Adverts cannot be sent to an unknown address, nor can a node's be told from a stranger's. */
+static void check_nodes_of(struct settings_check *check, const struct vrrp_params *params,
+                           uint8_t family)
+{
+    const struct settings *settings = check->settings;
+    const bool is_unicast = params->transport == VRRP_TRANSPORT_UNICAST;
+
+    if (router_family_count(params, family) == 0 || settings->node_count < 2 ||
+        (family == AF_INET6 && params->version == VERSION_2))
+        return;
+    for (size_t at = 0; at < settings->node_count; at++) {
+        const struct settings_node *node = &settings->nodes[at];
+        if (node->address.family == 0 || address_is_link_local(&node->address) ||
+            router_family_address(node, family, params->transport).family != 0)
+            continue;
+        if (is_unicast)
+            settings_check_find(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
+        else if (!is_known_of_nodes(settings, params, family))
+            settings_check_find(
+                check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
+                &node->address, NULL);
+        return;
+    }
+}
+
+static void settings_check_vrrp_router(struct settings_check *check, size_t at)
+{
+    const struct settings_router *router = &check->settings->routers[at];
+
+    check_vrid(check, at);
+    check_priorities(check, router);
+    check_version(check, &router->params);
+    check_link_local(check, &router->params);
+    check_password(check, router);
+    check_group(check, &router->params);
+    for (size_t family = 0; family < ROUTER_FAMILIES; family++)
+        check_nodes_of(check, &router->params, router_families[family]);
+    warn_of_equals(check, router);
+}
+
+static void settings_check_vrrp_node(struct settings_check *check, const struct settings_node *node)
+{
+    if (address_is_link_local(&node->address))
+        settings_check_find(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
+    for (size_t which = 0; which < node->address_count; which++)
+        if (address_is_link_local(&node->addresses[which]))
+            settings_check_find(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[which],
+                                NULL);
+    if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
+        settings_check_find(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
+    if (node->priority == VRRP_PRIORITY_OWNER)
+        settings_check_find(check, SETTINGS_FAULT_OWNER, &node->priority, NULL);
+}
+
+/* Checks of names, references and limits. */
 
 /* Names of structs in an array, `step` bytes apart; the ones before `at` are compared. */
 static void check_name(struct settings_check *check, const char *names, size_t step, size_t at)

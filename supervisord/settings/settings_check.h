@@ -27,23 +27,6 @@ struct settings_finding {
     const void *other; /* what it is compared with; NULL: nothing */
 };
 
-/* The findings so far; `count` goes on when `room` is full. */
-struct settings_check {
-    const struct settings *settings;
-    struct settings_finding *findings;
-    size_t room;
-    size_t count;
-    uint8_t seen[1 << 15]; /* a bit for the hash of each virtual address so far */
-};
-
-static inline void settings_check_find(struct settings_check *check, enum settings_fault fault,
-                                       const void *field, const void *other)
-{
-    if (check->count < check->room)
-        check->findings[check->count] = (struct settings_finding){fault, field, other};
-    check->count++;
-}
-
 /*
  * Judge completed settings. Fills up to `room` findings and returns how many there are, which may
  * be more.
@@ -51,15 +34,8 @@ static inline void settings_check_find(struct settings_check *check, enum settin
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
                           size_t room);
 
-/* Its parts: what the versions of VRRP and the families ask of a node and of a virtual router; */
-void settings_check_vrrp_node(struct settings_check *check, const struct settings_node *node);
-void settings_check_vrrp_router(struct settings_check *check, size_t at);
-
-/* which keys belong to which type of probe, and what they must look like, but for its url; */
-void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe);
-
 /*
- * and which variables a registry may be given: none that overrules what regha reads of its
+ * Checks which variables a registry may be given: none that overrules what regha reads of its
  * configuration, for the probes would ask where it does not listen. `text` is one of its own.
  */
 enum settings_fault settings_check_environment_variable(const struct settings_registry *registry,

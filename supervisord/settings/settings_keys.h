@@ -9,7 +9,6 @@
 
 /* Each is ended by a key without name: of struct settings, and of its lists of larger structs. */
 const struct key *settings_keys_root(void);
-extern const struct key settings_keys_probe[];    /* of struct probe_params */
-extern const struct key settings_keys_registry[]; /* of struct settings_registry */
+extern const struct key settings_keys_probe[]; /* of struct probe_params */
 
 #endif

@@ -5,19 +5,137 @@
 #ifndef SUPERVISORD_SETTINGS_MODEL_H
 #define SUPERVISORD_SETTINGS_MODEL_H
 
+#include <net/if.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 
+#include "base/address.h"
 #include "base/err.h"
 #include "probes/params.h"
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
-#include "supervisord/settings/settings_breaker.h"
 #include "supervisord/settings/settings_gc.h"
-#include "supervisord/settings/settings_hooks.h"
-#include "supervisord/settings/settings_node.h"
-#include "supervisord/settings/settings_policy.h"
-#include "supervisord/settings/settings_share.h"
 #include "vrrp/params.h"
+
+/*
+ * a node as the configuration has it, and where its addresses are, seen from here.
+ */
+
+#define SETTINGS_NAME_BYTES     32
+#define SETTINGS_NODE_ADDRESSES 8
+
+/* An address of a node, as this host sees it. */
+struct settings_home {
+    struct address address;
+    char interface[IFNAMSIZ]; /* which has it here; "": it is another node's, or not there yet */
+    char network[IFNAMSIZ];   /* whose network it is in; "": none of ours */
+};
+
+struct settings_node {
+    char name[SETTINGS_NAME_BYTES];
+    struct address address;
+    size_t address_count;
+    struct address addresses[SETTINGS_NODE_ADDRESSES]; /* its own in other networks */
+    struct address link_local; /* where its adverts over IPv6 come from; family 0: not known */
+    int priority;              /* in force: as written, or by position */
+    char interface[IFNAMSIZ];  /* "": the one whose prefix holds the virtual address */
+    bool witness;
+    int weight; /* at shared ports */
+    size_t home_count;
+    struct settings_home homes[SETTINGS_NODE_ADDRESSES + 2]; /* of all these, link_local first */
+};
+
+/* The priority of a node for one virtual router, instead of its own. */
+struct settings_priority {
+    char node[SETTINGS_NAME_BYTES];
+    int priority;
+};
+
+/*
+ * ports that every node serves; a part of settings.h.
+ */
+
+#define SETTINGS_SHARES_MAX 8 /* each family of a virtual router counts */
+
+/* As it is written with a virtual router. */
+struct settings_port {
+    int port;
+    char probe[PROBE_NAME_BYTES];
+};
+
+/* One of those, or the port of a registry, in one family. */
+struct settings_share {
+    char router[SETTINGS_NAME_BYTES];
+    uint8_t family;
+    uint16_t port;
+    char registry[SETTINGS_NAME_BYTES]; /* "": the probe says whether this node serves */
+    char probe[PROBE_NAME_BYTES];
+};
+
+/*
+ * which storage peers are watched, and what it takes to cut one off.
+ */
+
+#define SETTINGS_BREAKER_PEERS      64
+#define SETTINGS_BREAKER_PEER_BYTES 64
+/* Instead of addresses: the nodes, at the port of the registries' regionendpoint. */
+#define SETTINGS_BREAKER_STORAGE "storage"
+
+struct settings_breaker_peer {
+    struct address address;
+    uint16_t port;
+};
+
+struct settings_breaker {
+    size_t peer_count;
+    char peers[SETTINGS_BREAKER_PEERS][SETTINGS_BREAKER_PEER_BYTES]; /* as written */
+    int64_t connect_timeout_ns;
+    int64_t answer_timeout_ns;
+    int64_t silence_ns;
+    int max_open;
+    int drives_per_node, drives_per_set; /* 0: not known */
+    size_t watch_count;                  /* derived: never this host's own addresses */
+    struct settings_breaker_peer watch[SETTINGS_BREAKER_PEERS];
+};
+
+/*
+ * the operator's programs for all virtual routers, and the user that runs them.
+ */
+
+#define SETTINGS_HOOKS_BYTES 1024 /* paths, one after the other */
+#define SETTINGS_HOOKS_MAX   4    /* of one list; a router has its own and these */
+
+struct settings_hooks {
+    uint16_t on_transition_bytes;
+    char on_transition[SETTINGS_HOOKS_BYTES];
+    char user[32]; /* the launcher takes it from the local policy only */
+    int64_t timeout_ns;
+};
+
+/*
+ * the group policy of the configuration; a part of settings.h.
+ */
+
+enum settings_on_down {
+    SETTINGS_ON_DOWN_KEEP,
+    SETTINGS_ON_DOWN_STOP,
+};
+
+struct settings_policy {
+    int64_t startup_hold_ns;
+    int64_t forget_ns;
+    int64_t orphan_grace_ns;
+    unsigned on_store_readonly; /* enum role_on_store */
+    unsigned on_store_down;     /* enum settings_on_down */
+    int64_t readonly_hold_ns;
+    unsigned on_isolated; /* enum role_on_isolated */
+    int64_t handover_hold_ns;
+    int64_t share_drain_ns;
+    struct address gateway; /* family 0: none */
+};
+
+/* Virtual routers, registries, and the settings as a whole. */
 
 #define SETTINGS_PATH_BYTES         256
 #define SETTINGS_NODES_MAX          32
