@@ -76,3 +76,27 @@ bool probe_params_are_storage(const struct probe_params *params)
     return params->type == PROBE_TYPE_MINIO || params->type == PROBE_TYPE_S3 ||
            (params->type == PROBE_TYPE_FILE && params->file.room);
 }
+
+const char *probe_params_type_name(enum probe_type type)
+{
+    static const char *const names[PROBE_TYPES] = {
+        [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
+        [PROBE_TYPE_HARBOR] = "harbor", [PROBE_TYPE_HTTP] = "http",
+        [PROBE_TYPE_MINIO] = "minio",   [PROBE_TYPE_PING] = "ping",
+        [PROBE_TYPE_REDIS] = "redis",   [PROBE_TYPE_REGISTRY] = "registry",
+        [PROBE_TYPE_S3] = "s3",         [PROBE_TYPE_TCP] = "tcp",
+    };
+
+    return (unsigned)type < PROBE_TYPES ? names[type] : "unknown";
+}
+
+const char *probe_params_scope_name(enum probe_scope scope)
+{
+    switch (scope) {
+    case PROBE_SCOPE_LOCAL:
+        return "local";
+    case PROBE_SCOPE_SHARED:
+        return "shared";
+    }
+    return "unknown";
+}

@@ -149,8 +149,8 @@ const char *probe_locator_program(const struct probe_params *params);
 /* How long it may be at most until so many attempts in a row, begun after now, have ended. */
 int64_t probe_schedule_longest_ns(const struct probe_params *params, unsigned attempts);
 
-const char *probe_type_name(enum probe_type type);
+const char *probe_params_type_name(enum probe_type type);
 bool probe_params_are_storage(const struct probe_params *params); /* ask what registries store in */
-const char *probe_scope_name(enum probe_scope scope);
+const char *probe_params_scope_name(enum probe_scope scope);
 
 #endif

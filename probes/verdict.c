@@ -5,7 +5,7 @@
 
 #include "probes/outcome.h"
 #include "probes/request.h"
-#include "probes/verdict_types.h"
+#include "probes/verdict_facts.h"
 
 /* A deadline noticed this much of its timeout too late was missed by us, not by the server. */
 #define OVERSLEPT_DIVISOR 4

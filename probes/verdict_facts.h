@@ -129,4 +129,26 @@ struct probe_verdict {
     bool is_full;                          /* see struct probe_state */
 };
 
+/*
+ * the judges of the answers, one for each type of probe; verdict.c has the table.
+ *
+ * Each returns true with the verdict, or false if step `next` has to be asked first. They judge
+ * whole answers; a transfer that broke off is judged in verdict.c, alike for all types but for the
+ * exceptions there.
+ */
+
+typedef bool probe_verdict_judge_type(const struct probe_facts *facts,
+                                      struct probe_verdict *verdict);
+
+probe_verdict_judge_type probe_verdict_page_harbor;
+probe_verdict_judge_type probe_verdict_page_http;
+probe_verdict_judge_type probe_verdict_plain_exec;
+probe_verdict_judge_type probe_verdict_plain_file;
+probe_verdict_judge_type probe_verdict_plain_ping;
+probe_verdict_judge_type probe_verdict_plain_redis;
+probe_verdict_judge_type probe_verdict_plain_tcp;
+probe_verdict_judge_type probe_verdict_registry_judge;
+probe_verdict_judge_type probe_verdict_store_minio;
+probe_verdict_judge_type probe_verdict_store_s3;
+
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The answer to one plain request: of an http or a harbor probe. */
 #include "probes/outcome.h"
-#include "probes/verdict_types.h"
+#include "probes/verdict_facts.h"
 
 static const struct probe_span usual_status = {200, 399};
 

@@ -4,7 +4,7 @@
 
 #include "probes/outcome.h"
 #include "probes/redis_reply.h"
-#include "probes/verdict_types.h"
+#include "probes/verdict_facts.h"
 
 bool probe_verdict_plain_tcp(const struct probe_facts *facts, struct probe_verdict *verdict)
 {

@@ -11,7 +11,7 @@
 #include "probes/outcome.h"
 #include "probes/request.h"
 #include "probes/text.h"
-#include "probes/verdict_types.h"
+#include "probes/verdict_facts.h"
 
 /* Error codes in words. */
 static const struct {

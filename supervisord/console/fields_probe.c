@@ -28,12 +28,12 @@ static void label_probe(const struct field_of *of, struct metric_labels *labels)
     const struct probe_state *probe = of->object;
 
     label_name(of, labels);
-    metric_label(labels, "type", probe_type_name((enum probe_type)probe->params.type));
-    metric_label(labels, "scope", probe_scope_name((enum probe_scope)probe->params.scope));
+    metric_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
+    metric_label(labels, "scope", probe_params_scope_name((enum probe_scope)probe->params.scope));
 }
 
-FIELD_NAMES(type_name, probe_type_name, probe_type)
-FIELD_NAMES(scope_name, probe_scope_name, probe_scope)
+FIELD_NAMES(type_name, probe_params_type_name, probe_type)
+FIELD_NAMES(scope_name, probe_params_scope_name, probe_scope)
 FIELD_NAMES(health_name, probe_health_name, probe_health)
 FIELD_NAMES(reason_name, probe_verdict_reason_name, probe_reason)
 

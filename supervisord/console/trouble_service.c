@@ -81,8 +81,9 @@ static void probe(struct trouble_report *report, const struct probe_state *probe
                            trouble_report_since(probe->changed.ns, report->now, ago));
     else if (probe->health == PROBE_DOWN)
         trouble_report_add(report, TROUBLE_DEGRADED, look, "probe %s (%s, %s) is down %s: %s",
-                           probe->params.name, probe_type_name((enum probe_type)probe->params.type),
-                           probe_scope_name((enum probe_scope)probe->params.scope),
+                           probe->params.name,
+                           probe_params_type_name((enum probe_type)probe->params.type),
+                           probe_params_scope_name((enum probe_scope)probe->params.scope),
                            trouble_report_since(probe->changed.ns, report->now, ago), probe->text);
     else if (probe->obstacle != PROBE_OBSTACLE_NONE)
         trouble_report_add(report, TROUBLE_DEGRADED, look, "pulls may fail: probe %s: %s",

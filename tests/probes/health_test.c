@@ -218,8 +218,8 @@ static void test_names(void **unused)
     assert_string_equal(probe_health_name(PROBE_UP), "up");
     assert_string_equal(probe_health_name(PROBE_NOT_APPLICABLE), "not-applicable");
     assert_string_equal(probe_health_name(PROBE_HEALTHS), "unknown");
-    assert_string_equal(probe_type_name(PROBE_TYPE_REGISTRY), "registry");
-    assert_string_equal(probe_scope_name(PROBE_SCOPE_SHARED), "shared");
+    assert_string_equal(probe_params_type_name(PROBE_TYPE_REGISTRY), "registry");
+    assert_string_equal(probe_params_scope_name(PROBE_SCOPE_SHARED), "shared");
     for (enum probe_reason reason = 0; reason < PROBE_REASONS; reason++)
         assert_non_null(probe_verdict_reason_name(reason));
 }

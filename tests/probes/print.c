@@ -37,7 +37,7 @@ static int index_of(const char *const *names, const char *name, uint8_t *ret_ind
 static int type_of(const char *name, uint8_t *ret_type)
 {
     for (uint8_t type = 0; type < PROBE_TYPES; type++) {
-        if (strcmp(probe_type_name((enum probe_type)type), name) != 0)
+        if (strcmp(probe_params_type_name((enum probe_type)type), name) != 0)
             continue;
         *ret_type = type;
         return 0;
