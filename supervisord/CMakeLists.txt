@@ -4,8 +4,8 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   cluster/request_frame console/line
   settings/place_rule settings/registry_key settings/registry_place settings/router_family
   settings/yaml_value
-  policy/breaker policy/breaker_patience policy/handover policy/run_policy policy/role policy/role_store
-  policy/role_tried policy/share policy/turn
+  policy/breaker policy/handover policy/run_policy policy/role policy/role_store
+  policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/url import/import_word
   setup/setup_answers setup/setup_config setup/setup_text gc/gc_key gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)

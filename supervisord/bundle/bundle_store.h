@@ -13,7 +13,7 @@
 #include "base/work.h"
 #include "supervisord/bundle/blob.h"
 #include "supervisord/policy/bundle_order.h"
-#include "supervisord/world/world_bundle.h"
+#include "supervisord/world/world.h"
 
 #define BUNDLE_STORE_PATH_BYTES 256
 

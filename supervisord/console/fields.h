@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_FIELDS_H
 #define SUPERVISORD_FIELDS_H
 
-#include "supervisord/console/field_row.h"
+#include "supervisord/console/field.h"
 
 extern const struct field_table fields_info, fields_version, fields_environment;
 extern const struct field_table fields_node, fields_process;

@@ -34,7 +34,7 @@ FIELD_TEXT(write_probe, breaker_view_peer,
            : it->answered.ns != 0                        ? "answers"
                                                          : "unknown")
 FIELD_NUMBER(is_known, breaker_view_peer, of->world->breakers.is_known)
-FIELD_NUMBER(has_effect, breaker_view_peer, breaker_view_has_effect(&of->world->breakers, it))
+FIELD_NUMBER(has_effect, breaker_view_peer, world_breaker_has_effect(&of->world->breakers, it))
 FIELD_NUMBER(is_answering, breaker_view_peer,
              it->answered.ns != 0 && !it->is_refusing && !it->verdict.is_doubted)
 

@@ -12,6 +12,8 @@
 #ifndef SUPERVISORD_HTTP_SERVER_H
 #define SUPERVISORD_HTTP_SERVER_H
 
+#include "base/address.h"
+#include "base/err.h"
 #include "base/loop.h"
 #include "supervisord/world/world.h"
 
@@ -38,5 +40,8 @@ int http_server_apply(struct http_server *server, const struct settings *setting
 
 /* For tests: another limit than HTTP_SERVER_CONNECTION_NS. */
 void http_server_set_limit(struct http_server *server, int64_t request_ns);
+
+/* Returns a descriptor that listens, non-blocking, or a negative errno. */
+int http_server_listen(const struct address *address, uint16_t port, struct err *err);
 
 #endif

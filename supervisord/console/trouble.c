@@ -6,7 +6,6 @@
 
 #include "supervisord/console/trouble_router.h"
 #include "supervisord/console/trouble_service.h"
-#include "supervisord/console/trouble_share.h"
 #include "supervisord/world/world_ready.h"
 
 #define PEERS_NS       (10 * NS_PER_S)      /* after a start, for all to be heard */
@@ -289,7 +288,7 @@ static void one_pass(struct trouble_report *report)
     for (size_t i = 0; i < world->router_count; i++)
         trouble_router_report(report, world->routers[i]);
     for (size_t i = 0; i < world->share_count; i++)
-        trouble_share_report(report, &world->shares[i]);
+        trouble_router_report_share(report, &world->shares[i]);
     trouble_service_registries(report);
     trouble_service_probes(report);
     peers(report);

@@ -9,4 +9,6 @@
 
 void trouble_router_report(struct trouble_report *report, const struct world_router *router);
 
+void trouble_router_report_share(struct trouble_report *report, const struct world_share *share);
+
 #endif

@@ -397,7 +397,7 @@ static void breaker(struct trouble_report *report, const struct breaker_view_pee
                            trouble_report_since(peer->asked.ns, report->now, text),
                            breaker_reason_name(peer->verdict.reason));
     if (view->is_known && view->is_supported && !is_young && peer->answered.ns != 0 &&
-        !breaker_view_has_effect(view, peer))
+        !world_breaker_has_effect(view, peer))
         trouble_report_add(
             report, TROUBLE_NOTE, "reghactl show breakers",
             "no connection from here to storage peer %s is seen: cutting it off would have no "

@@ -20,7 +20,6 @@
 #include "supervisord/core/rivals.h"
 #include "supervisord/core/shares.h"
 #include "supervisord/core/steer.h"
-#include "supervisord/core/steer_goals.h"
 #include "supervisord/core/store_watch.h"
 #include "supervisord/settings/allowed.h"
 #include "supervisord/world/journal.h"

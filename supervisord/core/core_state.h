@@ -10,14 +10,28 @@
 #define SUPERVISORD_CORE_CORE_STATE_H
 
 #include "base/channel.h"
+#include "base/monotime.h"
 #include "base/service.h"
 #include "supervisord/cluster/requests.h"
-#include "supervisord/core/holds_memory.h"
 #include "supervisord/core/maint_ask.h"
 #include "supervisord/core/operator_save.h"
 #include "supervisord/policy/role.h"
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/world.h"
+#include "vrrp/kernel/message.h"
+
+/*
+ * what regha-net was told of connections that wait, and what it answered; see holds.h.
+ */
+
+struct holds {
+    struct kernel_hold_goal sent;
+    struct kernel_hold_status status;
+    struct monotime sent_at; /* 0: never */
+    struct monotime asked;   /* when the goal was sent that `status` answers; 0: none is answered */
+};
+
+/* The state of the core. */
 
 /* The handler of a type of requests; without one they are answered with -EOPNOTSUPP. */
 struct core_request_handler {

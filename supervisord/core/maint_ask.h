@@ -10,7 +10,7 @@
 
 #include "base/loop.h"
 #include "supervisord/settings/settings.h"
-#include "supervisord/world/maint_answer.h"
+#include "supervisord/world/world.h"
 
 struct maint_ask {
     struct loop *loop;

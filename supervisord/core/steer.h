@@ -22,4 +22,7 @@
  */
 void steer_judge(struct core *core, struct monotime now);
 
+/* A settings change: objects that are gone must be taken back, too. */
+void steer_goals_send_all(struct core *core);
+
 #endif

@@ -127,3 +127,10 @@ void world_count(struct world_router *router, const struct vrrp_counters *counte
         router->misfit_at = now;
     router->counters = *counters;
 }
+
+/* Storage peers. */
+
+bool world_breaker_has_effect(const struct breaker_view *view, const struct breaker_view_peer *peer)
+{
+    return view->is_supported && peer->is_seen && peer->has_connected;
+}

@@ -12,18 +12,177 @@
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/import/import_rival.h"
+#include "supervisord/policy/breaker.h"
+#include "supervisord/policy/bundle_order.h"
 #include "supervisord/policy/operator.h"
+#include "supervisord/policy/share.h"
 #include "supervisord/settings/settings.h"
-#include "supervisord/world/breaker_view.h"
-#include "supervisord/world/maint_answer.h"
 #include "supervisord/world/saved_rules.h"
-#include "supervisord/world/world_bundle.h"
 #include "supervisord/world/world_gc.h"
 #include "supervisord/world/world_node.h"
 #include "supervisord/world/world_router.h"
-#include "supervisord/world/world_share.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
+
+/*
+ * the storage peers as this node has them, for those who show it.
+ */
+
+#define BREAKER_VIEW_LABEL_BYTES (ADDRESS_TEXT_BYTES + 8)
+#define BREAKER_VIEW_NODE_BYTES  32
+
+struct breaker_view_peer {
+    struct address address;
+    uint16_t port;
+    char label[BREAKER_VIEW_LABEL_BYTES]; /* "10.0.0.12:9000" */
+    char node[BREAKER_VIEW_NODE_BYTES];   /* "": it is on none */
+    struct breaker_peer_verdict verdict;
+    enum breaker_host host;
+    bool is_refusing;      /* said no last: its process is away, and the store sees that itself */
+    struct monotime since; /* of the state; 0: from the start */
+    struct monotime asked; /* nobody has answered since; 0: somebody has */
+    struct monotime answered; /* 0: never */
+    uint64_t opened[BREAKER_REASONS];
+    bool is_seen;                    /* regha-net has reported it */
+    struct kernel_breaker_seen seen; /* by the kernel */
+    bool has_connected;              /* a connection was seen once: a store closes idle ones */
+};
+
+struct breaker_view {
+    bool is_off; /* nothing can be opened, why: */
+    char why[96];
+    bool is_known;     /* regha-net has reported */
+    bool is_supported; /* the kernel can do it */
+    int error;         /* errno of regha-net's last change; 0: none */
+    unsigned limit;    /* peers that may be cut off or lost */
+    size_t open_count;
+    bool in_doubt; /* a peer has just fallen silent or been cut: a failing read says little */
+    size_t peer_count;
+    struct breaker_view_peer peers[BREAKER_PEERS];
+};
+
+/* Whether cutting the peer off would change anything here: connections to it are seen. */
+bool world_breaker_has_effect(const struct breaker_view *view,
+                              const struct breaker_view_peer *peer);
+
+/* what MinIO said when it was asked whether this node may leave. */
+
+enum maint_answer_kind {
+    MAINT_ANSWER_NONE,    /* nobody asked */
+    MAINT_ANSWER_PENDING, /* not answered yet */
+    MAINT_ANSWER_NOBODY,  /* no probe of a MinIO: there is nobody to be asked */
+    MAINT_ANSWER_ABSENT,  /* nothing listens on this node: none of its drives leave */
+    MAINT_ANSWER_MAY,     /* it may leave */
+    MAINT_ANSWER_NEEDED,  /* 412: without this node there would be no quorum */
+    MAINT_ANSWER_UNKNOWN, /* no answer in time, or none that says anything */
+    MAINT_ANSWER_HEALING, /* 412 as well: some drives are not whole yet */
+};
+
+struct maint_answer {
+    enum maint_answer_kind kind;
+    char text[160]; /* who said what, in words */
+};
+
+/*
+ * the bundle of a registry, for those who show it.
+ */
+
+#define WORLD_BUNDLE_KEPT 3
+
+/* The last attempt of this node to make a bundle current. */
+struct world_bundle_attempt {
+    uint64_t number; /* 0: none yet */
+    bool is_running;
+    bool succeeded;
+    uint64_t generation;
+    char words[160];
+};
+
+/* Answers to offers of other nodes are counted by enum bundle_order_answer, or as failed. */
+#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_ANSWERS
+#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_ANSWERS + 1)
+
+/* Where a bundle was found whose bytes have another digest. */
+enum world_bundle_damage {
+    WORLD_BUNDLE_OFFERED, /* by another node */
+    WORLD_BUNDLE_FETCHED, /* from another node */
+    WORLD_BUNDLE_STORED,  /* on this node's disk */
+    WORLD_BUNDLE_PLACES,
+};
+
+/* One that was current. */
+struct world_bundle_former {
+    uint64_t generation;
+    char digest[DIGEST_TEXT_BYTES];
+    int64_t wall_ns; /* when this node learnt it */
+    char node[32];   /* from whom */
+};
+
+struct world_bundle {
+    bool can_agree;    /* the nodes agree on bundles at all: there is a key, or one node only */
+    bool is_ready;     /* it is known what a start is to use */
+    bool is_confirmed; /* by a majority, now */
+    uint64_t generation;
+    char digest[DIGEST_TEXT_BYTES]; /* in force; "": this node's own files */
+    char files[DIGEST_TEXT_BYTES];  /* of its own files; "" while unknown */
+    bool is_blank;                  /* this node does not know what it acknowledged */
+    bool differs;                   /* these two, while one is in force */
+    char binary[DIGEST_TEXT_BYTES]; /* of the registry's program here; "" while unknown */
+    size_t other_binaries;          /* nodes that are heard and have another one */
+    char other_node[32];            /* one of them */
+    uint64_t undecided;             /* a generation that may be current; 0: none */
+    size_t heard, nodes;
+    size_t strangers;   /* nodes with another list of nodes: they are not heard */
+    bool is_unwritable; /* its folder; `trouble` says why */
+    char trouble[160];  /* with the disk, no agreement, or what a pause holds up; "": none */
+    struct bundle_order_trial trial; /* of the current generation */
+    struct world_bundle_attempt attempt;
+    uint64_t offers[WORLD_BUNDLE_OFFERS];
+    uint64_t damaged[WORLD_BUNDLE_PLACES];
+    size_t history_count;
+    struct world_bundle_former history[WORLD_BUNDLE_KEPT];
+};
+
+/*
+ * a port of a virtual router, in one family, that every node serves.
+ */
+
+struct world_registry;
+
+/* One node's part in it. */
+struct world_share_node {
+    uint32_t id; /* the hash of its name */
+    const struct world_node *node;
+    struct peers_news_share told; /* last; of this node: what it tells */
+    struct monotime told_at;      /* 0: never */
+    enum vrrp_ring_path path;
+    enum share_state state;
+    struct monotime since;     /* of that state */
+    struct monotime returned;  /* when it last came back into the ring; 0: never */
+    struct monotime lost;      /* when it last left the ring; 0: never */
+    uint32_t lost_connections; /* that all nodes ended in the minute after that */
+};
+
+struct world_share {
+    struct settings_share settings;
+    uint32_t id;
+    struct world_router *router;
+    struct world_registry *registry; /* NULL: a probe says whether this node serves */
+    struct monotime made;
+    struct monotime begun;             /* the other nodes were heard, or waited for; 0: not yet */
+    struct kernel_share_status status; /* by regha-net */
+    uint32_t ended;                    /* by regha-vrrp */
+    struct address holder;             /* the Active router, when one was last known */
+    uint8_t failovers;                 /* changes of that while a node was missed */
+    struct share_leave leave;
+    struct share_deaf deaf;
+    bool finishes; /* this node leaves, and still has connections to finish */
+    size_t node_count;
+    struct world_share_node nodes[SETTINGS_NODES_MAX]; /* in the order of the settings */
+    struct kernel_share_goal sent;
+};
+
+/* Registries, probes, processes and the world itself. */
 
 /* A label value each; see world_process_name(). */
 enum world_process_kind {

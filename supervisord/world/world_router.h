@@ -5,15 +5,28 @@
 #ifndef SUPERVISORD_WORLD_WORLD_ROUTER_H
 #define SUPERVISORD_WORLD_WORLD_ROUTER_H
 
+#include "base/monotime.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/policy/handover.h"
 #include "supervisord/policy/role.h"
 #include "supervisord/policy/turn.h"
 #include "supervisord/settings/settings.h"
-#include "supervisord/world/world_conflict.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
+
+/*
+ * the other host that has a virtual address of ours, as far as is known.
+ */
+
+/* The conflict over one address; rival.count 0: no other host was met. */
+struct world_conflict {
+    struct vrrp_rival rival; /* the last one */
+    int64_t former_ns;       /* when it was met the time before; 0: it was not */
+    struct monotime told;    /* when the journal heard of it last */
+};
+
+/* The virtual router. */
 
 #define WORLD_CONFLICTS (KERNEL_ADDRESSES + 1) /* the source of adverts, too */
 

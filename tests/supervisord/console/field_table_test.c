@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/console/field_row.h"
+#include "supervisord/console/field.h"
 #include "supervisord/console/field_table.h"
 
 struct part {

@@ -7,7 +7,6 @@
 
 #include "supervisord/console/html.h"
 #include "supervisord/console/http_page.h"
-#include "supervisord/console/page.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define WALL_NS (INT64_C(1795361700) * NS_PER_S)

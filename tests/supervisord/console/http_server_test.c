@@ -12,7 +12,6 @@
 
 #include <cmocka.h>
 
-#include "supervisord/console/http_listener.h"
 #include "supervisord/console/http_server.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -38,7 +37,7 @@ static uint16_t free_port(void)
     struct sockaddr_in found = {0};
     socklen_t bytes = sizeof(found);
     struct err err;
-    const int fd = http_listener_open(&address, 0, &err);
+    const int fd = http_server_listen(&address, 0, &err);
 
     assert_true(fd >= 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&found, &bytes), 0);
@@ -354,7 +353,7 @@ static void test_absent_address(void **state)
     for (int i = 0; i < 2; i++) {
         const struct address address = loopback(addresses[i]);
         struct err err = {""};
-        const int fd = http_listener_open(&address, port, &err);
+        const int fd = http_server_listen(&address, port, &err);
 
         if (fd == -EAFNOSUPPORT)
             continue; /* a kernel without IPv6 */

@@ -14,7 +14,6 @@
 #include <cmocka.h>
 
 #include "supervisord/policy/breaker.h"
-#include "supervisord/policy/breaker_patience.h"
 
 #define MS  NS_PER_MS
 #define NOW (1000 * NS_PER_S)
