@@ -18,22 +18,17 @@
 #define BUFFER_BYTES          4096L
 #define WHOLE_BYTES           16384 /* of a body that is searched */
 
-/* The object that an s3 probe writes, its SHA-256, and that of an empty body. */
-#define CANARY        "regha canary\n"
-#define CANARY_SHA256 "b12f501190edbe153071380db25eea2848c6aa26db21f59ed68b50b043e90360"
-#define EMPTY_SHA256  "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-
 struct probe_http {
     struct probe_curl_transfer transfer; /* first: libcurl hands it back */
     struct probe_asker *asker;
     probe_http_ended *ended;
     CURL *easy;
-    struct curl_slist *headers;        /* of each request */
-    struct curl_slist *signed_headers; /* of a signed one that has no body */
-    struct curl_slist *put_headers;
+    struct curl_slist *headers;    /* of each request */
+    struct curl_slist *s3_headers; /* of the last S3 request */
     struct curl_slist *connect_to;
     struct probe_http_call call;
     bool connect_only;
+    bool has_s3_ca;  /* the last S3 request replaced the trusted CAs */
     bool plain;      /* the last request was an anonymous GET: libcurl's options are those of one */
     bool added;      /* libcurl has it */
     bool lingering;  /* stopped, but its lookup is not done */
@@ -118,41 +113,12 @@ static int add_header(struct curl_slist **headers, const char *line)
     return 0;
 }
 
-/* S3 wants the hash of the body in a header, also where there is none. */
-static int make_signed_headers(struct probe_http *http)
-{
-    if (http->put_headers != NULL)
-        return 0;
-    if (add_header(&http->signed_headers, "x-amz-content-sha256: " EMPTY_SHA256) < 0 ||
-        add_header(&http->put_headers, "x-amz-content-sha256: " CANARY_SHA256) < 0 ||
-        add_header(&http->put_headers, "Content-Type: text/plain") < 0)
-        return -ENOMEM;
-    return 0;
-}
-
 static void choose_method(struct probe_http *http)
 {
-    CURL *const easy = http->easy;
-
-    /* GET takes back what the others have set. */
-    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, NULL);
-    curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L);
-    switch (http->call.method) {
-    case PROBE_HTTP_GET:
-        break;
-    case PROBE_HTTP_HEAD:
-        curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
-        break;
-    case PROBE_HTTP_PUT:
-        curl_easy_setopt(easy, CURLOPT_POST, 1L);
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)(sizeof(CANARY) - 1));
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, CANARY);
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "PUT");
-        break;
-    case PROBE_HTTP_DELETE:
-        curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, "DELETE");
-        break;
-    }
+    /* GET takes back what HEAD has set. */
+    curl_easy_setopt(http->easy, CURLOPT_HTTPGET, 1L);
+    if (http->call.method == PROBE_HTTP_HEAD)
+        curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
 }
 
 /* libcurl copies the texts; its copies are wiped when it frees them, see curl_loop. */
@@ -162,19 +128,12 @@ static CURLcode choose_proof(struct probe_http *http)
         [PROBE_HTTP_ANONYMOUS] = (long)CURLAUTH_NONE,
         [PROBE_HTTP_BASIC] = (long)CURLAUTH_BASIC,
         [PROBE_HTTP_BEARER] = (long)CURLAUTH_BEARER,
-        [PROBE_HTTP_SIGNED] = (long)CURLAUTH_AWS_SIGV4,
     };
     const struct probe_http_call *const call = &http->call;
-    const bool is_signed = call->proof == PROBE_HTTP_SIGNED;
-    const bool has_user = is_signed || call->proof == PROBE_HTTP_BASIC;
+    const bool has_user = call->proof == PROBE_HTTP_BASIC;
     CURL *const easy = http->easy;
-    char provider[64];
-    CURLcode code;
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_HTTPAUTH, schemes[call->proof]);
 
-    (void)snprintf(provider, sizeof(provider), "aws:amz:%s:s3", is_signed ? call->region : "");
-    code = curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, is_signed ? provider : NULL);
-    if (code == CURLE_OK)
-        code = curl_easy_setopt(easy, CURLOPT_HTTPAUTH, schemes[call->proof]);
     if (code == CURLE_OK)
         code = curl_easy_setopt(easy, CURLOPT_USERNAME, has_user ? call->user : NULL);
     if (code == CURLE_OK)
@@ -183,15 +142,6 @@ static CURLcode choose_proof(struct probe_http *http)
         code = curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER,
                                 call->proof == PROBE_HTTP_BEARER ? call->token : NULL);
     return code;
-}
-
-static void choose_headers(struct probe_http *http)
-{
-    struct curl_slist *headers = http->headers;
-
-    if (http->call.proof == PROBE_HTTP_SIGNED)
-        headers = http->call.method == PROBE_HTTP_PUT ? http->put_headers : http->signed_headers;
-    curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, headers);
 }
 
 static void choose_trust(struct probe_http *http)
@@ -212,14 +162,36 @@ static int choose(struct probe_http *http)
     if (http->connect_only || (is_plain && http->plain))
         return 0;
     http->plain = is_plain;
-    if (http->call.proof == PROBE_HTTP_SIGNED && make_signed_headers(http) < 0)
-        return -ENOMEM;
     if (probe_http_tls_show(http->easy, http->asker->params, !call->is_foreign) < 0)
         return -ENOMEM;
     choose_trust(http);
     choose_method(http);
-    choose_headers(http);
+    curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
     return choose_proof(http) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+static int set_s3_request(struct probe_http *http)
+{
+    const struct s3_config *const config = http->call.s3;
+    struct err err;
+
+    /* The registry's CA settings can change between two attempts. */
+    if (http->has_s3_ca && probe_http_tls_reset(http->easy, http->asker->params) < 0)
+        return -ENOMEM;
+    http->has_s3_ca = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
+    const int r = s3_prepare(http->easy, config, &http->call.s3_request, &http->s3_headers, &err);
+    if (r < 0)
+        (void)snprintf(http->detail, sizeof(http->detail), "%s", err.text);
+    return r;
+}
+
+static int set_request(struct probe_http *http)
+{
+    if (http->call.s3 != NULL)
+        return set_s3_request(http);
+    if (choose(http) < 0 || curl_easy_setopt(http->easy, CURLOPT_URL, http->call.url) != CURLE_OK)
+        return -ENOMEM;
+    return 0;
 }
 
 static int launch(struct probe_http *http, struct monotime now)
@@ -228,9 +200,9 @@ static int launch(struct probe_http *http, struct monotime now)
 
     http->looking_up = http->opened = http->enough = http->flooded = http->exhausted = false;
     http->detail[0] = '\0';
-    if (choose(http) < 0 || curl_easy_setopt(http->easy, CURLOPT_URL, http->call.url) != CURLE_OK)
-        return -ENOMEM;
-    failed = probe_curl_loop_add(http->asker->curl, http->easy, now);
+    failed = set_request(http);
+    if (failed == 0)
+        failed = probe_curl_loop_add(http->asker->curl, http->easy, now);
     http->added = failed == 0;
     return failed;
 }
@@ -378,8 +350,7 @@ void probe_http_free(struct probe_http *http, struct monotime now)
         probe_curl_loop_remove(http->asker->curl, http->easy, now);
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
-    curl_slist_free_all(http->signed_headers);
-    curl_slist_free_all(http->put_headers);
+    curl_slist_free_all(http->s3_headers);
     curl_slist_free_all(http->connect_to);
     free(http->reply.whole);
     free(http);

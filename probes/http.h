@@ -2,7 +2,7 @@
 /*
  * http - one request at a time to one server, over and over: HTTP, HTTPS, or only a connection.
  *
- * It never blocks and never follows a redirect, uses no proxy, reads headers and bodies only up to
+ * It never blocks and never follows a redirect, uses a proxy only for S3, reads headers and bodies only up to
  * a limit, and has no deadline: its caller stops a request that lasts too long. Connections are
  * used again for 6 to 10 s, then made anew, so that a server that takes no new ones is noticed.
  *
@@ -12,6 +12,7 @@
 #ifndef PROBES_HTTP_H
 #define PROBES_HTTP_H
 
+#include "base/s3.h"
 #include "probes/asker.h"
 
 struct probe_http;
@@ -21,7 +22,6 @@ enum probe_http_proof {
     PROBE_HTTP_ANONYMOUS,
     PROBE_HTTP_BASIC,
     PROBE_HTTP_BEARER,
-    PROBE_HTTP_SIGNED, /* Signature Version 4 of S3 */
 };
 
 /* A request; what it points to stays as it is until the request has ended or been stopped. */
@@ -30,15 +30,15 @@ struct probe_http_call {
     enum probe_http_method {
         PROBE_HTTP_GET,
         PROBE_HTTP_HEAD,
-        PROBE_HTTP_PUT, /* of a few fixed bytes */
-        PROBE_HTTP_DELETE,
     } method;
     enum probe_http_proof proof;
     bool verify;     /* the certificate, whatever tls_verify says */
     bool is_foreign; /* the server sees no certificate of ours, and must have its name in its own */
-    const char *user, *password; /* of BASIC and SIGNED */
+    const char *user, *password; /* of BASIC */
     const char *token;           /* of BEARER */
-    const char *region;          /* of SIGNED */
+    /* Not NULL: send `s3_request`. Of the members above only the scheme of `url` is used then. */
+    const struct s3_config *s3;
+    struct s3_request s3_request;
 };
 
 typedef void probe_http_ended(void *asker, enum probe_transfer transfer, struct monotime now);

@@ -22,6 +22,7 @@ enum probe_transfer probe_http_end_transfer(const struct probe_http_end *end)
         return PROBE_TRANSFER_DONE;
     case CURLE_COULDNT_CONNECT:
         return end->exhausted ? PROBE_TRANSFER_OURS : probe_transfer_of_error(end->error);
+    case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_RESOLVE_HOST:
         /* The words of libcurl where it gets no thread or descriptor to ask with. */
         return strstr(end->detail, "thread failed") ? PROBE_TRANSFER_OURS : PROBE_TRANSFER_RESOLVE;

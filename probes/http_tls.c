@@ -31,6 +31,19 @@ int probe_http_tls_open(CURL *easy, const struct probe_params *params)
                                                   : -ENOMEM;
 }
 
+int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
+{
+    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, defaults->cainfo) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_CAPATH, defaults->capath) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, defaults->cainfo) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, defaults->capath) == CURLE_OK &&
+                   set_authorities(easy, params->ca_file)
+               ? 0
+               : -ENOMEM;
+}
+
 /* libcurl reads the files at each new connection, so that renewed ones are noticed. */
 int probe_http_tls_show(CURL *easy, const struct probe_params *params, bool is_shown)
 {

@@ -11,6 +11,9 @@
 /* Returns 0 or -ENOMEM. */
 int probe_http_tls_open(CURL *easy, const struct probe_params *params);
 
+/* Restores the trusted CAs that probe_http_tls_open() set. Returns 0 or -ENOMEM. */
+int probe_http_tls_reset(CURL *easy, const struct probe_params *params);
+
 /* Whether the next requests show the probe's own certificate. Returns 0 or -ENOMEM. */
 int probe_http_tls_show(CURL *easy, const struct probe_params *params, bool is_shown);
 

@@ -21,6 +21,7 @@
 
 #include "base/err.h"
 #include "base/loop.h"
+#include "base/s3.h"
 #include "probes/params.h"
 
 /*
@@ -159,12 +160,12 @@ struct probe_exec_runner {
 };
 
 /*
- * Where an s3 probe with `keys_of` finds the keys of that registry. Returns 0, or -ENOENT if its
- * configuration names none, or is not known yet.
+ * Supplies the S3 settings of the registry that an s3 probe names in `keys_of`. find() returns 0,
+ * or -ENOENT if that configuration has no keys or is not known yet.
  */
 struct probe_keys {
     void *owner;
-    int (*find)(void *owner, const char *config, struct probe_credential *ret_keys);
+    int (*find)(void *owner, const char *config, struct s3_config *ret_s3);
 };
 
 struct probe_set;

@@ -370,21 +370,6 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
     probe_text_format(&to, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
 }
 
-void probe_request_version_url(const struct probe_params *params, const char *version,
-                               char url[PROBE_REQUEST_BYTES])
-{
-    struct probe_text to;
-
-    probe_text_start(&to, url, PROBE_REQUEST_BYTES);
-    add_url(&to, params);
-    add_path(&to, "/");
-    probe_text_format(&to, "%s/%s", params->bucket.name, params->bucket.write_key);
-    if (version[0] == '\0')
-        return;
-    probe_text_add(&to, "?versionId=");
-    add_encoded(&to, version, strlen(version));
-}
-
 /* libcurl connects to what looks like a web server, and says nothing to it. */
 static void add_bare(struct probe_text *to, const struct probe_params *params)
 {
@@ -420,7 +405,6 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
         [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
-    const struct probe_bucket *const bucket = &params->bucket;
     struct probe_text to;
 
     probe_text_start(&to, url, PROBE_REQUEST_BYTES);
@@ -437,9 +421,4 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         add_path(&to, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)
         add_path(&to, minio_paths[params->check]);
-    if (params->type == PROBE_TYPE_S3) {
-        add_path(&to, "/");
-        probe_text_format(&to, "%s/%s", bucket->name,
-                          step == PROBE_REQUEST_WRITE ? bucket->write_key : bucket->read_key);
-    }
 }

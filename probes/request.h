@@ -52,16 +52,12 @@ bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge,
                              char url[PROBE_REQUEST_BYTES]);
 
-/* The URL of one version of the object that an s3 probe writes; "": of what is there. */
-void probe_request_version_url(const struct probe_params *params, const char *version,
-                               char url[PROBE_REQUEST_BYTES]);
-
 /* Whether another http(s) URL is of the server that the parameters name, and of its port. */
 bool probe_request_is_own(const struct probe_params *params, const char *url);
 
 /*
  * The URL of another step, for parameters without mistake. A tcp probe's is only connected to. The
- * host is server_name, if there is one.
+ * host is server_name, if there is one. For an s3 probe it is the endpoint.
  */
 void probe_request_url(const struct probe_params *params, unsigned step,
                        char url[PROBE_REQUEST_BYTES]);

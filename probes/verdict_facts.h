@@ -76,6 +76,7 @@ struct probe_web {
     /* The second one, which wrote. */
     int64_t write_ns;
     char version[PROBE_REPLY_VERSION_BYTES]; /* "": the bucket does not keep it */
+    bool is_dry_write; /* `version` is from an earlier attempt: see probes/bucket.h */
     /* A pull. */
     enum probe_json_part part;            /* to be asked for next, */
     char digest[PROBE_JSON_DIGEST_BYTES]; /* by this name */

@@ -150,6 +150,11 @@ static bool judge_write(const struct probe_facts *facts, struct probe_verdict *v
     char room[PROBE_REPLY_WORD_BYTES];
     const char *const code = code_of(reply, room);
 
+    /* Stores differ in the error code for a wrong digest: BadDigest or InvalidDigest. */
+    if (facts->web->is_dry_write && reply->status == 400 && !is_full(reply, code)) {
+        verdict->next = PROBE_REQUEST_FORGET;
+        return false;
+    }
     /* An object of the operator's own is there for others to see, where the bucket keeps one only. */
     if (reply->status == 200 &&
         (facts->web->version[0] != '\0' || facts->params->keys_of[0] != '\0')) {
@@ -187,7 +192,9 @@ static bool judge_forget(const struct probe_facts *facts, struct probe_verdict *
 
     add_read(facts, verdict);
     verdict->writable = PROBE_ABILITY_YES;
-    (void)probe_outcome_success(verdict, "write 200 in %jd", facts->web->write_ns);
+    (void)probe_outcome_success(verdict, "%s in %jd",
+                                facts->web->is_dry_write ? "dry write" : "write 200",
+                                facts->web->write_ns);
     if (is_answered && (reply->status / 100 == 2 || reply->status == 404))
         return true;
     probe_outcome_add(verdict, facts->web->version[0] != '\0' ? ", but its version stays"

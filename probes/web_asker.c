@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/certificate.h"
+#include "probes/bucket.h"
 #include "probes/credential.h"
 #include "probes/http.h"
 #include "probes/request.h"
@@ -39,6 +40,7 @@ struct web {
     struct probe_credential credential; /* if `known.access` is HELD */
     struct token *token;                /* NULL: the parameters have no use for one */
     char *location;                     /* of the last redirect; NULL: the probe does not pull */
+    struct probe_bucket_state *s3;      /* NULL: not an s3 probe */
     bool has_pattern;
     regex_t pattern;
     char why[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
@@ -193,8 +195,11 @@ static void search_answer(struct web *web, struct monotime now)
     }
     if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_WRITE) {
         web->known.write_ns = monotime_since(web->attempt_started, now) - web->known.read_ns;
-        memcpy(web->known.version, reply->version, sizeof(web->known.version));
+        probe_bucket_note_write(web->s3, reply);
+        memcpy(web->known.version, web->s3->version, sizeof(web->known.version));
     }
+    if (web->step == PROBE_REQUEST_FORGET)
+        probe_bucket_note_delete(web->s3, reply);
     if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_PING) {
         web->known.read_status = reply->status;
         web->known.read_ns = monotime_since(web->attempt_started, now);
@@ -231,7 +236,7 @@ static enum probe_http_proof proof_of(const struct web *web)
     if (web->known.access != PROBE_WEB_HELD)
         return PROBE_HTTP_ANONYMOUS;
     if (type != PROBE_TYPE_REGISTRY)
-        return type == PROBE_TYPE_S3 ? PROBE_HTTP_SIGNED : PROBE_HTTP_BASIC;
+        return PROBE_HTTP_BASIC;
     if (web->step == PROBE_REQUEST_TOKEN)
         return PROBE_HTTP_BASIC;
     if (web->step == PROBE_REQUEST_PING || web->step == PROBE_REQUEST_HEALTH ||
@@ -244,11 +249,7 @@ static enum probe_http_method method_of(const struct web *web)
 {
     const struct probe_params *const params = web->asker.params;
 
-    if (web->step == PROBE_REQUEST_WRITE)
-        return PROBE_HTTP_PUT;
-    if (web->step == PROBE_REQUEST_FORGET)
-        return PROBE_HTTP_DELETE;
-    if (params->type == PROBE_TYPE_HTTP || params->type == PROBE_TYPE_S3)
+    if (params->type == PROBE_TYPE_HTTP)
         return params->method == PROBE_METHOD_HEAD ? PROBE_HTTP_HEAD : PROBE_HTTP_GET;
     return web->step == PROBE_REQUEST_READ && probe_request_is_blob(params) ? PROBE_HTTP_HEAD
                                                                             : PROBE_HTTP_GET;
@@ -257,13 +258,10 @@ static enum probe_http_method method_of(const struct web *web)
 static int read_secret(struct web *web, struct err *err)
 {
     const struct probe_params *const params = web->asker.params;
-    const struct probe_keys *const keys = web->asker.keys;
 
-    if (params->keys_of[0] == '\0')
-        return probe_credential_read(params->credentials, &web->credential, err);
-    if (keys->find != NULL && keys->find(keys->owner, params->keys_of, &web->credential) == 0)
-        return 0;
-    return err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
+    if (web->s3 != NULL)
+        return probe_bucket_load(web->s3, params, web->asker.keys, err);
+    return probe_credential_read(params->credentials, &web->credential, err);
 }
 
 /*
@@ -294,8 +292,7 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
     struct probe_http_call call = {.url = web->url,
                                    .user = web->credential.user,
                                    .password = web->credential.password,
-                                   .token = web->token != NULL ? web->token->text : NULL,
-                                   .region = asker->params->bucket.region};
+                                   .token = web->token != NULL ? web->token->text : NULL};
 
     web->step = step;
     web->http =
@@ -325,8 +322,11 @@ static int start(struct probe_asker *asker, unsigned step, struct monotime now)
         call.is_foreign = web->known.target.kind != PROBE_TARGET_OWN;
     } else if (probe_request_is_pull(step)) {
         probe_request_part_url(asker->params, step, web->known.digest, web->url);
-    } else if (step == PROBE_REQUEST_FORGET) {
-        probe_request_version_url(asker->params, web->known.version, web->url);
+    } else if (web->s3 != NULL) {
+        call.url = asker->params->url;
+        call.s3 = &web->s3->config;
+        call.s3_request = probe_bucket_request(web->s3, asker->params, step);
+        web->known.is_dry_write |= call.s3_request.is_dry_run;
     } else {
         probe_request_url(asker->params, step, web->url);
     }
@@ -360,6 +360,7 @@ static void close_web(struct probe_asker *asker, struct monotime now)
     drop_token(web->token);
     free(web->token);
     free(web->location);
+    probe_bucket_free(web->s3);
     if (web->has_pattern)
         regfree(&web->pattern);
 }
@@ -369,6 +370,11 @@ static int open_web(struct probe_asker *asker)
     struct web *const web = (struct web *)asker;
     const struct probe_params *const params = asker->params;
 
+    if (params->type == PROBE_TYPE_S3) {
+        web->s3 = calloc(1, sizeof(*web->s3));
+        if (web->s3 == NULL)
+            return -ENOMEM;
+    }
     renew(asker);
     if (params->type == PROBE_TYPE_HTTP && params->wanted.body[0] != '\0') {
         web->has_pattern = regcomp(&web->pattern, params->wanted.body,

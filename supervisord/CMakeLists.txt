@@ -52,7 +52,7 @@ regha_program(regha-import import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
 # From installed programs to the first pull.
-regha_floor(setup settings setup_reach PkgConfig::CURL)
+regha_floor(setup settings setup_reach s3)
 regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 

@@ -10,11 +10,6 @@
 
 #include <curl/curl.h>
 
-#if LIBCURL_VERSION_NUM < 0x074b00
-#define CURLOPT_AWS_SIGV4  ((CURLoption)(CURLOPTTYPE_OBJECTPOINT + 305))
-#define CURLAUTH_AWS_SIGV4 (1UL << 7)
-#endif
-
 #if LIBCURL_VERSION_NUM < 0x074d00
 #define CURLE_SSL_CLIENTCERT ((CURLcode)98)
 #endif

@@ -216,6 +216,7 @@ static void add_write_headers(struct message *message)
     MD5Init(&context);
     MD5Update(&context, (const uint8_t *)body, strlen(body));
     MD5Final(md5, &context);
+    md5[0] ^= message->request->is_dry_run;
     sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
                       sodium_base64_VARIANT_ORIGINAL);
     add_field(headers, "content-md5", message->content_md5);

@@ -69,7 +69,9 @@ struct s3_request {
     struct s3_parameter query[S3_QUERY_MAX]; /* in any order; unused entries are zero */
     const char *body;   /* a string that stays valid until the response; NULL: none */
     const char *header; /* one more header, "If-Match: VALUE"; NULL: none */
-    int64_t time_s;     /* Unix time of the signature; 0: now */
+    /* Sends a wrong Content-MD5: a store that would accept the write answers BadDigest instead. */
+    bool is_dry_run;
+    int64_t time_s; /* Unix time of the signature; 0: now */
     /* Not 0: a presigned request, which the store rejects this many seconds after `time_s`. */
     unsigned expires_s;
 };

@@ -9,15 +9,10 @@
 #include "supervisord/settings/url.h"
 #include "supervisord/setup/setup_reach.h"
 
-static int find_keys(void *owner, const char *config, struct probe_credential *ret_keys)
+static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
 {
-    const struct s3_config *s3 = owner;
-
     (void)config;
-    snprintf(ret_keys->user, sizeof(ret_keys->user), "%.*s", (int)sizeof(ret_keys->user) - 1,
-             s3->access_key);
-    snprintf(ret_keys->password, sizeof(ret_keys->password), "%.*s",
-             (int)sizeof(ret_keys->password) - 1, s3->secret_key);
+    *ret_s3 = *(const struct s3_config *)owner;
     return 0;
 }
 

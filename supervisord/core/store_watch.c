@@ -13,19 +13,9 @@ static bool is_store(const struct probe_state *state)
     return state->params.scope == PROBE_SCOPE_SHARED && probe_params_are_storage(&state->params);
 }
 
-static int find_keys(void *owner, const char *config, struct probe_credential *ret_keys)
+static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
 {
-    struct s3_config s3;
-    const int r = facts_s3(owner, config, &s3);
-
-    if (r == 0) {
-        snprintf(ret_keys->user, sizeof(ret_keys->user), "%.*s", (int)sizeof(ret_keys->user) - 1,
-                 s3.access_key);
-        snprintf(ret_keys->password, sizeof(ret_keys->password), "%.*s",
-                 (int)sizeof(ret_keys->password) - 1, s3.secret_key);
-    }
-    explicit_bzero(&s3, sizeof(s3));
-    return r;
+    return facts_s3(owner, config, ret_s3);
 }
 
 void store_watch_open(struct core *core)

@@ -6,14 +6,12 @@
 #include <string.h>
 
 #include "base/curl_options.h"
+#include "base/s3.h"
 
-#define PATIENCE_S    20L
-#define CONNECT_S     5L
-#define BODY          "regha setup\n"
-#define BODY_SHA256   "9105373f805bec6f4738581532f046744340102f04087813b48b8ae517f8fa59"
-#define EMPTY_SHA256  "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-#define OBJECT        "regha/setup"
-#define HEADER_SHA256 "x-amz-content-sha256: "
+#define PATIENCE_S 20L
+#define CONNECT_S  5L
+#define BODY       "regha setup\n"
+#define OBJECT     "regha/setup"
 
 /* The smallest image with a blob for probes that pull: no layers, an empty configuration. */
 #define CONFIG        "{}"
@@ -35,7 +33,7 @@
 struct request {
     const struct setup_answers *answers;
     const char *method, *path, *body; /* body NULL: none */
-    bool is_signed;                   /* for MinIO; else it is a registry's, or for everybody */
+    const struct s3_request *s3;      /* NULL: unsigned. Otherwise `path` is only for messages */
     const char *header;               /* of a registry's */
 };
 
@@ -72,76 +70,84 @@ static size_t receive(const char *bytes, size_t size, size_t count, void *owner)
     return size * count;
 }
 
-/* S3 wants the hash of the body in a header, also where there is none. */
-static struct curl_slist *headers_of(const struct request *request)
+/* The settings that the registry gets from the configuration that setup writes. */
+static int set_signed(CURL *easy, const struct request *request, struct curl_slist **headers,
+                      struct err *err)
 {
-    const char *const hash = request->body ? HEADER_SHA256 BODY_SHA256 : HEADER_SHA256 EMPTY_SHA256;
+    const struct setup_answers *answers = request->answers;
+    struct s3_config config = {.object_acl = "private", .storage_class = "STANDARD"};
 
-    return curl_slist_append(NULL, request->header ? request->header : hash);
+    snprintf(config.endpoint, sizeof(config.endpoint), "%s", answers->endpoint);
+    snprintf(config.region, sizeof(config.region), "%s", answers->region);
+    snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
+    snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
+    snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
+    const int r = s3_prepare(easy, &config, request->s3, headers, err);
+    explicit_bzero(&config, sizeof(config));
+    return r;
 }
 
-/* The keys go to libcurl as options of the request: none is ever on a command line. */
-static void sign(CURL *easy, const struct setup_answers *answers)
+static int set_unsigned(CURL *easy, const struct request *request, struct curl_slist **headers,
+                        struct err *err)
 {
-    char provider[64];
+    char url[1536];
 
-    snprintf(provider, sizeof(provider), "aws:amz:%s:s3", answers->region);
-    curl_easy_setopt(easy, CURLOPT_AWS_SIGV4, provider);
-    curl_easy_setopt(easy, CURLOPT_USERNAME, answers->access_key);
-    curl_easy_setopt(easy, CURLOPT_PASSWORD, answers->secret_key);
-}
-
-static void choose(CURL *easy, const struct request *request)
-{
-    if (strcmp(request->method, "PUT") == 0 || request->body) {
-        const char *body = request->body ? request->body : "";
-        curl_easy_setopt(easy, CURLOPT_POST, 1L);
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(body));
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body);
+    snprintf(url, sizeof(url), "%s/%s", request->answers->endpoint, request->path);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    if (request->body) {
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body);
     }
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    if (!request->header)
+        return 0;
+    /* A request to the registry carries no secret. */
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    *headers = curl_slist_append(NULL, request->header);
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers);
+    return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
+}
+
+static int perform(CURL *easy, const char *endpoint, struct reply *reply, struct err *err)
+{
+    char detail[CURL_ERROR_SIZE] = "";
+
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
     curl_easy_setopt(easy, CURLOPT_TIMEOUT, PATIENCE_S);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, reply);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
-}
-
-static int ask(const struct request *request, struct reply *ret_reply, struct err *err)
-{
-    const char *endpoint = request->answers->endpoint;
-    char url[1536], detail[CURL_ERROR_SIZE] = "";
-    CURL *easy = curl_easy_init();
-    struct curl_slist *headers = headers_of(request);
-
-    *ret_reply = (struct reply){.status = 0};
-    snprintf(url, sizeof(url), "%s/%s", endpoint, request->path);
-    CURLcode code = CURLE_OUT_OF_MEMORY;
-    if (easy && headers) {
-        choose(easy, request);
-        if (request->is_signed)
-            sign(easy, request->answers);
-        if (request->header) { /* no secret is sent */
-            curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-            curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-        }
-        curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
-        curl_easy_setopt(easy, CURLOPT_WRITEDATA, ret_reply);
-        curl_easy_setopt(easy, CURLOPT_HEADERDATA, ret_reply);
-        curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
-        curl_easy_setopt(easy, CURLOPT_URL, url);
-        code = curl_easy_perform(easy);
-        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &ret_reply->status);
-    }
-    curl_slist_free_all(headers);
-    curl_easy_cleanup(easy);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, reply);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
+    const CURLcode code = curl_easy_perform(easy);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, NULL);
+    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &reply->status);
     if (code == CURLE_OK)
         return 0;
     return err_set(err, EHOSTUNREACH, "no MinIO answers at %s: %.120s", endpoint,
                    detail[0] ? detail : curl_easy_strerror(code));
+}
+
+static int ask(const struct request *request, struct reply *ret_reply, struct err *err)
+{
+    CURL *easy = curl_easy_init();
+    struct curl_slist *headers = NULL;
+
+    *ret_reply = (struct reply){.status = 0};
+    if (!easy)
+        return err_set(err, ENOMEM, "out of memory");
+    int r = request->s3 ? set_signed(easy, request, &headers, err)
+                        : set_unsigned(easy, request, &headers, err);
+    if (r == 0)
+        r = perform(easy, request->answers->endpoint, ret_reply, err);
+    curl_easy_cleanup(easy);
+    curl_slist_free_all(headers);
+    return r;
 }
 
 static bool has_code(const struct reply *reply, const char *code)
@@ -185,7 +191,7 @@ static int explain(const struct request *request, const struct reply *reply, str
 
 int setup_store_find(const struct setup_answers *answers, struct err *err)
 {
-    const struct request request = {answers, "GET", "minio/health/live", NULL, false, NULL};
+    const struct request request = {answers, "GET", "minio/health/live", NULL, NULL, NULL};
     struct reply reply;
     const int failed = ask(&request, &reply, err);
 
@@ -200,7 +206,8 @@ int setup_store_find(const struct setup_answers *answers, struct err *err)
 int setup_store_read(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct request request = {answers, "GET", path, NULL, true, NULL};
+    const struct s3_request list = {"GET", .query = {{"list-type", "2"}, {"max-keys", "1"}}};
+    const struct request request = {answers, list.method, path, .s3 = &list};
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s?list-type=2&max-keys=1", answers->bucket);
@@ -214,7 +221,8 @@ int setup_store_read(const struct setup_answers *answers, struct err *err)
 
 int setup_store_make_bucket(const struct setup_answers *answers, struct err *err)
 {
-    const struct request request = {answers, "PUT", answers->bucket, NULL, true, NULL};
+    const struct s3_request create = {.method = "PUT"};
+    const struct request request = {answers, create.method, answers->bucket, .s3 = &create};
     struct reply reply;
     const int failed = ask(&request, &reply, err);
 
@@ -226,8 +234,9 @@ int setup_store_make_bucket(const struct setup_answers *answers, struct err *err
 int setup_store_write(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct request write = {answers, "PUT", path, BODY, true, NULL};
-    const struct request removal = {answers, "DELETE", path, NULL, true, NULL};
+    const struct s3_request put = {"PUT", OBJECT, .body = BODY}, del = {"DELETE", .key = OBJECT};
+    const struct request write = {answers, put.method, path, .s3 = &put};
+    const struct request removal = {answers, del.method, path, .s3 = &del};
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s/" OBJECT, answers->bucket);

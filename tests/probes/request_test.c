@@ -166,11 +166,7 @@ static void test_store(void **unused)
     (void)unused;
     assert_null(probe_request_mistake(&params));
     probe_request_url(&params, PROBE_REQUEST_PING, url);
-    assert_string_equal(url, "https://[fd00::1]:9000/registry/regha/read");
-    probe_request_url(&params, PROBE_REQUEST_WRITE, url);
-    assert_string_equal(url, "https://[fd00::1]:9000/registry/regha/write");
-    probe_request_version_url(&params, "a-1/b", url);
-    assert_string_equal(url, "https://[fd00::1]:9000/registry/regha/write?versionId=a-1%2Fb");
+    assert_string_equal(url, "https://[fd00::1]:9000/");
     params.credentials[0] = '\0';
     assert_string_equal(probe_request_mistake(&params), "it has no credentials");
     params = store();

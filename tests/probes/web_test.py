@@ -107,9 +107,10 @@ def s3_error(status, code):
     return status, {"Content-Type": "application/xml"}, f"<Error><Code>{code}</Code></Error>".encode()
 
 
-def signed(method, path, body=""):
+def signed(method, path, body="", headers=()):
     """What MinIO answers to its own administrator."""
     content = ["-H", "Content-Type: text/xml", "-d", body] if body else []
+    content += [word for header in headers for word in ("-H", header)]
     return subprocess.run(["/usr/bin/curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", ":".join(ACCOUNT.values()),
                            "-H", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}", "-X", method, *content,
                            f"http://127.0.0.1:9000/{path}"], check=True, capture_output=True, text=True).stdout
@@ -137,6 +138,33 @@ def versions(stage, minio):
         raise Failed(f"{kept} versions are kept")
     print(f"  ok {kept} versions are kept", flush=True)
     return result
+
+
+def retention(stage, minio):
+    """A bucket with default retention is writable, and keeps one version of the probe's object at most."""
+    drive = stage.folder / "drive"
+    drive.mkdir()
+    secret(stage, "store", *ACCOUNT.values())
+    stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address", "127.0.0.1:9001",
+                str(drive), **ACCOUNT)
+    probe = f"type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read credentials=store {FAST}"
+    printer = Printer(stage.program, f"name=read {probe}")
+    printer.wait("read", "a store without the bucket", 30, text="NoSuchBucket")
+    printer.stop()
+    signed("PUT", "registry", headers=["x-amz-bucket-object-lock-enabled: true"])
+    signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>"
+           "<DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
+    printer = Printer(stage.program, f"name=locked write_key=regha/write {probe}")
+    for _ in range(3):
+        printer.wait("locked", "dry writes while the version stays", 20, health="up", reason="denied", text="dry write in")
+    kept = re.findall("<VersionId>(.*?)</VersionId>", signed("GET", "registry?versions="))
+    if len(kept) != 1:
+        raise Failed(f"{len(kept)} versions are kept")
+    signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
+           "</ObjectLockConfiguration>")
+    signed("DELETE", f"registry/regha/write?versionId={kept[0]}", headers=["x-amz-bypass-governance-retention: true"])
+    printer.wait("locked", "real writes once the version is gone", 20, health="up", text="write 200 in")
+    return printer.stop()
 
 
 def store(stage, minio):
@@ -493,7 +521,7 @@ def pages(stage, *_):
 
 def inside(minio, only):
     subprocess.run(["/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    for chapter in (pages, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, store):
+    for chapter in (pages, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store):
         if only in chapter.__name__:
             real_test.chapter(chapter, minio)
 

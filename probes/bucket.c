@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/bucket.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probes/credential.h"
+#include "probes/request.h"
+
+#define CANARY "regha canary\n"
+
+/* Returns the length of the URL without scheme and trailing slashes, and advances to its host. */
+static size_t trim_url(const char **url)
+{
+    const char *const separator = strstr(*url, "://");
+
+    *url = separator != NULL ? separator + strlen("://") : *url;
+    size_t length = strlen(*url);
+    while (length > 0 && (*url)[length - 1] == '/')
+        length--;
+    return length;
+}
+
+/* True for a derived probe. A probe in the file can use the registry's keys at another server. */
+static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
+{
+    const char *own = params->url, *endpoint = config->endpoint;
+    const size_t length = trim_url(&own);
+
+    if (params->server_name[0] != '\0' || strcmp(params->bucket.name, config->bucket) != 0)
+        return false;
+    if (endpoint[0] == '\0')
+        return strstr(own, ".amazonaws.com") != NULL;
+    return trim_url(&endpoint) == length && memcmp(own, endpoint, length) == 0;
+}
+
+/* Path style without a proxy, at the probe's own URL. */
+static void set_own_endpoint(struct s3_config *config, const struct probe_params *params)
+{
+    char url[PROBE_REQUEST_BYTES];
+
+    probe_request_url(params, PROBE_REQUEST_PING, url);
+    (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
+    (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
+    (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
+    config->virtual_host = config->accelerate = false;
+    config->http_proxy[0] = config->https_proxy[0] = '\0';
+    config->ca_file[0] = config->ca_directory[0] = '\0';
+}
+
+static int read_credentials(struct s3_config *config, const char *name, struct err *err)
+{
+    struct probe_credential credential;
+    const int r = probe_credential_read(name, &credential, err);
+
+    if (r == 0) {
+        (void)snprintf(config->access_key, sizeof(config->access_key), "%s", credential.user);
+        (void)snprintf(config->secret_key, sizeof(config->secret_key), "%s", credential.password);
+    }
+    probe_credential_wipe(&credential);
+    return r;
+}
+
+int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
+                      const struct probe_keys *keys, struct err *err)
+{
+    struct s3_config config = {.endpoint = ""};
+    int r = 0;
+
+    if (params->keys_of[0] == '\0')
+        r = read_credentials(&config, params->credentials, err);
+    else if (keys->find == NULL || keys->find(keys->owner, params->keys_of, &config) < 0)
+        r = err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
+    if (!has_registry_endpoint(params, &config))
+        set_own_endpoint(&config, params);
+    if (params->ca_file[0] != '\0')
+        config.ca_file[0] = config.ca_directory[0] = '\0';
+    config.skip_verify = !params->tls_verify;
+    if (r == 0)
+        state->config = config;
+    explicit_bzero(&config, sizeof(config));
+    return r;
+}
+
+struct s3_request probe_bucket_request(const struct probe_bucket_state *state,
+                                       const struct probe_params *params, unsigned step)
+{
+    const char *const version = state->version[0] != '\0' ? state->version : NULL;
+
+    if (step == PROBE_REQUEST_WRITE)
+        return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY,
+                                   .is_dry_run = version != NULL};
+    if (step == PROBE_REQUEST_FORGET)
+        return (struct s3_request){"DELETE", params->bucket.write_key,
+                                   .query = {{"versionId", version}}};
+    return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",
+                               .key = params->bucket.read_key};
+}
+
+void probe_bucket_note_write(struct probe_bucket_state *state, const struct probe_reply *reply)
+{
+    if (reply->status == 200)
+        memcpy(state->version, reply->version, sizeof(state->version));
+}
+
+void probe_bucket_note_delete(struct probe_bucket_state *state, const struct probe_reply *reply)
+{
+    if (reply->status / 100 == 2 || reply->status == 404)
+        state->version[0] = '\0';
+}
+
+void probe_bucket_free(struct probe_bucket_state *state)
+{
+    if (state != NULL)
+        explicit_bzero(state, sizeof(*state));
+    free(state);
+}
