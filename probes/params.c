@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "probes/text.h"
 
 #define PLACE(name) offsetof(struct probe_params, name)
@@ -60,10 +61,10 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
 {
     const char *const left = (const char *)a, *const right = (const char *)b;
 
-    for (size_t at = 0; at < sizeof(texts) / sizeof(texts[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(texts); at++)
         if (!probe_text_is(left + texts[at], right + texts[at]))
             return false;
-    for (size_t at = 0; at < sizeof(values) / sizeof(values[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(values); at++)
         if (memcmp(left + values[at].offset, right + values[at].offset, values[at].size_bytes) != 0)
             return false;
     return memcmp(a->status, b->status, a->status_count * sizeof(a->status[0])) == 0 &&

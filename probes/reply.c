@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 /* A part of the answer; no NUL follows it. */
 struct span {
     const char *at;
@@ -185,9 +187,9 @@ static void keep_field(struct probe_reply *reply, struct span line, struct span 
     };
     size_t at = 0;
 
-    while (at < sizeof(fields) / sizeof(fields[0]) && !begins(line, fields[at].name))
+    while (at < ARRAY_SIZE(fields) && !begins(line, fields[at].name))
         at++;
-    if (at == sizeof(fields) / sizeof(fields[0]))
+    if (at == ARRAY_SIZE(fields))
         return;
     void *const to = (char *)reply + fields[at].place;
     switch (fields[at].kind) {
@@ -236,8 +238,8 @@ static void keep_whole(struct probe_reply *reply, const char *piece, size_t byte
 
     if (reply->whole == NULL || bytes == 0)
         return;
-    memcpy(reply->whole + reply->whole_bytes, piece, bytes < room ? bytes : room);
-    reply->whole_bytes += bytes < room ? bytes : room;
+    memcpy(reply->whole + reply->whole_bytes, piece, MIN(bytes, room));
+    reply->whole_bytes += MIN(bytes, room);
 }
 
 bool probe_reply_is_cut(const struct probe_reply *reply)
@@ -248,7 +250,7 @@ bool probe_reply_is_cut(const struct probe_reply *reply)
 bool probe_reply_body(struct probe_reply *reply, const char *piece, size_t bytes)
 {
     const size_t room = sizeof(reply->kept) - reply->kept_bytes;
-    const size_t kept = bytes < room ? bytes : room;
+    const size_t kept = MIN(bytes, room);
 
     if (kept > 0)
         memcpy(reply->kept + reply->kept_bytes, piece, kept);

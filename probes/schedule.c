@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "probes/schedule.h"
 
+#include "base/macro.h"
 #include "probes/message.h"
 
 #define PARTS         1024
@@ -43,7 +44,7 @@ static int64_t step_ns(const struct probe_params *params, bool pending)
         return params->interval_ns;
     if (least_ns > params->interval_ns)
         least_ns = params->interval_ns;
-    return half_ns > least_ns ? half_ns : least_ns;
+    return MAX(half_ns, least_ns);
 }
 
 /* Those that are due at almost the same time are asked in one pass of the loop. */
@@ -67,19 +68,13 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
     return monotime_later(on_grid(monotime_add(last->started, span_ns)), earliest);
 }
 
-static int64_t greater(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* Each but the first is asked while a change of health is pending. */
 int64_t probe_schedule_longest_ns(const struct probe_params *params, unsigned attempts)
 {
     const int64_t after_slow_ns = params->timeout_ns + params->interval_ns / PAUSE_DIVISOR;
     const int64_t longest_parts = PARTS + JITTER_PARTS;
-    const int64_t usual_ns = greater(step_ns(params, false) / PARTS * longest_parts, after_slow_ns);
-    const int64_t pending_ns =
-        greater(step_ns(params, true) / PARTS * longest_parts, after_slow_ns);
+    const int64_t usual_ns = MAX(step_ns(params, false) / PARTS * longest_parts, after_slow_ns);
+    const int64_t pending_ns = MAX(step_ns(params, true) / PARTS * longest_parts, after_slow_ns);
 
     return usual_ns + (int64_t)(attempts - 1) * pending_ns + params->timeout_ns;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "probes/request.h"
 #include "probes/text.h"
 
@@ -29,7 +30,7 @@ static bool is_loopback(const char *host)
 {
     static const char *const hosts[] = {"localhost", "localhost.", "[::1]", "[::]", "0.0.0.0"};
 
-    for (size_t at = 0; at < sizeof(hosts) / sizeof(hosts[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
         const size_t bytes = strlen(hosts[at]);
 
         if (probe_text_begins(host, hosts[at]) && (host[bytes] == ':' || ends_server(host[bytes])))

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/registry_environment.h"
 
@@ -46,7 +47,7 @@ bool registry_goal_check_is_container(const char *program)
     for (const char *at = program; *at != '\0'; at++)
         if (*at == '/')
             name = at + 1;
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
         if (strlen(name) == strlen(names[at]) && memcmp(name, names[at], strlen(name)) == 0)
             return true;
     return false;

@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
+#include "base/macro.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/hook_queue.h"
 #include "registry-launcher/policy.h"
@@ -122,7 +123,7 @@ static void log_output(const struct hook *hook, const struct registry_runner_end
         const size_t length = strcspn(line, "\n");
         char text[200];
 
-        snprintf(text, sizeof(text), "%.*s", (int)(length < 199 ? length : 199), line);
+        snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
         if (length > 0)
             log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
                      hook->told.name, hook->program, log_quote(text, quoted, sizeof(quoted)));

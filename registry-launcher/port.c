@@ -23,6 +23,7 @@
 
 #include "base/address.h"
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/listen.h"
 #include "registry-launcher/policy.h"
@@ -284,7 +285,7 @@ static void registry_port_owner_find(const struct registry_listen *listen, char 
 #define SEARCH_EVERY_NS (10 * NS_PER_S)
 #define SEARCH_LIMIT_NS (2 * NS_PER_S)
 
-#define LISTENS (sizeof(((struct registry_port *)0)->listens) / sizeof(struct registry_listen))
+#define LISTENS ARRAY_SIZE(((struct registry_port *)0)->listens)
 
 union socket_address {
     struct sockaddr any;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 static void drop_old(struct registry_restart_history *history, int64_t window_ns,
                      struct monotime now)
 {
@@ -24,7 +26,7 @@ static int64_t back_off_ns(const struct registry_restart *params, size_t former)
     for (size_t times = 1; times < former && wait_ns < params->max_ns; times++)
         if (__builtin_mul_overflow(wait_ns, 2, &wait_ns))
             return params->max_ns;
-    return wait_ns < params->max_ns ? wait_ns : params->max_ns;
+    return MIN(wait_ns, params->max_ns);
 }
 
 int64_t registry_restart_wait_ns(struct registry_restart_history *history,

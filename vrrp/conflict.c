@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/conflict.h"
 
+#include "base/macro.h"
+
 /* An address has settled after `guard`, or after this span if it is longer. */
 #define SETTLED_NS NS_PER_S
 
 static int64_t settled_ns(const struct vrrp_conflict_standing *standing)
 {
-    return standing->guard_ns > SETTLED_NS ? standing->guard_ns : SETTLED_NS;
+    return MAX(standing->guard_ns, SETTLED_NS);
 }
 
 static bool was_settled(const struct vrrp_conflict_standing *standing, struct monotime at)

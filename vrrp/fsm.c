@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/fsm.h"
 
+#include "base/macro.h"
 #include "vrrp/params.h"
 #include "vrrp/timers.h"
 
@@ -23,16 +24,6 @@
 #define SETTLE_MIN_NS         (10 * NS_PER_MS) /* the kernel of another node may take so long */
 #define SETTLE_MAX_NS         (100 * NS_PER_MS)
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* Once in `every_ns` on average, and so many in a row. */
 static bool may_send(struct monotime *next, int64_t every_ns, int in_a_row, struct monotime now)
 {
@@ -52,7 +43,7 @@ static bool may_announce(struct vrrp_answers *answers, int64_t every_ns, int64_t
     const int64_t age_ns = monotime_since(answers->since, now);
 
     if (age_ns >= DEAF_NS)
-        every_ns = pause_ns < every_ns ? NS_PER_S : least(age_ns, ANNOUNCE_EVERY_MAX_NS);
+        every_ns = pause_ns < every_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_EVERY_MAX_NS);
     if (answers->announced.ns != 0 &&
         !monotime_reached(monotime_add(answers->announced, every_ns), now))
         return false;
@@ -71,14 +62,14 @@ static struct monotime settle_at(const struct vrrp_answers *answers, int64_t int
 
     if (monotime_since(answers->since, now) >= DEAF_NS)
         return monotime_add(now, 2 * interval_ns);
-    return monotime_add(now, least(most(part_ns, SETTLE_MIN_NS), SETTLE_MAX_NS));
+    return monotime_add(now, MIN(MAX(part_ns, SETTLE_MIN_NS), SETTLE_MAX_NS));
 }
 
 /* An advert of another router, or its resignation, while this one is Active. */
 static struct vrrp_answer vrrp_answers_hear(struct vrrp_answers *answers, int64_t interval_ns,
                                             bool is_resignation, struct monotime now)
 {
-    const int64_t every_ns = most(interval_ns / 2, EVERY_MIN_NS);
+    const int64_t every_ns = MAX(interval_ns / 2, EVERY_MIN_NS);
     const int64_t pause_ns = monotime_since(answers->heard, now);
     struct vrrp_answer answer;
 

@@ -3,6 +3,8 @@
 
 #include <stddef.h>
 
+#include "base/macro.h"
+
 /* In quarters of an interval after the last one: when the next one is late, and when three are
  * lost. */
 #define LATE_QUARTERS         5
@@ -93,7 +95,7 @@ struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, str
                                        advert_late(liveness), adverts_end(liveness)};
     struct monotime next = MONOTIME_NEVER;
 
-    for (size_t at = 0; at < sizeof(changes) / sizeof(changes[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(changes); at++)
         if (!monotime_reached(changes[at], now))
             next = monotime_earlier(next, changes[at]);
     return next;

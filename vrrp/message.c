@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#include "base/macro.h"
+
 #define LAYOUT_OF(message, owner, type_, version_, fields_)                                        \
     const struct wire_layout vrrp_message_##message = {                                            \
         .type = type_,                                                                             \
@@ -212,7 +214,7 @@ const char *vrrp_message_state_name(enum vrrp_state state)
         [VRRP_BACKUP] = "backup",
         [VRRP_ACTIVE] = "active",
     };
-    static_assert(sizeof(names) / sizeof(names[0]) == VRRP_STATES, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_STATES, "a name each");
 
     return state < VRRP_STATES ? names[state] : "unknown";
 }
@@ -235,7 +237,7 @@ const char *vrrp_message_reason_name(enum vrrp_reason reason)
         [VRRP_REASON_SHUTDOWN] = "shutdown",
         [VRRP_REASON_HANDED_OVER] = "handed-over",
     };
-    static_assert(sizeof(names) / sizeof(names[0]) == VRRP_REASONS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_REASONS, "a name each");
 
     return reason < VRRP_REASONS ? names[reason] : "unknown";
 }
@@ -265,7 +267,7 @@ const char *vrrp_message_drop_name(enum vrrp_drop drop)
         [VRRP_DROP_INTERVAL_MISMATCH] = "interval-mismatch",
         [VRRP_DROP_ADDRESSES] = "addresses",
     };
-    static_assert(sizeof(names) / sizeof(names[0]) == VRRP_DROP_REASONS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_DROP_REASONS, "a name each");
 
     return drop < VRRP_DROP_REASONS ? names[drop] : "unknown";
 }
@@ -279,7 +281,7 @@ const char *vrrp_message_frame_drop_name(enum vrrp_frame_drop drop)
         [VRRP_FRAME_RECEIVER] = "receiver", [VRRP_FRAME_INCARNATION] = "incarnation",
         [VRRP_FRAME_REPLAY] = "replay",
     };
-    static_assert(sizeof(names) / sizeof(names[0]) == VRRP_FRAME_DROPS, "a name each");
+    static_assert(ARRAY_SIZE(names) == VRRP_FRAME_DROPS, "a name each");
 
     return drop < VRRP_FRAME_DROPS ? names[drop] : "unknown";
 }

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "base/macro.h"
+
 #define FRAME_TYPE    1
 #define FRAME_VERSION 1
 /* 3.5 heartbeats without a frame: three are missing, the last one for half a heartbeat. */
@@ -61,13 +63,13 @@ static int64_t next_of(const struct vrrp_peer_frame *frame)
 
     if (next_ns < NEXT_MIN_NS)
         return NEXT_MIN_NS;
-    return next_ns > NEXT_MAX_NS ? NEXT_MAX_NS : next_ns;
+    return MIN(next_ns, NEXT_MAX_NS);
 }
 
 /* A node that sends more often than at its heartbeat is given up no sooner than others. */
 static int64_t patience_ns(int64_t next_ns, const struct vrrp_peer_self *self)
 {
-    return PATIENCE_HALF_BEATS * (next_ns < self->heartbeat_ns ? self->heartbeat_ns : next_ns) / 2;
+    return PATIENCE_HALF_BEATS * MAX(next_ns, self->heartbeat_ns) / 2;
 }
 
 static void accept_frame(struct vrrp_peer *peer, const struct vrrp_peer_frame *frame,

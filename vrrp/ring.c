@@ -7,6 +7,8 @@
 #include <linux/if_packet.h>
 #include <unistd.h>
 
+#include "base/macro.h"
+
 #define TICK_NS      (100 * NS_PER_MS)
 #define TELL_TICKS   10
 #define LATE_TICKS   5
@@ -134,7 +136,7 @@ static int open_listener(void)
         BPF_STMT(BPF_RET | BPF_K, SEGMENT_READ_BYTES),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
-    const struct sock_fprog filter = {sizeof(program) / sizeof(program[0]), program};
+    const struct sock_fprog filter = {ARRAY_SIZE(program), program};
     const struct sockaddr_ll lo = {
         .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = LOOPBACK};
     const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/macro.h"
 #include "vrrp/kernel_goal.h"
 
 static void note_kernel(struct vrrp_router *router)
@@ -183,7 +184,7 @@ static void note_differences(struct vrrp_router *router, const struct vrrp_adver
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
-    for (size_t at = 0; at < sizeof(differences) / sizeof(differences[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(differences); at++) {
         if (!differences[at].seen)
             continue;
         ++*differences[at].counter;

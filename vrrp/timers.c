@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/timers.h"
 
+#include "base/macro.h"
+
 #define MOMENTS      4 /* in an interval, at each of which a quarter of all adverts leaves */
 #define VERSION_2    2
 #define LEARNT_RATIO 10
@@ -15,7 +17,7 @@ int64_t vrrp_timers_learnt_ns(uint8_t version, int64_t own_ns, int64_t offered_n
         return own_ns;
     if (most_ns > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
         most_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
-    return offered_ns > most_ns ? most_ns : offered_ns;
+    return MIN(offered_ns, most_ns);
 }
 
 struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now)

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 #define BLOCK_BYTES ((size_t)16 * 1024)
 
 struct block {
@@ -38,7 +40,7 @@ void arena_free(struct arena *arena)
 
 static struct block *add_block(struct arena *arena, size_t least_bytes)
 {
-    const size_t size_bytes = least_bytes > BLOCK_BYTES ? least_bytes : BLOCK_BYTES;
+    const size_t size_bytes = MAX(least_bytes, BLOCK_BYTES);
     struct block *block = calloc(1, sizeof(*block) + size_bytes);
 
     if (!block)

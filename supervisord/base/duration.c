@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 /* Largest first; the last one divides every span. */
 static const struct unit {
     const char *name;
@@ -15,7 +17,7 @@ static const struct unit {
     {"ms", INT64_C(1000000)},      {"us", INT64_C(1000)},       {"ns", INT64_C(1)},
 };
 
-#define UNIT_COUNT (sizeof(units) / sizeof(units[0]))
+#define UNIT_COUNT ARRAY_SIZE(units)
 
 static const struct unit *find_unit(const char *name)
 {

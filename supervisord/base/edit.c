@@ -3,18 +3,15 @@
 
 #include <string.h>
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
+#include "base/macro.h"
 
 /*
  * costs[j]: from the first i characters of `from` to the first j of `to`; one row serves every i.
  */
 size_t edit_distance(const char *from, const char *to)
 {
-    const size_t from_bytes = least(strlen(from), EDIT_WORD_BYTES);
-    const size_t to_bytes = least(strlen(to), EDIT_WORD_BYTES);
+    const size_t from_bytes = MIN(strlen(from), EDIT_WORD_BYTES);
+    const size_t to_bytes = MIN(strlen(to), EDIT_WORD_BYTES);
     size_t costs[EDIT_WORD_BYTES + 1];
 
     for (size_t j = 0; j <= to_bytes; j++)
@@ -25,7 +22,7 @@ size_t edit_distance(const char *from, const char *to)
         for (size_t j = 1; j <= to_bytes; j++) {
             const size_t replaced = diagonal + (from[i - 1] != to[j - 1]);
             diagonal = costs[j];
-            costs[j] = least(replaced, 1 + least(costs[j - 1], costs[j]));
+            costs[j] = MIN(replaced, 1 + MIN(costs[j - 1], costs[j]));
         }
     }
     return costs[to_bytes];

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "base/system.h"
 
 static const struct wire_field process_stalled_fields[] = {
@@ -185,7 +186,7 @@ int process_find_program(const char *folder, const char *name, char ret_path[PAT
     if (failed < 0)
         return failed;
     folder = folder[0] == '\0' ? own : folder;
-    for (size_t at = 0; at < sizeof(places) / sizeof(places[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(places); at++) {
         const int length = snprintf(path, sizeof(path), "%s%s/%s", folder, places[at], name);
         if (length > 0 && length < PATH_MAX && access(path, X_OK) == 0) {
             memcpy(ret_path, path, (size_t)length + 1);
@@ -220,7 +221,7 @@ void process_raise_files(void)
 
     if (getrlimit(RLIMIT_NOFILE, &files) < 0)
         return;
-    files.rlim_cur = files.rlim_max < FILES_MAX ? files.rlim_max : FILES_MAX;
+    files.rlim_cur = MIN(files.rlim_max, FILES_MAX);
     (void)setrlimit(RLIMIT_NOFILE, &files); /* with fewer, some say that they cannot have one */
 }
 
@@ -257,7 +258,7 @@ static void watch_end(int fd, pid_t pid, int64_t start_ticks)
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct pollfd reader = {.fd = STDIN_FILENO};
 
-    for (size_t at = 0; at < sizeof(ignored) / sizeof(ignored[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(ignored); at++)
         (void)sigaction(ignored[at], &ignore, NULL); /* systemd sends them to a whole unit */
     keep_only(fd);
     while (!has_ended(pid, start_ticks))

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 void strbuf_init(struct strbuf *buf, char *data, size_t size)
 {
     *buf = (struct strbuf){.data = data, .size = size};
@@ -15,7 +17,7 @@ void strbuf_init(struct strbuf *buf, char *data, size_t size)
 static size_t advance(struct strbuf *buf, size_t length)
 {
     const size_t room = buf->size - 1 - buf->length;
-    const size_t taken = length < room ? length : room;
+    const size_t taken = MIN(length, room);
 
     buf->truncated |= taken < length;
     buf->length += taken;

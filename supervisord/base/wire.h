@@ -19,6 +19,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/macro.h"
+
 #define WIRE_MESSAGE_BYTES 4096
 #define WIRE_HEADER_BYTES  4 /* type, version, 16 bits of body length */
 
@@ -76,8 +78,7 @@ struct wire_layout {
 #define WIRE_ARRAY(owner, name, used, fields)                                                      \
     {                                                                                              \
         WIRE_KIND_ARRAY, offsetof(struct owner, name), sizeof(((struct owner *)0)->name[0]),       \
-            sizeof(((struct owner *)0)->name) / sizeof(((struct owner *)0)->name[0]),              \
-            offsetof(struct owner, used), fields                                                   \
+            ARRAY_SIZE(((struct owner *)0)->name), offsetof(struct owner, used), fields            \
     }
 #define WIRE_END                                                                                   \
     {                                                                                              \

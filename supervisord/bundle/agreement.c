@@ -10,6 +10,8 @@
 
 #include <sodium.h>
 
+#include "base/macro.h"
+
 #define ATTEMPT_NS (10 * NS_PER_S)
 
 void agreement_log(const struct agreement *agreement, enum log_level level, struct monotime now,
@@ -58,7 +60,7 @@ struct blob *agreement_blob(const struct agreement *agreement, const char *diges
 {
     struct blob *const blobs[] = {agreement->current, agreement->acknowledged, agreement->files};
 
-    for (size_t at = 0; at < sizeof(blobs) / sizeof(blobs[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(blobs); at++)
         if (blobs[at] && strcmp(blobs[at]->digest, digest) == 0)
             return blobs[at];
     return NULL;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/loop.h"
+#include "base/macro.h"
 
 /* So many at once, so that a long body lets others have their turn. */
 #define RECORDS_AT_ONCE 64
@@ -112,7 +113,7 @@ static bool refill(struct request_link *link)
         return true;
     }
     const size_t left = output->head.body_bytes - output->body_sent;
-    const size_t now = left < REQUEST_FRAME_RECORD_BYTES ? left : REQUEST_FRAME_RECORD_BYTES;
+    const size_t now = MIN(left, REQUEST_FRAME_RECORD_BYTES);
     if (now > 0)
         put_record(link, output->body + output->body_sent, now);
     output->body_sent += now;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/cluster/request_party.h"
 
+#include "base/macro.h"
+
 size_t request_party_find(const struct request_party *party, const struct address *address)
 {
     size_t at = 0;
@@ -12,5 +14,5 @@ size_t request_party_find(const struct request_party *party, const struct addres
 
 size_t request_party_type(uint8_t type)
 {
-    return type < REQUESTS_TYPES ? type : REQUESTS_TYPES;
+    return MIN(type, REQUESTS_TYPES);
 }

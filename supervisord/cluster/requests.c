@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/macro.h"
 #include "supervisord/cluster/request_asker.h"
 #include "supervisord/cluster/request_server.h"
 
@@ -44,8 +45,7 @@ static void describe(const struct settings *settings, const uint8_t (*keys)[32],
                      struct request_party *party)
 {
     party->port = (uint16_t)settings->cluster.port;
-    party->node_count =
-        settings->node_count < SETTINGS_NODES_MAX ? settings->node_count : SETTINGS_NODES_MAX;
+    party->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
     for (size_t at = 0; at < party->node_count; at++)
         party->nodes[at] = settings->nodes[at].address;
     request_seal_forget(&party->keys, sizeof(party->keys)); /* also of one that is out of use now */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/edit.h"
+#include "base/macro.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/command_table.h"
 
@@ -42,7 +43,7 @@ static const struct command_row *find_whole(const struct line_command *command)
         const size_t count = match(command_table_rows[at].words, command, true);
 
         found = count > most ? &command_table_rows[at] : found;
-        most = count > most ? count : most;
+        most = MAX(count, most);
     }
     return found;
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/macro.h"
 #include "supervisord/commands/command_table.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/core_operator.h"
@@ -212,7 +213,7 @@ static int wait_until_empty(struct command_call *call)
     for (size_t at = 0; at < world->registry_count; at++) {
         const struct settings_registry *registry = &world->registries[at]->settings;
         const int64_t ns = registry->start_timeout_ns + registry->params.drain_ns;
-        longest_ns = ns > longest_ns ? ns : longest_ns;
+        longest_ns = MAX(ns, longest_ns);
     }
     if (world->share_count > 0)
         longest_ns += world->settings->policy.share_drain_ns;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields_errors.h"
 #include "supervisord/console/trouble.h"
 
@@ -236,7 +237,7 @@ const struct command_row command_table_rows[] = {
      "end each answer with a line # rc=N"},
 };
 
-const size_t command_table_count = sizeof(command_table_rows) / sizeof(command_table_rows[0]);
+const size_t command_table_count = ARRAY_SIZE(command_table_rows);
 
-_Static_assert(sizeof(command_table_rows) / sizeof(command_table_rows[0]) < WORLD_COMMANDS_MAX,
+_Static_assert(ARRAY_SIZE(command_table_rows) < WORLD_COMMANDS_MAX,
                "each command has its counters in the world, and one is for none of them");

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/html.h"
 #include "supervisord/console/words.h"
 
@@ -100,7 +101,7 @@ static void measure_object(struct field_walk *walk)
         char text[WORDS_TIME_BYTES];
         const int width = (int)strlen(format_value(column->field, &value, text));
 
-        column->width = width > column->width ? width : column->width;
+        column->width = MAX(width, column->width);
         column->is_number = column->is_number || (value.is_known && is_number(column->field));
     }
 }

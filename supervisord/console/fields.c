@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields.h"
 
+#include "base/macro.h"
+
 const struct field_table *fields_at(size_t at)
 {
     static const struct field_table *const tables[] = {
@@ -14,5 +16,5 @@ const struct field_table *fields_at(size_t at)
         &fields_compat_routers,
     };
 
-    return at < sizeof(tables) / sizeof(tables[0]) ? tables[at] : NULL;
+    return at < ARRAY_SIZE(tables) ? tables[at] : NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields_router.h"
 
 struct count {
@@ -138,7 +139,7 @@ struct show_baseline *fields_errors_baseline(const struct world *world)
         free(list);
         return NULL;
     }
-    for (size_t at = 0; at < sizeof(sources) / sizeof(sources[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(sources); at++) {
         counter.source = &sources[at];
         sources[at].table->each(&walk);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields.h"
 #include "supervisord/settings/router_family.h"
 #include "vrrp/params.h"
@@ -43,7 +44,7 @@ static int64_t takeover_ns(const struct settings *settings, const struct world_r
         const int64_t wait_ns =
             node->witness ? 0 : skew_ns(router, *router_family_priority(&router->settings, node));
 
-        longest_ns = wait_ns > longest_ns ? wait_ns : longest_ns;
+        longest_ns = MAX(wait_ns, longest_ns);
     }
     return vrrp_params_patience_ns(interval_ns(router)) + longest_ns;
 }

@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 static const char *entity(char character)
 {
     switch (character) {
@@ -53,7 +55,7 @@ const char *html_class(const char *word)
         {"lost", "bad"},      {"unreached", "bad"},
     };
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (strcmp(words[i].word, word) == 0)
             return words[i].class;
     }

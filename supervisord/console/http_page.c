@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/console/html.h"
 #include "supervisord/console/metrics.h"
 #include "supervisord/console/show.h"
@@ -147,7 +148,7 @@ static int page_write(const struct world *world, struct monotime now, int64_t wa
     int result = 0;
 
     head(world, now, out);
-    for (size_t i = 0; result == 0 && i < sizeof(parts) / sizeof(parts[0]); i++)
+    for (size_t i = 0; result == 0 && i < ARRAY_SIZE(parts); i++)
         if (parts[i] != SHOW_SHARES || world->share_count > 0)
             result = show_write_html(&show, parts[i], out);
     if (result < 0)
@@ -282,7 +283,7 @@ static const struct route routes[] = {
 
 static const struct route *find_route(const char *path)
 {
-    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(routes); i++) {
         if (strcmp(routes[i].path, path) == 0)
             return &routes[i];
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields.h"
 
 void metrics_read_files(struct metrics_input *input)
@@ -18,7 +19,7 @@ void metrics_read_files(struct metrics_input *input)
         input->open_files++;
     if (folder)
         closedir(folder);
-    input->open_files -= input->open_files > 3 ? 3 : input->open_files; /* ".", "..", the folder */
+    input->open_files -= MIN(input->open_files, 3); /* ".", "..", the folder */
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         input->most_files = limit.rlim_cur;
 }

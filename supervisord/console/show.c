@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/edit.h"
+#include "base/macro.h"
 #include "supervisord/console/field_table.h"
 #include "supervisord/console/fields.h"
 #include "supervisord/console/trouble.h"
@@ -187,7 +188,7 @@ int show_write_status(const struct world *world, struct monotime now, FILE *out)
     const struct show show = {.world = world, .now = now};
     struct err err;
 
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", parts[i].key);
         if (show_write(&show, parts[i].what, true, out, &err) < 0)
             return -ENOMEM;

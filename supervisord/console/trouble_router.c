@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 /* A host with our address is reported for this long after it was last seen. */
 #define RIVAL_NS (90 * NS_PER_S)
 /* And a standstill for this long. */
@@ -180,7 +182,7 @@ static void discards(struct trouble_report *report, const struct world_router *r
 {
     const uint64_t *discarded = router->counters.discarded;
 
-    for (size_t at = 0; at < sizeof(refused) / sizeof(refused[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(refused); at++) {
         const unsigned long long count = discarded[refused[at].drop] + discarded[refused[at].too];
         if (count > 0)
             trouble_report_add(report, TROUBLE_NOTE, refused[at].look,

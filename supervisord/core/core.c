@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/confine.h"
+#include "base/macro.h"
 #include "base/wall_clock.h"
 #include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundles.h"
@@ -344,7 +345,7 @@ static int open_channels(struct core *core, struct err *err)
           .lost = handle_launcher_lost}},
     };
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct channel_client_params params = rows[at].params;
         gid_t group;
         int failed = confine_user(rows[at].user, &params.server_user, &group, err);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/words.h"
 #include "supervisord/core/breakers.h"
@@ -104,7 +105,7 @@ static void take_transition(struct core *core, const struct vrrp_transition *tra
 
 static void take_strays(struct world *world, const struct vrrp_strays *strays)
 {
-    const size_t room = sizeof(world->strays) / sizeof(world->strays[0]);
+    const size_t room = ARRAY_SIZE(world->strays);
     size_t at = 0;
 
     while (at < world->stray_count && strcmp(world->strays[at].interface, strays->interface) != 0)

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "base/macro.h"
+
 #define COLUMNS_MAX 48
 #define LINE_MOST   1024 /* of all columns but the last */
 #define GAP         2    /* blanks between two columns */
@@ -237,7 +239,7 @@ static size_t widest(const struct table *table)
     size_t most = 0;
 
     while (next_line(table, &at, &line))
-        most = line.length > most ? line.length : most;
+        most = MAX(line.length, most);
     return most;
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/process.h"
 #include "supervisord/ctl/answer.h"
@@ -135,7 +136,7 @@ static bool is_for_systemd(int count, char **words)
 {
     static const char *const verbs[] = {"status", "start", "stop", "restart"};
 
-    for (size_t i = 0; count == 1 && i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; count == 1 && i < ARRAY_SIZE(verbs); i++) {
         if (strcmp(words[0], verbs[i]) == 0)
             return true;
     }

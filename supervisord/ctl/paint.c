@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/macro.h"
+
 #define RED    "\033[31m"
 #define GREEN  "\033[32m"
 #define YELLOW "\033[33m"
@@ -30,7 +32,7 @@ static const char *colour_of(const char *word, size_t length)
         {"starting", YELLOW}, {"stopping", YELLOW}, {"initialize", YELLOW},
     };
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(words); i++) {
         if (strlen(words[i].word) == length && memcmp(words[i].word, word, length) == 0)
             return words[i].colour;
     }

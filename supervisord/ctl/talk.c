@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "supervisord/ctl/answer.h"
 #include "supervisord/ctl/client.h"
@@ -217,7 +218,7 @@ int ctl_talk_lines(const struct ctl_talk *talk)
         if (line[strspn(line, " \t")] != '\0') {
             const int code = ctl_talk_words(talk, &line, 1);
 
-            worst = code > worst ? code : worst;
+            worst = MAX(code, worst);
         }
     }
     if (terminal)

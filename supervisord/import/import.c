@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_merge.h"
 #include "supervisord/import/import_model.h"
 #include "supervisord/import/import_notify.h"
@@ -163,7 +164,7 @@ static const struct {
 
 static void write_sections(const struct import_notes *notes, const char *prefix, FILE *out)
 {
-    for (size_t at = 0; at < sizeof(sections) / sizeof(sections[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(sections); at++) {
         if (notes->of_kind[sections[at].kind] == 0)
             continue;
         fprintf(out, "%s%s%s:\n", at > 0 && *prefix ? "#\n" : "", prefix, sections[at].head);

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/macro.h"
+
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
 {
     (void)owner;
@@ -41,7 +43,7 @@ static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PAT
         snprintf(path, IMPORT_HOST_PATH_BYTES, "%s", name);
         return access(name, X_OK) == 0 ? 0 : -ENOENT;
     }
-    for (size_t at = 0; at < sizeof(folders) / sizeof(folders[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(folders); at++) {
         const int length = snprintf(path, IMPORT_HOST_PATH_BYTES, "%s/%s", folders[at], name);
         if (length > 0 && length < IMPORT_HOST_PATH_BYTES && access(path, X_OK) == 0)
             return 0;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_judge.h"
 #include "supervisord/import/import_translate.h"
 #include "supervisord/import/import_word.h"
@@ -34,7 +35,7 @@ static const struct option {
 
 static const struct option *find_option(const char *word)
 {
-    for (size_t at = 0; at < sizeof(options) / sizeof(options[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(options); at++)
         if (strcmp(options[at].name, word) == 0)
             return &options[at];
     return NULL;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_rule.h"
 #include "supervisord/import/import_word.h"
 
@@ -48,10 +49,9 @@ static bool is_state(const char *word)
     static const char *const names[] = {"master", "backup", "fault", "stop"};
     size_t at = 0;
 
-    while (word != NULL && at < sizeof(names) / sizeof(names[0]) &&
-           strcasecmp(word, names[at]) != 0)
+    while (word != NULL && at < ARRAY_SIZE(names) && strcasecmp(word, names[at]) != 0)
         at++;
-    return word != NULL && at < sizeof(names) / sizeof(names[0]);
+    return word != NULL && at < ARRAY_SIZE(names);
 }
 
 void import_notify_take(struct import_source *source, const struct import_node *node, void *target)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/process.h"
 #include "supervisord/import/import_text.h"
@@ -36,7 +37,7 @@ static bool find_socket(unsigned uid)
     char line[LINE_BYTES];
     bool found = false;
 
-    for (size_t at = 0; at < sizeof(tables) / sizeof(tables[0]) && !found; at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(tables) && !found; at++) {
         FILE *const in = fopen(tables[at], "re");
         for (unsigned row = 0; in && row < ROWS_MAX && !found && fgets(line, sizeof(line), in);
              row++)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_rule.h"
 #include "supervisord/import/import_translate.h"
 #include "supervisord/import/import_word.h"
@@ -60,9 +61,9 @@ static bool needs_bash(const char *command)
     static const char *const words[] = {"&>", "|&", "[[", "<<<", "<(", "/dev/tcp/", "/dev/udp/"};
     size_t at = 0;
 
-    while (at < sizeof(words) / sizeof(words[0]) && strstr(command, words[at]) == NULL)
+    while (at < ARRAY_SIZE(words) && strstr(command, words[at]) == NULL)
         at++;
-    return at < sizeof(words) / sizeof(words[0]);
+    return at < ARRAY_SIZE(words);
 }
 
 static void use_shell(struct import_source *source, struct import_probe *probe, const char *command,
@@ -513,7 +514,7 @@ static const struct import_probe *link_probe(struct import_source *source,
     probe->program = "/usr/bin/grep";
     probe->timeout_us = US_PER_S;
     /* A tunnel's state is "unknown" while it is up. */
-    for (size_t at = 0; at < sizeof(states) / sizeof(states[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(states); at++)
         import_command_add(source, probe, states[at], line);
     import_command_add(source, probe,
                        import_model_format(source->arena, "/sys/class/net/%s/operstate", interface),

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_judge.h"
 #include "supervisord/import/import_model.h"
 #include "supervisord/import/import_rule.h"
@@ -317,7 +318,7 @@ static bool is_carried_block(const struct import_node *node)
     static const char *const keywords[] = {"global_defs", "vrrp_instance", "vrrp_sync_group",
                                            "vrrp_script", "vrrp_track_process"};
 
-    for (size_t at = 0; at < sizeof(keywords) / sizeof(keywords[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(keywords); at++)
         if (strcmp(node->words[0], keywords[at]) == 0)
             return true;
     return false;

@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "base/confine.h"
+#include "base/macro.h"
 #include "base/process.h"
 
 struct folder {
@@ -65,7 +66,7 @@ static int make_control_link(struct err *err)
 
 int init_folders_make(struct err *err)
 {
-    for (size_t at = 0; at < sizeof(folders) / sizeof(folders[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(folders); at++) {
         const int fd = init_folders_open(folders[at].path, folders[at].user, folders[at].mode, err);
         if (fd < 0)
             return fd;

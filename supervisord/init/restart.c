@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/init/restart.h"
 
+#include "base/macro.h"
+
 /* The doubling ends here in any case: a greater shift would overflow. */
 #define DOUBLINGS_MAX 16
 
@@ -14,5 +16,5 @@ int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime start
     if (restart->deaths == 1)
         return 0;
     const int64_t wait_ns = INIT_RESTART_FIRST_NS << (restart->deaths - 2);
-    return wait_ns < INIT_RESTART_MAX_NS ? wait_ns : INIT_RESTART_MAX_NS;
+    return MIN(wait_ns, INIT_RESTART_MAX_NS);
 }

@@ -10,11 +10,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/macro.h"
+
 static bool is_managers(const char *variable)
 {
     static const char *const names[] = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_", "INVOCATION_ID="};
 
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
         if (strncmp(variable, names[at], strlen(names[at])) == 0)
             return true;
     return false;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 /*
  * how long a storage peer whose host is heard may take to answer.
  *
@@ -16,11 +18,6 @@
 #define SLOW_FACTOR  8
 #define PATIENCE_MAX 6
 
-static int64_t greater(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 void breaker_patience_note(struct breaker_patience *patience, int64_t answer_ns,
                            struct monotime now)
 {
@@ -31,12 +28,12 @@ void breaker_patience_note(struct breaker_patience *patience, int64_t answer_ns,
         patience->slow_ns = 0;
         patience->window = now;
     }
-    patience->slow_ns = greater(patience->slow_ns, answer_ns);
+    patience->slow_ns = MAX(patience->slow_ns, answer_ns);
 }
 
 int64_t breaker_patience_slow_ns(const struct breaker_patience *patience)
 {
-    return greater(patience->slow_ns, patience->slow_before_ns);
+    return MAX(patience->slow_ns, patience->slow_before_ns);
 }
 
 /* After how long without answer a peer is cut off although its host is heard. */
@@ -47,10 +44,10 @@ static int64_t breaker_patience_ns(const struct breaker_evidence *evidence)
 
     for (size_t at = 0; at < evidence->peer_count; at++)
         if (!evidence->peers[at].is_excluded)
-            slow_ns = greater(slow_ns, evidence->peers[at].slow_ns);
+            slow_ns = MAX(slow_ns, evidence->peers[at].slow_ns);
     if (slow_ns >= least_ns * PATIENCE_MAX / SLOW_FACTOR)
         return least_ns * PATIENCE_MAX;
-    return greater(least_ns, slow_ns * SLOW_FACTOR);
+    return MAX(least_ns, slow_ns * SLOW_FACTOR);
 }
 
 /* The circuit breaker. */
@@ -102,11 +99,11 @@ const char *breaker_reason_name(enum breaker_reason reason)
 unsigned breaker_limit(const struct breaker_params *params)
 {
     if (params->drives_per_node == 0 || params->drives_per_set == 0 || params->read_quorum == 0)
-        return params->max_open < 1 ? params->max_open : 1;
+        return MIN(params->max_open, 1);
     if (params->drives_per_set <= params->read_quorum)
         return 0;
     const unsigned spare = (params->drives_per_set - params->read_quorum) / params->drives_per_node;
-    return spare < params->max_open ? spare : params->max_open;
+    return MIN(spare, params->max_open);
 }
 
 /*
@@ -357,7 +354,7 @@ static int64_t barred_ns(unsigned streak)
 
     for (unsigned count = 1; count < streak && span_ns < BARRED_MAX_NS; count++)
         span_ns *= 2;
-    return span_ns < BARRED_MAX_NS ? span_ns : BARRED_MAX_NS;
+    return MIN(span_ns, BARRED_MAX_NS);
 }
 
 /* The peer is no longer cut off, and a failure that began before this does not open it again. */
@@ -504,8 +501,7 @@ static void judge_peer(struct breaker *breaker, const struct breaker_evidence *e
 struct breaker_verdict breaker_judge(struct breaker *breaker,
                                      const struct breaker_evidence *evidence, struct monotime now)
 {
-    const size_t count =
-        evidence->peer_count < BREAKER_PEERS ? evidence->peer_count : BREAKER_PEERS;
+    const size_t count = MIN(evidence->peer_count, BREAKER_PEERS);
     enum breaker_state before[BREAKER_PEERS];
     struct breaker_verdict verdict;
 

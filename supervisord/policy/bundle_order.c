@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 static bool is_same_digest(const char *a, const char *b)
 {
     const size_t length = strlen(a);
@@ -45,15 +47,10 @@ bool bundle_order_has_majority(const struct bundle_order *order)
     return remembering >= bundle_order_majority(order->count);
 }
 
-static uint64_t greater(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t highest_of(const struct bundle_order_report *report)
 {
-    return greater(greater(report->acknowledged.generation, report->current.generation),
-                   greater(report->known, report->floor));
+    return MAX(MAX(report->acknowledged.generation, report->current.generation),
+               MAX(report->known, report->floor));
 }
 
 /* The highest generation that anybody heard has anything to do with. */
@@ -63,7 +60,7 @@ static uint64_t highest(const struct bundle_order *order)
 
     for (size_t at = 0; at < order->count; at++)
         if (order->reports[at].is_heard)
-            generation = greater(generation, highest_of(&order->reports[at]));
+            generation = MAX(generation, highest_of(&order->reports[at]));
     return generation;
 }
 
@@ -72,7 +69,7 @@ uint64_t bundle_order_known(const struct bundle_order *order)
     uint64_t generation = 0;
 
     for (size_t at = 0; at < order->count; at++)
-        generation = greater(generation, highest_of(&order->reports[at]));
+        generation = MAX(generation, highest_of(&order->reports[at]));
     return generation;
 }
 
@@ -95,8 +92,8 @@ enum bundle_order_answer bundle_order_judge(const struct bundle_order *order,
     if (offered->generation == former->generation)
         return is_same_digest(offered->digest, former->digest) ? BUNDLE_ORDER_AGAIN
                                                                : BUNDLE_ORDER_OTHER;
-    return offered->generation > greater(former->generation, self->floor) ? BUNDLE_ORDER_YES
-                                                                          : BUNDLE_ORDER_OLDER;
+    return offered->generation > MAX(former->generation, self->floor) ? BUNDLE_ORDER_YES
+                                                                      : BUNDLE_ORDER_OLDER;
 }
 
 const char *bundle_order_answer_name(enum bundle_order_answer answer)

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 #define PRIORITIES 256
 
 static const char no_other[] = "no other node is Active";
@@ -322,7 +324,7 @@ static struct monotime next_look_at_empty(const struct handover *handover, struc
     const int64_t steps[] = {HANDOVER_ACCEPT_NS, HANDOVER_PAUSE_NS};
     struct monotime next = patience(handover);
 
-    for (size_t at = 0; at < sizeof(steps) / sizeof(steps[0]) && handover->held.ns != 0; at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(steps) && handover->held.ns != 0; at++) {
         const struct monotime due = monotime_add(handover->held, steps[at]);
 
         if (!monotime_reached(due, now))

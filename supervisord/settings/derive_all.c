@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 #define PRIORITY_FIRST 150
 #define PRIORITY_STEP  10
 
@@ -40,7 +42,7 @@ static void complete_nodes(struct derive *derive)
         const int priority = PRIORITY_FIRST - PRIORITY_STEP * (int)at;
         if (derive_is_set(derive, &node->priority) || node->priority != 0)
             continue;
-        node->priority = priority < VRRP_PRIORITY_MIN ? VRRP_PRIORITY_MIN : priority;
+        node->priority = MAX(priority, VRRP_PRIORITY_MIN);
         derive_note(derive, node, "priority", "the position in the list");
     }
 }

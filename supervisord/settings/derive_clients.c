@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/probe_aim.h"
 #include "supervisord/settings/settings_keys.h"
 
@@ -44,7 +45,7 @@ static void note(struct derive *derive, const struct probe_params *probe,
         derive_note(derive, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
         derive_note(derive, probe, "server_name", ready->name);
-    for (size_t at = 0; at < sizeof(keys) / sizeof(keys[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(keys); at++)
         derive_note(derive, probe, keys[at], "the virtual address");
 }
 

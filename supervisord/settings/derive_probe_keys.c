@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 #define LIVE_INTERVAL_NS    NS_PER_S
 #define LIVE_TIMEOUT_NS     (500 * NS_PER_MS)
 #define READ_TIMEOUT_NS     (2 * NS_PER_S)
@@ -93,7 +95,7 @@ static void check_files(struct derive *derive, const struct probe_params *probe)
     const struct settings_host *host = derive->host;
     struct err err;
 
-    for (size_t at = 0; at < sizeof(paths) / sizeof(paths[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(paths); at++) {
         if (!host->find_file || paths[at][0] == '\0' ||
             host->find_file(host->owner, paths[at], &err) == 0)
             continue;

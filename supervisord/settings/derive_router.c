@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/router_family.h"
 
 #define VERSION_2 2
@@ -96,7 +97,7 @@ static int64_t guard_ns(const struct settings_guard *guard, const struct vrrp_pa
         return 0;
     if (guard->timeout_ns > 0)
         return guard->timeout_ns;
-    return derived_ns > SETTINGS_GUARD_MIN_NS ? derived_ns : SETTINGS_GUARD_MIN_NS;
+    return MAX(derived_ns, SETTINGS_GUARD_MIN_NS);
 }
 
 /* Whether each node has an address of the family at all; if not, that is told of the node. */

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "base/address.h"
+#include "base/macro.h"
 
 /*
  * a row of the tables of keys: its name, its kind, its limits, and the field it fills.
@@ -128,7 +129,7 @@ struct key_form {
     .kind = (which), .many = KEY_MANY_PACKED, KEY_TYPED(owner, field, char *),                     \
     KEY_COUNTED(owner, counter)
 
-#define KEY_CHOICES(names)     .choices = (names), .max = sizeof(names) / sizeof(names[0]) - 1
+#define KEY_CHOICES(names)     .choices = (names), .max = ARRAY_SIZE(names) - 1
 #define KEY_RANGE(least, most) .min = (least), .max = (most)
 #define KEY_COUNT(least, most) .count_min = (least), .count_max = (most)
 #define KEY_REQUIRED           .fallback = NULL

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 struct mistake {
     struct mistake_place place;
     size_t file_rank;   /* files in the order in which they first came up */
@@ -102,8 +104,8 @@ static int compare(const void *left, const void *right)
 
 void mistake_write(struct mistakes *mistakes, FILE *out)
 {
-    const size_t kept = mistakes->count < mistakes->room ? mistakes->count : mistakes->room;
-    const size_t shown = kept < MISTAKE_LINES_MAX ? kept : MISTAKE_LINES_MAX;
+    const size_t kept = MIN(mistakes->count, mistakes->room);
+    const size_t shown = MIN(kept, MISTAKE_LINES_MAX);
 
     if (fflush(mistakes->out) != 0)
         fputs("no memory to say what is wrong\n", out);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/macro.h"
 #include "probes/message.h"
 #include "supervisord/settings/router_family.h"
 #include "supervisord/settings/url.h"
@@ -66,7 +67,7 @@ static const struct {
 
 enum settings_fault settings_check_probe_owner(const struct probe_params *probe, size_t offset)
 {
-    for (size_t at = 0; at < sizeof(owners) / sizeof(owners[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(owners); at++)
         if (owners[at].offset == offset && !(owners[at].types & 1u << probe->type))
             return owners[at].fault;
     return SETTINGS_FAULTS;
@@ -81,7 +82,7 @@ static const void *field_at(const struct probe_params *probe, size_t offset)
 
 static void check_owners(struct settings_check *check, const struct probe_params *probe)
 {
-    for (size_t at = 0; at < sizeof(owners) / sizeof(owners[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(owners); at++)
         if (((const char *)probe)[owners[at].offset] != 0 &&
             !(owners[at].types & 1u << probe->type))
             settings_check_find(check, owners[at].fault, field_at(probe, owners[at].offset), NULL);

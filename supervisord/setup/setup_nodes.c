@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/macro.h"
 
 #define BETWEEN ", "
 
@@ -24,7 +25,7 @@ static int take(const char *word, size_t length, struct setup_answers_node *node
     if (address_parse(text, &address) < 0)
         return err_set(err, EINVAL,
                        "node \"%.*s\" must be an address as in 10.0.0.11, or n1=10.0.0.11",
-                       (int)(length < 80 ? length : 80), word);
+                       (int)MIN(length, 80), word);
     snprintf(node->name, sizeof(node->name), "%.*s", (int)name, word);
     address_format_host(&address, node->address);
     return 0;

@@ -4,6 +4,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 /* A password may be an argument by itself, as in -psecret. */
 #define ARGUMENTS "arguments = "
 
@@ -34,7 +36,7 @@ static bool begins_part(const char *name, size_t left_bytes)
 {
     static const char *const parts[] = {"SECRET", "PASS", "TOKEN", "KEY", "CREDENTIAL", "AUTH"};
 
-    for (size_t at = 0; at < sizeof(parts) / sizeof(parts[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(parts); at++)
         if (strlen(parts[at]) <= left_bytes && strncasecmp(name, parts[at], strlen(parts[at])) == 0)
             return true;
     return false;

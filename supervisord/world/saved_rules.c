@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 #define EVERY_NS   (10 * NS_PER_S)
 #define LIMIT_NS   (30 * NS_PER_S)
 #define LINE_BYTES 256
@@ -41,7 +43,7 @@ bool saved_rules_has_tables(const char *path)
 static int look(void *nothing)
 {
     (void)nothing;
-    for (size_t at = 0; at < sizeof(paths) / sizeof(paths[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(paths); at++)
         if (saved_rules_has_tables(paths[at]))
             return (int)at + 1;
     return 0;
@@ -52,7 +54,7 @@ static void handle_seen(void *argument, int status, struct monotime now)
     struct saved_rules *saved = argument;
 
     (void)now;
-    if (status >= 0 && status <= (int)(sizeof(paths) / sizeof(paths[0])))
+    if (status >= 0 && status <= (int)(ARRAY_SIZE(paths)))
         saved->path = status > 0 ? paths[status - 1] : NULL;
 }
 

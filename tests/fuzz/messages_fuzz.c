@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/process.h"
 #include "registry-launcher/message.h"
 #include "vrrp/kernel/message.h"
@@ -18,7 +19,6 @@
 #define HEAD_BYTES 2
 /* More than the longest member of an array: one more of them is completed, too. */
 #define COMPLETION_BYTES 32
-#define COUNT(of)        (sizeof(of) / sizeof(of[0]))
 
 static const struct wire_layout *const layouts[] = {
     &process_state_layout,
@@ -117,7 +117,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (size < HEAD_BYTES || size > WIRE_MESSAGE_BYTES - COMPLETION_BYTES)
         return 0;
 
-    const struct wire_layout *const layout = layouts[bytes[0] % COUNT(layouts)];
+    const struct wire_layout *const layout = layouts[bytes[0] % ARRAY_SIZE(layouts)];
     const bool headed = bytes[1] & 1;
     const size_t most = bytes[1] & 2 ? COMPLETION_BYTES : 0;
 

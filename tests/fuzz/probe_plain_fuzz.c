@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "probes/echo.h"
 #include "probes/redis_reply.h"
 
@@ -20,8 +21,7 @@ static enum probe_redis_progress take(struct probe_redis_reply *reply, const cha
     enum probe_redis_progress progress = PROBE_REDIS_MORE;
 
     for (size_t from = 0; from < size && progress == PROBE_REDIS_MORE; from += piece)
-        progress =
-            probe_redis_reply_take(reply, answer + from, size - from < piece ? size - from : piece);
+        progress = probe_redis_reply_take(reply, answer + from, MIN(size - from, piece));
     return progress;
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "probes/health.h"
 #include "probes/redis_reply.h"
 #include "probes/reply.h"
@@ -46,7 +47,7 @@ static void receive(struct probe_reply *reply, const uint8_t *bytes, size_t size
         size -= length;
     }
     while (more && size > 0) {
-        const size_t length = size < 100 ? size : 100;
+        const size_t length = MIN(size, 100);
         char *const piece = copy_of(bytes, length);
 
         more = probe_reply_body(reply, piece, length);

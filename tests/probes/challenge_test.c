@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/challenge.h"
 
 #define NONE   PROBE_SCHEME_NONE
@@ -39,7 +40,7 @@ static const struct {
 static void test_rows(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_challenge got;
 
         probe_challenge_decode(rows[at].text, &got);
@@ -84,7 +85,7 @@ static const struct {
 static void test_mistakes(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(mistakes) / sizeof(mistakes[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(mistakes); at++) {
         struct probe_challenge challenge = {.scheme = BEARER};
         const char *got;
 

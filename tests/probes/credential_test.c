@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/credential.h"
 #include "probes/message.h"
 
@@ -64,7 +65,7 @@ static const struct {
 static void test_rows(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_credential got = {.user = ""};
         struct err err;
         int result;

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/echo.h"
 
 static const struct probe_echo echo4 = {false, 0x1234, UINT64_C(0x0102030405060708)};
@@ -52,7 +53,7 @@ static void test_answers(void **unused)
     uint8_t answer[PROBE_ECHO_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         print_message("%s\n", rows[at].rule);
         probe_echo_encode(&echo4, answer);
         answer[0] = 0; /* RFC 792: echo reply */

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/health.h"
 
 #define START INT64_C(1000)
@@ -85,7 +86,7 @@ static bool count(struct probe_state *state, char letter, size_t step)
 static void test_rows(void **unused)
 {
     (void)unused;
-    for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
+    for (size_t row = 0; row < ARRAY_SIZE(rows); row++) {
         struct probe_state state = started_state();
         enum probe_health before = state.health;
 

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const struct {
     struct probe_http_end end;
     enum probe_transfer transfer;
@@ -22,7 +24,7 @@ static const struct {
 static void test_versions(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         assert_int_equal(probe_http_end_transfer(&rows[at].end), rows[at].transfer);
 }
 

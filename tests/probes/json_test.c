@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/json.h"
 
 #define FITS    PROBE_JSON_FITS
@@ -42,7 +43,7 @@ static const struct {
 static void test_find(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(finds) / sizeof(finds[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(finds); at++) {
         struct probe_wanted wanted = {.header = ""};
         char found[PROBE_JSON_TEXT_BYTES];
         enum probe_json got;
@@ -80,7 +81,7 @@ static const struct {
 static void test_harbor(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(harbors) / sizeof(harbors[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(harbors); at++) {
         struct probe_params params = {.type = PROBE_TYPE_HARBOR};
         char sick[PROBE_JSON_TEXT_BYTES];
         enum probe_json got;
@@ -117,7 +118,7 @@ static const struct {
 static void test_token(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(tokens) / sizeof(tokens[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(tokens); at++) {
         char token[PROBE_JSON_TOKEN_BYTES];
         int life_s = 0;
         const bool got = probe_json_token(tokens[at].body, strlen(tokens[at].body), token, &life_s);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/locator.h"
 
 #define PING PROBE_TYPE_PING
@@ -53,7 +54,7 @@ static void test_urls(void **unused)
     char host[PROBE_LOCATOR_HOST_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_params params = {.type = (uint8_t)rows[at].type};
 
         print_message("%s\n", rows[at].url);

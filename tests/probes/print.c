@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/macro.h"
 #include "probes/message.h"
 
 #define PROBES_MAX 32
@@ -84,7 +85,7 @@ static const struct text_key texts[] = {
 
 static int set_text(struct probe_params *params, const char *key, const char *value)
 {
-    for (size_t at = 0; at < sizeof(texts) / sizeof(texts[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(texts); at++)
         if (strcmp(texts[at].name, key) == 0)
             return copy((char *)params + texts[at].offset, texts[at].bytes, value);
     return -1;

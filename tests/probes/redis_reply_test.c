@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/redis_reply.h"
 
 #define MORE    PROBE_REDIS_MORE
@@ -61,7 +62,7 @@ static void check(size_t at, size_t piece)
 static void test_answers(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         print_message("%s\n", rows[at].rule);
         for (size_t piece = 1; piece <= 32; piece++)
             check(at, piece);

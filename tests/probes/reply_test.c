@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/reply.h"
 
 static bool line(struct probe_reply *reply, const char *text)
@@ -71,7 +72,7 @@ static void test_numbers(void **unused)
                 {"X-Minio-Write-Quorum", 0},          {"X-Minio-Write-Quorum : 3", 0}};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_reply reply = {.status = 0};
 
         probe_reply_clear(&reply);
@@ -141,7 +142,7 @@ static void test_error_codes(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_reply reply = {.status = 0};
         char code[PROBE_REPLY_WORD_BYTES] = "untouched";
 
@@ -184,7 +185,7 @@ static void test_s3_codes(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_reply reply = {.status = 0};
         char code[PROBE_REPLY_WORD_BYTES];
 

@@ -10,6 +10,7 @@
 
 #include "probes/schedule.h"
 
+#include "base/macro.h"
 #include "probes/message.h"
 
 #define SEEDS 2000
@@ -39,7 +40,7 @@ static const struct {
 static void test_bounds(void **unused)
 {
     (void)unused;
-    for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
+    for (size_t row = 0; row < ARRAY_SIZE(rows); row++) {
         const struct probe_params params = {.interval_ns = rows[row].interval_ms * NS_PER_MS,
                                             .timeout_ns = rows[row].timeout_ms * NS_PER_MS};
         const struct probe_schedule_last last = {
@@ -54,8 +55,8 @@ static void test_bounds(void **unused)
             const struct monotime next = probe_schedule_next(&params, seed, &last);
             const int64_t span_ns = monotime_since(last.started, next);
 
-            least_ns = span_ns < least_ns ? span_ns : least_ns;
-            most_ns = span_ns > most_ns ? span_ns : most_ns;
+            least_ns = MIN(span_ns, least_ns);
+            most_ns = MAX(span_ns, most_ns);
         }
         if (least_ns < rows[row].least_ms * NS_PER_MS - GRID_NS ||
             most_ns > rows[row].most_ms * NS_PER_MS)
@@ -120,7 +121,7 @@ static void test_longest(void **unused)
     } spans[] = {{1000, 500, 3}, {1000, 2000, 2}, {15000, 12000, 3}, {200, 200, 1}};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(spans) / sizeof(spans[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(spans); at++) {
         const struct probe_params params = {.interval_ns = spans[at].interval_ms * NS_PER_MS,
                                             .timeout_ns = spans[at].timeout_ms * NS_PER_MS};
         const int64_t bound_ns = probe_schedule_longest_ns(&params, spans[at].attempts);

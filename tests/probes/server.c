@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/macro.h"
+
 #define DRIP_NS (5 * NS_PER_MS)
 
 static void end_connection(struct connection *connection)
@@ -102,7 +104,7 @@ static void stream(struct connection *connection, size_t most)
 
         block[at] = whole < first_bytes ? first[whole] : piece[(whole - first_bytes) % piece_bytes];
     }
-    send_text(connection, block, most < sizeof(block) ? most : sizeof(block));
+    send_text(connection, block, MIN(most, sizeof(block)));
 }
 
 static void begin_answer(struct connection *connection)

@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/message.h"
 #include "tests/probes/server.h"
 
@@ -200,7 +201,7 @@ static const struct {
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done"},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static bool is_each_done(struct stage *stage)
 {

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "probes/text.h"
 
@@ -28,7 +29,7 @@ static void test_spans(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_text text;
         char bytes[32];
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "probes/redis_reply.h"
 #include "probes/verdict.h"
@@ -70,7 +71,7 @@ static void test_redis(void **unused)
                                       .redis = &reply};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(answers) / sizeof(answers[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(answers); at++) {
         probe_redis_reply_clear(&reply, answers[at].with_login);
         assert_int_equal(probe_redis_reply_take(&reply, answers[at].wire, strlen(answers[at].wire)),
                          PROBE_REDIS_DONE);
@@ -127,7 +128,7 @@ static const struct {
 static void test_files(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(files) / sizeof(files[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(files); at++) {
         const struct probe_params params = {
             .type = PROBE_TYPE_FILE,
             .timeout_ns = NS_PER_S,
@@ -163,7 +164,7 @@ static void test_room(void **unused)
     const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.room = true};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rooms) / sizeof(rooms[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rooms); at++) {
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
                                           .spent_ns = 2 * NS_PER_MS,
@@ -212,7 +213,7 @@ static const struct {
 static void test_commands(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(commands) / sizeof(commands[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(commands); at++) {
         const struct probe_params params = {.type = PROBE_TYPE_EXEC, .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
@@ -251,7 +252,7 @@ static const struct {
 static void test_breaks(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(breaks) / sizeof(breaks[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(breaks); at++) {
         const struct probe_params params = {.type = (uint8_t)breaks[at].type,
                                             .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/health.h"
 #include "probes/request.h"
 #include "probes/verdict.h"
@@ -38,7 +39,7 @@ static void test_parts(void **unused)
     char digest[PROBE_JSON_DIGEST_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (probe_json_manifest(rows[at].body, strlen(rows[at].body), digest) != rows[at].part)
             fail_msg("%s", rows[at].body);
 }
@@ -63,7 +64,7 @@ static void test_targets(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (probe_target_judge(&params, rows[at].url).kind != rows[at].kind)
             fail_msg("%s", rows[at].url);
 }
@@ -92,7 +93,7 @@ static const struct {
 static void test_ends(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(ends) / sizeof(ends[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(ends); at++) {
         struct probe_web web = {.target = probe_target_judge(&params, ends[at].place)};
         struct probe_reply reply = {.status = ends[at].status};
         const struct probe_facts facts = {.params = &params,
@@ -134,7 +135,7 @@ static void test_one_obstacle_is_not_told(void **unused)
 
     (void)unused;
     probe_health_start(&state, true, now);
-    for (size_t at = 0; at < sizeof(met) / sizeof(met[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(met); at++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
                                               .obstacle = met[at] ? PROBE_OBSTACLE_NAME
                                                                   : PROBE_OBSTACLE_NONE};
@@ -160,7 +161,7 @@ static void test_token_server(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct probe_facts facts = {.params = &params,
                                           .step = PROBE_REQUEST_TOKEN,
                                           .transfer = rows[at].transfer,

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/request.h"
 #include "probes/verdict.h"
 
@@ -195,7 +196,7 @@ static void check_answers(const struct answer *rows, size_t count, enum probe_ty
     }
 }
 
-#define CHECK_ANSWERS(rows, type) check_answers(rows, sizeof(rows) / sizeof((rows)[0]), type)
+#define CHECK_ANSWERS(rows, type) check_answers(rows, ARRAY_SIZE(rows), type)
 
 static void test_answers(void **unused)
 {
@@ -276,7 +277,7 @@ static const struct {
 static void test_broken_transfers(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(broken) / sizeof(broken[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(broken); at++) {
         const struct probe_params params = {.type = (uint8_t)broken[at].type,
                                             .check = (uint8_t)broken[at].which,
                                             .timeout_ns = 500 * NS_PER_MS};

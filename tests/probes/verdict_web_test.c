@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/request.h"
 #include "probes/verdict.h"
 
@@ -658,7 +659,7 @@ static void check(const struct case_of *row, const struct probe_params *params)
 }
 
 #define CHECK(rows, params)                                                                        \
-    for (size_t at = 0; at < sizeof(rows) / sizeof((rows)[0]); at++)                               \
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)                                               \
     check(&(rows)[at], params)
 
 static void test_stores(void **unused)
@@ -730,7 +731,7 @@ static void test_faults_of_a_registry(void **unused)
         .type = PROBE_TYPE_REGISTRY, .url = "http://h:5000", .timeout_ns = NS_PER_S};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(faults) / sizeof(faults[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(faults); at++) {
         struct probe_reply reply;
         struct probe_verdict got;
         const struct probe_facts facts = {.params = &params,

@@ -18,6 +18,7 @@
 
 #include "base/bundle.h"
 #include "base/digest.h"
+#include "base/macro.h"
 
 #define NAME "registry"
 
@@ -48,7 +49,7 @@ static struct sample make(const char *config)
 
     assert_true(
         bundle_add(&bundle, &(struct bundle_item){BUNDLE_CONFIG, "", config, strlen(config)}));
-    for (size_t at = 0; at < sizeof(others) / sizeof(others[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(others); at++)
         assert_true(bundle_add(&bundle, &others[at]));
     const int64_t length = bundle_encode(&bundle, sample.bytes, sizeof(sample.bytes));
     assert_true(length > 0);
@@ -175,7 +176,7 @@ static void what_is_not_that_bundle_is_not_placed(void **slot)
     };
     struct stat found;
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const char *words =
             place(stage, rows[at].sample, rows[at].length_bytes, rows[at].digest, "");
 

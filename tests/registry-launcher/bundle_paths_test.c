@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "registry-launcher/bundle_paths.h"
 
 #define FOLDER "/run/b"
@@ -51,7 +52,7 @@ static void test_text(void **state)
     char resolved[128];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct registry_bundle_paths resolve = {&bundle, FOLDER, rows[at].has_word};
         const size_t want = strlen(rows[at].resolved);
         const int64_t length = registry_bundle_paths_text(

@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define SECOND  NS_PER_S
 #define DRAIN   (30 * SECOND)
 #define NEVER   INT64_C(-1) /* no deadline */
@@ -207,7 +209,7 @@ static void check_row(const struct row *row)
 static void table(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_row(&rows[at]);
 }
 

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 
 #define SET_LIST(params, list, text)                                                               \
@@ -43,7 +44,7 @@ static void names(void **state)
                                       "-a", "a b", "a\n", "a@b",  "\xc3"};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(bad) / sizeof(bad[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(bad); at++)
         assert_false(registry_goal_check_name(bad[at]));
     assert_true(registry_goal_check_name("Registry_1.b-c"));
 }

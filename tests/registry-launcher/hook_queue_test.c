@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define PROGRAMS 2
 
 /*
@@ -57,7 +59,7 @@ static void check_row(size_t at)
 static void plays(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         print_message("%s\n", rows[at].rule);
         check_row(at);
     }

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 struct row {
     const char *text;
     const char *host; /* NULL: there is no port in it */
@@ -33,7 +35,7 @@ static const struct row rows[] = {
 static void parses(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct registry_listen listen = {"untouched", 7};
         const bool parsed = registry_listen_parse(row->text, &listen);

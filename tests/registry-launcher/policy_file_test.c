@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const struct registry_policy_asked registry = {"registry", NULL};
 
 #define LONG_32 "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn"
@@ -49,7 +51,7 @@ static const struct row rows[] = {
 static void finds(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct registry_policy policy = {"untouched", ""};
         size_t line = 99;
@@ -114,7 +116,7 @@ static void allows_programs(void **state)
                                "@exec c /bin/three\n@exec d /bin/twice\n@exec e /bin/twice\n";
 
     (void)state;
-    for (size_t at = 0; at < sizeof(allowed) / sizeof(allowed[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(allowed); at++) {
         const struct registry_policy_asked asked = {allowed[at].kind, allowed[at].program};
         struct registry_policy policy;
         size_t line;

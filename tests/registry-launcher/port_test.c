@@ -17,6 +17,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static void allow_reuse(int fd)
 {
     assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
@@ -64,12 +66,12 @@ static void expect_noticed(void)
     const int reserved = reserve_port(&listen.port);
     const int fd = open_listener(listen.port);
 
-    for (size_t at = 0; at < sizeof(hosts) / sizeof(hosts[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
         assert_true(registry_port_is_bound(&listen));
     }
     close(fd);
-    for (size_t at = 0; at < sizeof(hosts) / sizeof(hosts[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
         assert_false(registry_port_is_bound(&listen));
     }
@@ -95,7 +97,7 @@ static void disable_ipv6(void)
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAFNOSUPPORT),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };
-    const struct sock_fprog filter = {sizeof(steps) / sizeof(steps[0]), steps};
+    const struct sock_fprog filter = {ARRAY_SIZE(steps), steps};
 
     assert_int_equal(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), 0);
     assert_int_equal(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter), 0);

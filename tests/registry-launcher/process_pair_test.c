@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static void the_next_one_has_a_cgroup_of_its_own(void **unused)
 {
     static const struct {
@@ -24,7 +26,7 @@ static void the_next_one_has_a_cgroup_of_its_own(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         for (int current = 0; current < 2; current++) {
             struct registry_process_pair pair;
 

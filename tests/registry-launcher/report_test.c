@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 struct row {
     struct registry_backend_end end;
     const char *files_error;
@@ -59,7 +61,7 @@ static const struct row rows[] = {
 static void sentences(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char text[REGISTRY_REPORT_BYTES];
         struct registry_fsm fsm;
 

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define SECOND NS_PER_S
 #define NEVER  INT64_C(-1)
 #define END    INT64_C(-2)
@@ -43,7 +45,7 @@ static const struct row rows[] = {
 static void waits(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct registry_restart_history history = {.count = 0};
         struct monotime now = {1000 * SECOND};
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/macro.h"
 #include "supervisord/settings/registry_yaml.h"
 
 static const struct {
@@ -48,7 +49,7 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
     static const char *const names[][2] = {{"eth0", "eth0"}, {"eth1", "eth1"}, {"enp7s0", "eth1"}};
 
     (void)owner;
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++) {
         if (strcmp(name, names[at][0]) != 0)
             continue;
         memset(ret_name, 0, IFNAMSIZ);
@@ -139,7 +140,7 @@ static int look_at(void *owner, const char *user, const char *path, int64_t *ret
     (void)owner;
     (void)user;
     *ret_left_s = INT64_MAX;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         if (strncmp(path, rows[at].folder, strlen(rows[at].folder)) != 0)
             continue;
         *ret_left_s = rows[at].left_s;

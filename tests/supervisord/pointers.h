@@ -7,9 +7,11 @@
 
 #include <stddef.h>
 
+#include "base/macro.h"
+
 /* `pointers[n]` becomes the address of `objects[n]`; both are arrays of one length. */
 #define POINT_AT(pointers, objects)                                                                \
-    for (size_t point = 0; point < sizeof(pointers) / sizeof(*(pointers)); point++)                \
+    for (size_t point = 0; point < ARRAY_SIZE(pointers); point++)                                  \
     (pointers)[point] = &(objects)[point]
 
 #endif

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define MS        NS_PER_MS
 #define INTERVAL  (100 * MS)
 #define NEVER     (-1)
@@ -63,7 +65,7 @@ static void claims_count_as_ruled(void **state)
     static const struct vrrp_neighbour claim = {.address = {AF_INET, 32, {10, 0, 0, 100}}};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_conflict_standing standing = {true, true, {NS_PER_S}, rows[at].guard_ns};
         struct vrrp_conflict conflict = {0};
         size_t claimed = 0;

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/filter.h"
 
 #define PACKET_BYTES 128
@@ -69,7 +70,7 @@ static const struct row {
     {"IPv6, which comes without its header", AF_INET6, 0},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static void test_ours_always_pass(void **state)
 {

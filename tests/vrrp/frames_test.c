@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "tests/vrrp/packets.h"
 
 #define FRAMES          "../golden/vrrp_frames.txt"
@@ -34,7 +35,7 @@ static const struct {
     {"v3-ipv6-owner", 3, AF_INET6, 1, 255, NS_PER_CS, VRRP_CHECKSUM_RFC5798, ""},
 };
 
-#define SENT (sizeof(sent) / sizeof(sent[0]))
+#define SENT ARRAY_SIZE(sent)
 
 static struct vrrp_params params_of(size_t at)
 {

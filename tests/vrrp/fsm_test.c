@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/fsm.h"
 
 #define SECOND NS_PER_S
@@ -344,7 +345,7 @@ static void check_row(const struct row *row)
 static void test_rows(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_row(&rows[at]);
 }
 
@@ -412,7 +413,7 @@ static void test_timers(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(timers) / sizeof(timers[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(timers); at++) {
         struct vrrp_conditions conditions = usual;
         struct vrrp_fsm fsm;
 
@@ -713,7 +714,7 @@ static void test_replaced(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(cases) / sizeof(cases[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
         struct vrrp_fsm fsm = fsm_in(VRRP_ACTIVE, cases[at].preempts ? USUAL : STICKY);
         const struct vrrp_event event = {.kind = VRRP_EVENT_REPLACED,
                                          .followed = after(cases[at].followed_ns)};

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/process.h"
 #include "vrrp/goals.h"
 #include "vrrp/group.h"
@@ -425,7 +426,7 @@ static void test_released(void **state)
 
     test_nothing_before_goals(state);
     struct vrrp_router *router = fixture->routers.first;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_status status = {
             .interface = "none0",
             .vrid = 1,

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/group.h"
 #include "vrrp/peers.h"
 
@@ -610,7 +611,7 @@ static void test_kernel_refuses_again(void **state)
     fixture->goals[0].params.preempt = fixture->goals[1].params.preempt = true;
     become_active(fixture);
     put_status(fixture, false);
-    for (size_t at = 0; at < sizeof(pauses) / sizeof(pauses[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(pauses); at++)
         check_pause(fixture, 100, pauses[at]);
     check_pause(fixture, 0, 60); /* nobody has them: nothing is lost */
     check_pause(fixture, 1, 60); /* nor where the other one is not well */
@@ -736,7 +737,7 @@ static const struct {
 static void test_resignation_rows(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(resignations) / sizeof(resignations[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(resignations); at++) {
         struct vrrp_peer_frame before = {.router_count = 2};
         struct vrrp_peer_frame frame = {.router_count = 2};
         memcpy(before.routers, resignations[at].before, sizeof(resignations[at].before));

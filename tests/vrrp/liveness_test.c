@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/liveness.h"
 
 #define MS     NS_PER_MS
@@ -59,7 +60,7 @@ static struct monotime at(int ms)
 static void test_each_rule(void **unused)
 {
     (void)unused;
-    for (size_t index = 0; index < sizeof(rows) / sizeof(rows[0]); index++) {
+    for (size_t index = 0; index < ARRAY_SIZE(rows); index++) {
         const struct row *row = &rows[index];
         struct vrrp_liveness liveness = {0};
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/message.h"
 
 static const struct wire_layout *const layouts[] = {
@@ -151,7 +152,7 @@ static void test_cluster_and_peer(void **state)
 static void test_types_differ(void **state)
 {
     (void)state;
-    for (size_t a = 0; a < sizeof(layouts) / sizeof(layouts[0]); a++)
+    for (size_t a = 0; a < ARRAY_SIZE(layouts); a++)
         for (size_t b = 0; b < a; b++)
             assert_int_not_equal(layouts[a]->type, layouts[b]->type);
 }
@@ -181,7 +182,7 @@ static void test_versions(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct wire_layout *layout = rows[at].layout;
         uint8_t bytes[WIRE_MESSAGE_BYTES];
         void *zeros = calloc(1, layout->struct_bytes);

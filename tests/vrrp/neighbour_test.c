@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define PACKET_BYTES 64
 /* A place that no row changes. */
 #define SAME -1
@@ -59,7 +61,7 @@ static const struct row na_rows[] = {
 static void arp_is_judged(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(arp_rows) / sizeof(arp_rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(arp_rows); at++) {
         uint8_t packet[PACKET_BYTES] = {0};
         struct vrrp_neighbour claim = {0};
         char text[ADDRESS_TEXT_BYTES];
@@ -93,7 +95,7 @@ static void na_is_judged(void **state)
     static const uint8_t source[ADDRESS_IPV6_BYTES] = {0xfe, 0x80, [15] = 9};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(na_rows) / sizeof(na_rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(na_rows); at++) {
         uint8_t packet[PACKET_BYTES] = {0};
         struct vrrp_neighbour claim = {0};
         char text[ADDRESS_TEXT_BYTES];

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/orphan.h"
 
 #define FIN (SEGMENT_FIN | SEGMENT_ACK)
@@ -43,7 +44,7 @@ static void test_steps(void **state)
                               .sequence = 90};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(steps) / sizeof(steps[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(steps); at++) {
         struct segment answer = {.flags = 0};
 
         segment.from_port = steps[at].port;

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "tests/vrrp/packets.h"
 
 /* As the dispatcher does it, with one virtual router. */
@@ -94,7 +95,7 @@ static const struct {
 static void test_vectors(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(vectors) / sizeof(vectors[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(vectors); at++) {
         struct vrrp_params params = packets_params();
         struct vrrp_advert packet;
         uint8_t bytes[PACKETS_BYTES];
@@ -156,7 +157,7 @@ static void test_differences_are_told(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_advert packet;
 
         assert_int_equal(judge_row(&rows[at].row, &packet), VRRP_ACCEPTED);
@@ -216,7 +217,7 @@ static void test_unicast(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_params params = packets_params();
         struct vrrp_advert packet;
         uint8_t bytes[PACKETS_BYTES];

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "tests/vrrp/packets.h"
 
 #define MESSAGE_BYTES 256
@@ -143,7 +144,7 @@ static const struct row rows[] = {
      VRRP_DROP_FOREIGN_SOURCE},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static struct address address_of(const char *text)
 {
@@ -394,7 +395,7 @@ static struct vrrp_params params_of_vector(size_t at)
 static void test_vectors(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(vectors) / sizeof(vectors[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(vectors); at++) {
         struct vrrp_params params = params_of_vector(at);
         const struct vrrp_advert advert = {
             .priority = vectors[at].priority,

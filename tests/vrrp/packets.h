@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "vrrp/packet.h"
 
 #define PACKETS_BYTES   512
@@ -109,7 +110,7 @@ static const struct packets_row packets_rows[] = {
     {"from a group", PACKETS_GOOD, "12:e0", 0, true, VRRP_DROP_SOURCE},
 };
 
-#define PACKETS_ROWS (sizeof(packets_rows) / sizeof(packets_rows[0]))
+#define PACKETS_ROWS ARRAY_SIZE(packets_rows)
 
 /* Reasons of version 2 and of IPv6, which have no row here: packet_versions_test. */
 static inline bool packets_has_no_row(enum vrrp_drop drop)

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/peer_frame.h"
 
 #define BEAT   (200 * NS_PER_MS)
@@ -234,7 +235,7 @@ static void test_rows(void **state)
     const struct vrrp_peer_self self = {1, 4711, BEAT, BEAT};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
         bool reply;
         const enum vrrp_frame_drop drop =
@@ -321,7 +322,7 @@ static void test_versions(void **state)
     const struct vrrp_peer_self self = {1, 4711, BEAT, BEAT};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(versions) / sizeof(versions[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(versions); at++) {
         struct wire_layout layout = vrrp_peer_frame_layout;
         struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
         struct vrrp_peer_frame frame;

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/standstill.h"
 
 #define US 7 /* our incarnation */
@@ -47,7 +48,7 @@ static void test_round_trips(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_standstill peer = peer_with_reading();
         const struct vrrp_standstill_times times =
             vrrp_standstill_tell(&peer, rows[at].to, theirs(0), theirs(rows[at].their_ms));
@@ -84,7 +85,7 @@ static void test_nothing_said(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         assert_int_equal(vrrp_standstill_lost_ns(&rows[at], ours(0)), 0);
 }
 

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/timers.h"
 
 #define US    NS_PER_US
@@ -45,7 +46,7 @@ static struct monotime at(int ms)
 static void test_each_rule(void **unused)
 {
     (void)unused;
-    for (size_t index = 0; index < sizeof(rows) / sizeof(rows[0]); index++) {
+    for (size_t index = 0; index < ARRAY_SIZE(rows); index++) {
         const struct row *row = &rows[index];
         const struct vrrp_timers_adverts adverts = {row->every * MS, at(row->advert)};
         const struct monotime next = vrrp_timers_next_frame(BEAT * MS, &adverts, at(0));

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/timers.h"
 
 #define ROUTERS 255
@@ -18,7 +19,7 @@ static const int64_t intervals_ns[] = {
     VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS,
 };
 
-#define INTERVALS (sizeof(intervals_ns) / sizeof(intervals_ns[0]))
+#define INTERVALS ARRAY_SIZE(intervals_ns)
 
 /* Moments that have nothing to do with each other. */
 static struct monotime moment(int64_t number)

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/view.h"
 
 static const struct vrrp_params params = {
@@ -35,7 +36,7 @@ static const struct row {
 static void test_rows(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         const struct kernel_link link = {.interface = "eth0", .index = 2, .up = row->link_up};
         const struct kernel_status status = {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 #include "vrrp/kernel/breaker_rules.h"
 #include "vrrp/kernel/challenge.h"
 #include "vrrp/kernel/netlink.h"
@@ -193,7 +194,7 @@ static bool put_elements(struct kernel_breaker *breaker, struct monotime now)
         .family = NFPROTO_INET,
         .table = KERNEL_BREAKER_RULES_TABLE,
         .sets = kernel_breaker_rules_sets,
-        .set_count = sizeof(kernel_breaker_rules_sets) / sizeof(kernel_breaker_rules_sets[0]),
+        .set_count = ARRAY_SIZE(kernel_breaker_rules_sets),
         .elements = elements,
         .element_count = kernel_breaker_rules_cut(&breaker->goal, breaker->until, now, elements),
     };

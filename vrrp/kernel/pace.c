@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/pace.h"
 
+#include "base/macro.h"
+
 /* When the bucket has a token: one frame after it was last empty. */
 static struct monotime bucket_ready(const struct kernel_pace_bucket *bucket, int64_t frame_ns)
 {
@@ -52,7 +54,7 @@ static struct monotime following(const struct kernel_pace *pace, struct monotime
     const uint32_t burst = pace->sent / pace->repeat;
     const struct monotime spaced = monotime_add(now, KERNEL_PACE_SPACING_NS);
 
-    if (burst >= sizeof(bursts_ns) / sizeof(bursts_ns[0]))
+    if (burst >= ARRAY_SIZE(bursts_ns))
         return pace->refresh_ns > 0 ? monotime_add(now, pace->refresh_ns) : MONOTIME_NEVER;
     if (pace->sent % pace->repeat != 0)
         return spaced;

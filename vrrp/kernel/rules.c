@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "vrrp/kernel/text.h"
 
 /* The timers of Debian's kernel tick every 4 ms, and end late; the guard must not. */
@@ -51,7 +52,7 @@ int64_t kernel_rules_timeout_ms(const struct kernel_goal *goal)
 {
     const int64_t rounded = goal->guard_ns / NS_PER_MS / TICK_MS * TICK_MS;
 
-    return rounded > TICK_MS ? rounded : TICK_MS;
+    return MAX(rounded, TICK_MS);
 }
 
 /* The chains of a virtual router are named "4_51_2", by family, VRID and interface. */

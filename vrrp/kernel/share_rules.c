@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "base/macro.h"
 #include "vrrp/kernel/text.h"
 
 /*
@@ -48,7 +49,7 @@ static const char *find_word(const char *name, uint8_t family)
          "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
     };
 
-    for (size_t at = 0; at < sizeof(words) / sizeof(words[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(words); at++)
         if (strcmp(words[at].name, name) == 0)
             return family == AF_INET6 && words[at].ipv6 ? words[at].ipv6 : words[at].ipv4;
     abort(); /* a mistake in our own rules */
@@ -637,7 +638,7 @@ char *kernel_share_rules_table(const struct kernel_share_rules *rules)
     }
     write_head(&writer);
     write_each(&writer, write_port);
-    for (size_t at = 0; at < sizeof(hooks) / sizeof(hooks[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(hooks); at++) {
         put(&writer, "chain %s {\n type %s priority %d\n%s", hooks[at].name, hooks[at].kind,
             hooks[at].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN), hooks[at].head);
         write_each(&writer, hooks[at].write);

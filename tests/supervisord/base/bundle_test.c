@@ -12,6 +12,7 @@
 
 #include "base/bundle.h"
 #include "base/digest.h"
+#include "base/macro.h"
 
 #define ITEM(kind, name, data)                                                                     \
     {                                                                                              \
@@ -31,7 +32,7 @@ static const struct bundle_item items[] = {
     ITEM(BUNDLE_ENVIRONMENT, "REGISTRY_HTTP_SECRET", ""),
 };
 
-#define COUNT (sizeof(items) / sizeof(items[0]))
+#define COUNT ARRAY_SIZE(items)
 
 static struct bundle sample(void)
 {
@@ -120,7 +121,7 @@ static void test_not_canonical(void **state)
     uint8_t bytes[1024];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct bundle bundle = sample();
 
         bundle.items[rows[at].at] = rows[at].item;

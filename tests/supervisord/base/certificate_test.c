@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define BEGIN "-----BEGIN CERTIFICATE-----\n"
 #define END   "-----END CERTIFICATE-----\n"
 
@@ -52,7 +54,7 @@ static void test_ends(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const int64_t end_s = certificate_end(rows[at].text, strlen(rows[at].text));
         if (end_s != rows[at].end_s)
             fail_msg("%s: %lld", rows[at].rule, (long long)end_s);
@@ -114,7 +116,7 @@ static void test_hosts(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (certificate_lacks(rows[at].text, strlen(rows[at].text), &rows[at].host) !=
             rows[at].lacks)
             fail_msg("row %zu", at);

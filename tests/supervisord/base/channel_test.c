@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "base/channel.h"
+#include "base/macro.h"
 
 #define PATH_BYTES 64
 #define GIVE_UP_NS (20 * NS_PER_S)
@@ -374,7 +375,7 @@ static void bad_clients_are_cut(void **slot)
     open_server(stage);
     open_client(stage, getuid());
     run_until(stage, is_ready);
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const int fd = raw_connect(stage);
         stage->closes = 0;
         assert_int_equal(send(fd, rows[at].bytes, rows[at].length_bytes, 0), rows[at].length_bytes);

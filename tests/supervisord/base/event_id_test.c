@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/event_id.h"
+#include "base/macro.h"
 
 struct row {
     const char *sentence;
@@ -26,7 +27,7 @@ static void rows_hold(void **state)
     char text[EVENT_ID_BYTES];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         assert_string_equal(event_id_format(rows[at].sentence, text), rows[at].id);
 }
 

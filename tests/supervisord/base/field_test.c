@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/field.h"
+#include "base/macro.h"
 
 struct row {
     const char *rule;
@@ -41,7 +42,7 @@ static const struct row rows[] = {
 static void rows_hold(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const char *pairs = rows[at].pairs;
         char fields[4 * FIELD_BYTES] = "";
         char field[FIELD_BYTES];

@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 
 /* stderr is one end of a pipe or socket during a test. */
 struct stage {
@@ -219,7 +220,7 @@ static const struct quote_row quote_rows[] = {
 static void quote_rows_hold(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(quote_rows) / sizeof(quote_rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(quote_rows); at++) {
         const struct quote_row *row = &quote_rows[at];
         char quoted[32];
 

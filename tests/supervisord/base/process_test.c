@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/process.h"
 
 static void the_counters_are_ours(void **state)
@@ -66,7 +67,7 @@ static void files_are_raised(void **state)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
     process_raise_files();
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
-    assert_int_equal(files.rlim_cur, files.rlim_max < 65536 ? files.rlim_max : 65536);
+    assert_int_equal(files.rlim_cur, MIN(files.rlim_max, 65536));
 }
 
 static void it_travels(void **state)

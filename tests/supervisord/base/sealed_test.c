@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define ALL_SEALS   (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 #define NOEXEC_SEAL 0x0008U /* MFD_NOEXEC_SEAL, Linux 6.3 */
 
@@ -59,7 +61,7 @@ static void each_seal_is_needed(void **state)
     static const int seals[] = {F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_GROW, F_SEAL_WRITE};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(seals) / sizeof(seals[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(seals); at++) {
         const int fd = make(0, ALL_SEALS & ~seals[at]);
 
         assert_false(sealed_is(fd, 4));

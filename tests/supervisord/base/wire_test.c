@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/address.h"
+#include "base/macro.h"
 #include "base/wire.h"
 
 struct sample {
@@ -121,7 +122,7 @@ static void wrong_values_are_refused(void **unused)
     struct sample back;
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         uint8_t bytes[WIRE_MESSAGE_BYTES];
         const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
         if (bytes[rows[at].at] == rows[at].byte)

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/bundle/bundle_diff.h"
 
 static struct bundle make(const char *config, const char *users)
@@ -63,7 +64,7 @@ static void no_secret_is_shown(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(lines) / sizeof(lines[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(lines); at++) {
         const struct bundle current = make("", ""), here = make(lines[at][0], "");
         char want[256];
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/bundle/bundle_return.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -65,7 +66,7 @@ static void test_bucket_counts(void **state)
     struct probe_state *ready = &fixture.probes.states[3];
 
     (void)state;
-    for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(rows[0]); row++) {
+    for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
         world_fixture_init_well(&fixture);
         ready->shallow = row->ready == SHALLOW;
         ready->params.type = row->ready == CACHE      ? PROBE_TYPE_HTTP

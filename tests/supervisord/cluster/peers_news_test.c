@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/cluster/peers_news.h"
 
 #define FRAME_BYTES 1024 /* VRRP_PEER_BLOB_BYTES */
@@ -93,7 +94,7 @@ static void all_that_decides_has_room(void **unused)
     } rows[] = {{1, PEERS_NEWS_PROBES}, {31, 6}};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct peers_news news = full(rows[at].nodes);
         struct peers_news back;
         uint8_t bytes[FRAME_BYTES];
@@ -122,7 +123,7 @@ static size_t as_of_another_version(const uint8_t *bytes, size_t length, int gro
         ret[used++] = (uint8_t)other;
         ret[used++] = (uint8_t)(other >> 8);
         memset(ret + used, 0, other);
-        memcpy(ret + used, bytes + at + 3, other < size ? other : size);
+        memcpy(ret + used, bytes + at + 3, MIN(other, size));
         used += other;
         at += 3 + size;
     }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/loop.h"
+#include "base/macro.h"
 #include "supervisord/cluster/request_link.h"
 
 #define BODY_MOST (1024 * 1024)
@@ -154,7 +155,7 @@ static void questions_and_answers_of_any_length(void **unused)
     static const size_t lengths[] = {0, 1, 100, 16383, 16384, 16385, 40000, 65536, 1000 * 1000};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(lengths) / sizeof(lengths[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(lengths); at++)
         exchange(&first, &first, lengths[at]);
 }
 
@@ -165,7 +166,7 @@ static void keys_are_changed_node_by_node(void **unused)
                                                             &second};
 
     (void)unused;
-    for (size_t at = 0; at + 1 < sizeof(steps) / sizeof(steps[0]); at++) {
+    for (size_t at = 0; at + 1 < ARRAY_SIZE(steps); at++) {
         exchange(steps[at], steps[at + 1], 100);
         exchange(steps[at + 1], steps[at], 100);
         exchange(steps[at + 1], steps[at + 1], 100);
@@ -192,7 +193,7 @@ static void what_is_sealed_for_others_does_not_open(void **unused)
     (void)unused;
     third.asked.bytes[3] = 3;
     foreign.asker.bytes[3] = 3;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct pair *pair = pair_new(&first, rows[at].asked, rows[at].ends);
 
         send_body(&pair->asker, &ask, NULL, 0);
@@ -319,7 +320,7 @@ static void records_are_bounded(void **unused)
                                      UINT32_MAX};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(lengths) / sizeof(lengths[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(lengths); at++) {
         struct pair *pair = pair_new(&first, &first, &route);
         uint8_t length[REQUEST_FRAME_LENGTH_BYTES];
 
@@ -378,7 +379,7 @@ static void greetings(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         uint8_t bytes[REQUEST_FRAME_HELLO_BYTES] = {0};
         struct request_frame_hello hello = {0};
 
@@ -417,7 +418,7 @@ static void put_other_head(uint8_t *bytes, size_t length_bytes)
 
     request_frame_put_head(&ask, ours);
     memset(bytes, 0xff, length_bytes);
-    memcpy(bytes, ours, length_bytes < sizeof(ours) ? length_bytes : sizeof(ours));
+    memcpy(bytes, ours, MIN(length_bytes, sizeof(ours)));
     bytes[2] = (uint8_t)(length_bytes - 4);
     bytes[3] = (uint8_t)((length_bytes - 4) >> 8);
 }

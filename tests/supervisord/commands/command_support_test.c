@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/world/redact.h"
 #include "supervisord/world/world_event.h"
@@ -124,7 +125,7 @@ static void what_is_hidden_and_what_is_not(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char *got = NULL;
         size_t bytes = 0;
         FILE *out = open_memstream(&got, &bytes);

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/commands/command_table.h"
 #include "supervisord/console/fields_errors.h"
@@ -526,7 +527,7 @@ static void test_maint_without_minio(void **state)
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         assert_int_equal(set_up(state), 0);
         core_fixture_agree();
         expect("maint", COMMAND_WAITS, "");
@@ -703,7 +704,7 @@ static const char *in_manual(const char *arguments)
         {"NAME GENERATION", " Ar NAME GENERATION"},
     };
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         if (strcmp(rows[i].arguments, arguments) == 0)
             return rows[i].manual;
     }

@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/session.h"
 #include "supervisord/core/core_operator.h"
@@ -496,7 +497,7 @@ static void test_who(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         assert_int_equal(control_socket_judge(rows[i].uid, rows[i].groups, 3, rows[i].wanted),
                          rows[i].level);
 }

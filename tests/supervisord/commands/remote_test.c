@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/remote.h"
 #include "supervisord/world/world_event.h"
@@ -232,7 +233,7 @@ static void not_everything_is_done_for_others(void **unused)
     char longest[LINE_BYTES + 10];
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(lines) / sizeof(lines[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(lines); at++)
         expect_refusal(stage, lines[at], "that is not done for other nodes\n");
     memset(longest, 'x', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/console/html.h"
 #include "supervisord/console/http_page.h"
 #include "tests/supervisord/world_fixture.h"
@@ -93,7 +94,7 @@ static void test_types(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct http_page_request request = {"GET", rows[i].path, rows[i].accept, NULL, false};
         struct http_page_answer answer =
             http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);

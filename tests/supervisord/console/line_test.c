@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/console/line.h"
 
 /* Commands as "word|word;word|" in order; a mistake as "!N". */
@@ -55,7 +56,7 @@ static void test_rows(void **state)
     char shown[256];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         print_message("%s\n", rows[i].rule);
         assert_string_equal(cut(rows[i].line, strlen(rows[i].line), shown), rows[i].want);
     }

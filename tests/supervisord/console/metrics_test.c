@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields.h"
 #include "supervisord/console/metrics.h"
 #include "tests/supervisord/world_fixture.h"
@@ -481,7 +482,7 @@ static const struct {
      "keepalived_priority_zero_sent_total" KA "} 1"},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static bool has_line(const char *text, const char *line)
 {

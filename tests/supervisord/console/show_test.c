@@ -8,6 +8,7 @@
 
 #include <json-c/json.h>
 
+#include "base/macro.h"
 #include "supervisord/console/fields_errors.h"
 #include "supervisord/console/show.h"
 #include "tests/supervisord/world_fixture.h"
@@ -66,7 +67,7 @@ static void test_golden(void **state)
     (void)state;
     world_fixture_init(&fixture);
     show.now = fixture.now;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         check(&show, rows[i].what, rows[i].name);
     show.argument = "minio-write";
     check(&show, SHOW_PROBES, "probe");
@@ -136,7 +137,7 @@ static void test_arguments(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct show show = {&fixture.world, fixture.now, rows[i].argument, NULL};
         char *sentence = shown(&show, rows[i].what, false, rows[i].want);
 

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/console/trouble.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -81,7 +82,7 @@ static void test_role(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init(&fixture);
         for (int at = 0; at < 2; at++) {
             fixture.routers[at].known = rows[i].known[at];
@@ -229,7 +230,7 @@ static void test_cache_exits(void **state)
     struct world_registry *registry = &fixture.registries[0];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
         registry->settings.is_cache = rows[at].is_cache;
         registry->wanted = rows[at].wanted;
@@ -397,7 +398,7 @@ static void test_clients_are_not_served(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
         snprintf(registry->settings.clients, sizeof(registry->settings.clients), "registry-vip");
         for (size_t node = 0; node < 2; node++) {
@@ -479,7 +480,7 @@ static void test_certificate_ends(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
         fixture.registries[0].status.certificate_end_s =
             fixture.world.wall_ns / NS_PER_S + rows[at].left_s;

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "supervisord/console/words.h"
 
@@ -44,7 +45,7 @@ static void test_spans(void **state)
     char text[WORDS_SPAN_BYTES];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         assert_string_equal(words_span(rows[i].span_ns, text), rows[i].want);
 }
 
@@ -81,7 +82,7 @@ static void test_clean(void **state)
     char text[64];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         snprintf(text, sizeof(text), "%s", rows[i].given);
         print_message("%s\n", rows[i].rule);
         assert_string_equal(words_clean(text), rows[i].want);

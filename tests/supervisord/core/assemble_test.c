@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/assemble.h"
 #include "supervisord/world/world_lead.h"
 
@@ -91,7 +92,7 @@ static void what_is_remembered_of_a_service_goes_with_it(void **slot)
     struct stage *stage = *slot;
     const struct world *world = &stage->core.world;
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         apply(stage, 0, rows[at].before);
         struct role_past *past = &world->registries[rows[at].was]->past;
         world->routers[0]->memory =
@@ -210,7 +211,7 @@ static void a_hand_over_ends_when_the_nodes_are_others(void **slot)
     };
     struct stage *stage = *slot;
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         stage->node_names = rows[at].before;
         apply(stage, 0, "");
         stage->core.world.routers[0]->handover =

@@ -12,6 +12,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define FORMER 7 /* hash of the text that runs */
 
 static const char nodes[] =
@@ -102,7 +104,7 @@ static void test_refused(void **unused)
     snprintf(policy, sizeof(policy), "%s/policy", folder);
     core.world.settings_path = path;
     core.world.events = calloc(WORLD_EVENTS, sizeof(*core.world.events));
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         refuse(&core, at);
     free(core.world.reload.mistakes);
     free(core.world.events);

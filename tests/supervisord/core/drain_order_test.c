@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static void test_units(void **state)
 {
     static const struct {
@@ -31,7 +33,7 @@ static void test_units(void **state)
     char unit[DRAIN_ORDER_UNIT_BYTES];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const bool found = drain_order_unit(rows[at].line, unit);
 
         if (found != (rows[at].unit != NULL) || (found && strcmp(unit, rows[at].unit) != 0))

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/gather.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -128,7 +129,7 @@ static void test_trial(void **unused)
 static void test_buckets(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct world_fixture fixture;
         struct gather got;
 

@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/holds.h"
 #include "supervisord/world/world_lead.h"
 #include "tests/supervisord/pointers.h"
@@ -79,7 +80,7 @@ static void both_families_wait(void **state)
 
     (void)state;
     lay_out(&stage);
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         begin(&stage, 0, rows[at].phase);
         holds_collect(&stage.world, &goal);
         assert_int_equal(goal.endpoint_count, rows[at].count);

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/maint_ask.h"
 #include "tests/probes/server.h"
 
@@ -109,7 +110,7 @@ static void check_row(const struct row *row)
 static void the_one_on_this_node_is_asked(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_row(&rows[at]);
 }
 

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/operator_save.h"
 #include "supervisord/policy/operator.h"
 
@@ -126,7 +127,7 @@ static void what_cannot_be_understood_is_told_and_is_ready(void **slot)
     struct operator_state back;
     struct err err;
 
-    for (size_t at = 0; at < sizeof(texts) / sizeof(texts[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(texts); at++) {
         FILE *file = fopen(place->path, "w");
         assert_non_null(file);
         fputs(texts[at], file);

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/sources.h"
@@ -222,7 +223,7 @@ static void news_that_cannot_be_read_change_nothing_else(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(states) / sizeof(states[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(states); at++)
         peers_take(&n2->core, &states[at], now);
     assert_true(n2->nodes[0].reachable);
     assert_string_equal(n2->nodes[0].version, "");

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/log.h"
+#include "base/macro.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/world/world_event.h"
 #include "supervisord/world/world_lead.h"
@@ -281,7 +282,7 @@ static void each_state_of_a_registry_has_its_own_cause(void **slot)
     tell_launcher(stage, &registry_message_status, &status);
     stage->registry.wanted = true;
     snprintf(stage->registry.why, sizeof(stage->registry.why), "registry is active here");
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         status.state = (uint8_t)rows[at].state;
         status.exits[rows[at].cause] += status.pid != 0 && status.pid != rows[at].pid;
         status.pid = rows[at].pid;

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/core/store_watch.h"
 
 #define S (NS_PER_S)
@@ -35,7 +36,7 @@ static void test_owes(void **unused)
     const struct monotime now = {100 * S};
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct probe_state state = {.health = row->health,
                                     .success_started = {now.ns - row->success_ago_ns}};

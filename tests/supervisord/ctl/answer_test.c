@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/ctl/answer.h"
 
 static void test_parts(void **state)
@@ -27,7 +28,7 @@ static void test_parts(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct ctl_answer_part part;
         char shown[256] = "";
         size_t at = 0, used = 0;

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/ctl/fit.h"
 
 static char *fit(const char *text, size_t width)
@@ -78,7 +79,7 @@ static void test_real_tables(void **state)
         "show_history.txt", "show_events.txt",    "show_timers.txt"};
 
     (void)state;
-    for (size_t at = 0; at < 2 * sizeof(names) / sizeof(names[0]); at++) {
+    for (size_t at = 0; at < 2 * ARRAY_SIZE(names); at++) {
         const size_t width = at % 2 ? 80 : 100;
         char *text = read_golden(names[at / 2]), *fitted = fit(text, width), *rest = NULL;
 

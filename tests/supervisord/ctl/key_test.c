@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/ctl/key.h"
 
 static char folder[] = "/tmp/regha-key-XXXXXX";
@@ -104,7 +105,7 @@ static void test_check(void **state)
     struct err err;
 
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         print_message("%s\n", rows[i].rule);
         write_file(rows[i].text, rows[i].mode);
         assert_int_equal(run(ctl_key_check, said, &err), rows[i].want);

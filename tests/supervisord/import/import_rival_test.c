@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_rival.h"
 
 #define OURS 990
@@ -51,7 +52,7 @@ static void test_sockets(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (import_rival_has_socket(rows[at].line, 112, OURS) != rows[at].is_rival)
             fail_msg("%s", rows[at].rule);
 }
@@ -108,7 +109,7 @@ static void test_vrids(void **state)
            "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
     assert_int_equal(import_rival_read(&host, "k", &rival.vrids, &err), 0);
     rival.is_read = true;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_params params = {
             .vrid = rows[at].vrid,
             .address_count = 1,

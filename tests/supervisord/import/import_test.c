@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import.h"
 #include "tests/supervisord/host_fixture.h"
 
@@ -185,7 +186,7 @@ static const struct row {
 static void test_golden(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct outcome outcome = run(rows[at].requests, rows[at].count);
         compare(rows[at].name, outcome.out);
         if (outcome.status != rows[at].status)
@@ -258,7 +259,7 @@ static void test_texts(void **state)
 
     (void)state;
     host.read_file = read_text;
-    for (size_t at = 0; at < sizeof(text_rows) / sizeof(text_rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(text_rows); at++) {
         struct text_row row = text_rows[at];
         host.owner = &row.text;
         struct outcome outcome = run_on(host, requests, 1);
@@ -291,7 +292,7 @@ static void test_no_secret_in_notes(void **state)
     struct outcome outcome = run(requests, 4);
 
     (void)state;
-    for (size_t at = 0; at < sizeof(secrets) / sizeof(secrets[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(secrets); at++)
         assert_null(strstr(outcome.err, secrets[at]));
     free_outcome(&outcome);
 }

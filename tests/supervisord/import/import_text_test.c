@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_text.h"
 
 struct disk {
@@ -148,7 +149,7 @@ static const struct row rows[] = {
 static void test_rows(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         size_t notes;
         char *const shown = read_text(rows[at].text, NULL, &notes);
         if (strcmp(shown, rows[at].shown) != 0 || notes != rows[at].notes)
@@ -173,7 +174,7 @@ static void test_includes(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(cases) / sizeof(cases[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
         size_t notes;
         char *const shown = read_text(cases[at].text, cases[at].included, &notes);
         if (strcmp(shown, cases[at].shown) != 0 || notes != cases[at].notes)

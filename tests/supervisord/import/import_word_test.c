@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/import/import_word.h"
 
 #define WORD_BYTES 32
@@ -34,7 +35,7 @@ static void test_comments(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char line[64];
         snprintf(line, sizeof(line), "%s", rows[at].line);
         import_word_cut_comment(line);
@@ -85,7 +86,7 @@ static void test_words(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_word(&rows[at], import_word_next);
 }
 
@@ -106,7 +107,7 @@ static void test_plain_words(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_word(&rows[at], import_word_plain);
 }
 
@@ -133,7 +134,7 @@ static void test_seconds(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         int64_t us = -1;
         assert_int_equal(import_word_seconds(rows[at].text, &us), rows[at].us >= 0);
         if (us != rows[at].us)

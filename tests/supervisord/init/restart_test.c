@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/init/restart.h"
 
 struct row {
@@ -33,7 +34,7 @@ static void rows_hold(void **state)
     const struct monotime started = {1234567};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct init_restart restart = {row->deaths};
 

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/breaker.h"
 
 #define MS  NS_PER_MS
@@ -262,7 +263,7 @@ static struct breaker_evidence evidence_of(const struct row *row)
 static void test_each_rule(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         const struct breaker_evidence evidence = evidence_of(row);
         struct breaker breaker = {.peers[0] = {.state = row->state,
@@ -297,7 +298,7 @@ static void test_backs_off(void **unused)
     int64_t shift = 0;
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(waits_s) / sizeof(waits_s[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(waits_s); at++) {
         const struct monotime now = {NOW + shift};
         struct monotime open_again = now;
         struct breaker_verdict verdict;

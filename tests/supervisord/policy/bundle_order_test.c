@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/bundle_order.h"
 
 #define A "aa"
@@ -111,7 +112,7 @@ static void test_judge(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
         struct bundle_order_version offered;
 
@@ -193,7 +194,7 @@ static void test_learn(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
 
         if (bundle_order_may_rejoin(&order) != rows[at].may ||
@@ -329,7 +330,7 @@ static void test_start(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
 
         if (bundle_order_start(&order, rows[at].waited) != rows[at].start ||
@@ -367,7 +368,7 @@ static void test_settling(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, 4);
         const struct bundle_order_version version = bundle_order_settling(&order);
 
@@ -412,7 +413,7 @@ static void test_agreed(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, 3);
         const char *agreed = bundle_order_common_files(&order);
 
@@ -459,7 +460,7 @@ static void test_calm(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, 3);
 
         if (bundle_order_is_calm(&order) != rows[at].is_calm)

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/bundle_step.h"
 
 static const struct monotime now = {100 * NS_PER_S};
@@ -369,7 +370,7 @@ static void test_steps(void **slot)
     };
 
     (void)slot;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct stage stage = make_stage();
         struct bundle_order_report *reports = stage.state.order.reports;
 

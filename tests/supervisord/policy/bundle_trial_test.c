@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/bundle_trial.h"
 
 #define NONE      BUNDLE_ORDER_TRIAL_NONE
@@ -52,7 +53,7 @@ static void test_begin(void **slot)
     };
 
     (void)slot;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order_report report = make_report(rows[at].former);
         struct bundle_order_version next = {6, ""};
 
@@ -96,7 +97,7 @@ static void test_guess(void **slot)
     };
 
     (void)slot;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order_report report = make_report(rows[at].former);
         struct bundle_order_version next = {6, ""};
 
@@ -127,7 +128,7 @@ static void test_watch(void **slot)
     };
 
     (void)slot;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct bundle_order_report own = make_report(NEW);
         struct bundle_trial_evidence evidence = rows[at].evidence;
         struct bundle_trial_watch watch = {.since = {0}};

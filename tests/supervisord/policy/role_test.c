@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/role.h"
 #include "supervisord/policy/role_store.h"
 
@@ -441,7 +442,7 @@ static void check_row(const struct row *row)
 static void every_row_of_the_model(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_row(&rows[at]);
 }
 
@@ -452,7 +453,7 @@ static void a_failure_is_remembered_then_tried_again(void **unused)
     struct role_memory memory = fresh();
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (rows[at].service == REGISTRY_FAILED)
             crash_loop = &rows[at];
     assert_non_null(crash_loop);
@@ -553,7 +554,7 @@ static void the_store_is_to_blame_unless_it_was_seen_to_work(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(doubts) / sizeof(doubts[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(doubts); at++)
         if (role_store_in_doubt(&doubts[at].behind, (struct monotime){100 * NS_PER_S}, 7 * NS_PER_S,
                                 (struct monotime){110 * NS_PER_S}) != doubts[at].doubt)
             fail_msg("%s", doubts[at].rule);

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/role.h"
 
 #define NODES  4
@@ -212,7 +213,7 @@ static void tick(struct model *model)
 static void what_all_share_moves_the_address_once(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct model model = {.row = &rows[at], .now = {BEGIN}};
 
         for (size_t node = 0; node < NODES; node++)

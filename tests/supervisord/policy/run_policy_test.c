@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define STANDBY RUN_MODE_ACTIVE_STANDBY
 #define BOTH    RUN_MODE_ACTIVE_ACTIVE
 
@@ -109,7 +111,7 @@ static const struct {
 static void it_runs_or_not(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         print_message("%s\n", rows[at].rule);
         const struct run_decision decision = run_policy_judge(&rows[at].evidence);
         assert_int_equal(decision.reason, rows[at].reason);
@@ -168,7 +170,7 @@ static const struct {
 static void purging_moves(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(purgings) / sizeof(purgings[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(purgings); at++) {
         const struct monotime now = {100 * NS_PER_S + purgings[at].after_ns};
         struct monotime again;
 

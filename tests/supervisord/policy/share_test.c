@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/policy/share.h"
 
 #define TOLD  .has_address = true, .says_serves = true
@@ -46,7 +47,7 @@ static void test_states(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (share_judge(&rows[at].evidence) != rows[at].wanted)
             fail_msg("%s: %s", rows[at].what, share_state_name(share_judge(&rows[at].evidence)));
 }

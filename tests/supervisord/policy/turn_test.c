@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 struct step {
     enum vrrp_state state;
     bool is_decided;
@@ -31,7 +33,7 @@ static void follows_a_life(void **state)
     struct turn turn = {0};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(steps) / sizeof(steps[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(steps); at++) {
         turn_take(&turn, steps[at].state, (int64_t)at + 1, steps[at].is_decided);
         assert_int_equal(turn.state, steps[at].told);
         assert_int_equal(turn.former, steps[at].former);
@@ -64,7 +66,7 @@ static void follows_a_registry(void **state)
     struct turn turn = {0};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(registry_steps) / sizeof(registry_steps[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(registry_steps); at++) {
         const struct registry_step *step = &registry_steps[at];
         const unsigned before = turn.state;
 

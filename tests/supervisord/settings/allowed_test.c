@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const struct {
     const char *rule, *policy;
     bool is_allowed;
@@ -46,7 +48,7 @@ static void judge(const char *path, size_t at)
 static void rules(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char path[] = "/tmp/regha-allowed-XXXXXX";
         const int fd = mkstemp(path);
         const size_t length_bytes = strlen(rows[at].policy);

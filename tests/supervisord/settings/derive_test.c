@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define FOLDER "../../golden/settings"
@@ -127,7 +128,7 @@ static void test_handover(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct host_fixture fixture = {.folder = "."};
         char text[1024];
 
@@ -346,7 +347,7 @@ static void test_stores(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct host_fixture fixture = {.folder = "."};
         char text[1024];
 
@@ -471,7 +472,7 @@ static void test_text_hash(void **state)
     struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct settings *other = read_text(rows[at].text, &fixture);
         assert_int_equal(other->text_hash == settings->text_hash, rows[at].is_same);
         settings_free(other);

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/networks.h"
 #include "tests/supervisord/replace.h"
 
@@ -27,7 +28,7 @@ static const struct row {
     {"eth0", "10.1.0.100", 24, true}, /* by the former configuration, on the wrong interface */
     {"rg4-51-2", "10.7.0.100", 24, true}, {"lo", "10.0.0.100", 32, true},
 };
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static struct ifaddrs entries[ROWS];
 static struct sockaddr_storage addresses[ROWS], masks[ROWS];
@@ -91,7 +92,7 @@ static void each_address_has_its_network(void **unused)
     (void)unused;
     for (int with_ours = 0; with_ours < 2; with_ours++) {
         struct networks *networks = look(with_ours);
-        for (size_t at = 0; at < sizeof(wanted) / sizeof(wanted[0]); at++) {
+        for (size_t at = 0; at < ARRAY_SIZE(wanted); at++) {
             char interface[IFNAMSIZ] = "";
             struct address address;
 

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/message.h"
 #include "supervisord/settings/probe_aim.h"
 
@@ -63,7 +64,7 @@ static void each_rule(void **unused)
     int failures = 0;
 
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         if (judge(&rows[at])) {
             print_error("%s: %s\n", rows[at].rule, rows[at].url);
             failures++;

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/settings_check.h"
 
 #define NODES      2
@@ -141,7 +142,7 @@ static struct settings_priority twice[] = {{"n1", 100}, {"n1", 101}};
     static void priorities_##name(struct bench *bench)                                             \
     {                                                                                              \
         bench->routers[0].priorities = name;                                                       \
-        bench->routers[0].priority_count = sizeof(name) / sizeof(name[0]);                         \
+        bench->routers[0].priority_count = ARRAY_SIZE(name);                                       \
     }
 PRIORITIES(crossed)
 PRIORITIES(equal_ones)
@@ -972,7 +973,7 @@ static const struct row {
     {"a nameless probe may be meant", nameless, NO_FAULT},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS ARRAY_SIZE(rows)
 
 static void test_rows(void **state)
 {

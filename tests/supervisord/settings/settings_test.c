@@ -20,6 +20,7 @@
 #include <cmocka.h>
 
 #include "base/file.h"
+#include "base/macro.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/settings_keys.h"
 #include "tests/supervisord/host_fixture.h"
@@ -255,7 +256,7 @@ static void test_unreadable(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         check_said(&rows[at]);
 }
 

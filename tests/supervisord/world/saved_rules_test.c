@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const struct {
     const char *text;
     bool ours;
@@ -25,7 +27,7 @@ static const struct {
 static void test_files(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char path[] = "/tmp/regha-rules-XXXXXX";
         const int fd = mkstemp(path);
 

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define ROUTERS 4
 
 static const struct row {
@@ -57,7 +59,7 @@ static void lay_out(const struct row *row)
 static void who_leads(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         lay_out(&rows[at]);
         for (size_t router = 0; router < ROUTERS; router++)
             if (stage.routers[router].lead != &stage.routers[rows[at].leads[router]])

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/kernel/device.h"
 
 #define ROUTERS     120
@@ -103,7 +104,7 @@ static void set_up(struct kernel_state *state, const struct row *row)
 static void test_at_once(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct kernel_announce announce = {.fd = -1}; /* what cannot be sent counts as well */
         struct kernel_state state = {0};
         size_t sent = 0;

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define MS NS_PER_MS
 
 static struct kernel_breaker_peer peer(const char *address, uint16_t port)
@@ -119,7 +121,7 @@ static void elements_live_for_what_is_left(void **state)
     const struct kernel_breaker_goal goal = two();
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct monotime until[2] = {{rows[at].until_ms[0] * MS}, {rows[at].until_ms[1] * MS}};
         char *text = kernel_breaker_rules_elements(&goal, until, (struct monotime){5000 * MS});
 
@@ -146,7 +148,7 @@ static void what_may_be_cut(void **state)
     const struct kernel_breaker_peer none = {.port = 9000};
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_breaker_peer one = peer(rows[at].address, rows[at].port);
 
         print_message("%s\n", rows[at].address);
@@ -187,7 +189,7 @@ static void answers_are_read(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_breaker_peer one = peer(rows[at].address, rows[at].port);
 
         print_message("%s %u\n", rows[at].address, rows[at].port);
@@ -236,7 +238,7 @@ static void connections_are_read(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct kernel_breaker_peer peer = {.port = rows[at].port};
         struct kernel_challenge_path paths[3];
 

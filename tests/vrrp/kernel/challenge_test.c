@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const uint8_t ipv4[] = {0x45, 0x00, 0x00, 0x28, 0x00, 0x00, 0x40, 0x00, 0x40, 0x06,
                                0x6e, 0x6b, 0xc0, 0x00, 0x02, 0x0b, 0x0a, 0x58, 0x00, 0x02,
                                0x23, 0x28, 0x9c, 0x40, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00,
@@ -31,7 +33,7 @@ static void bytes_are_these(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct kernel_challenge_path path = {.asked_port = rows[at].asked_port,
                                              .peer_port = rows[at].peer_port};
         uint8_t bytes[SEGMENT_BYTES];

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static struct kernel_observe_link ours(void)
 {
     struct kernel_observe_link link = {
@@ -39,7 +41,7 @@ static void test_name(void **state)
     char name[IFNAMSIZ];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const bool has = kernel_device_name(rows[at].family, rows[at].vrid, rows[at].parent, name);
 
         assert_int_equal(has, rows[at].name != NULL);

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define INDEX 4
 
 struct row {
@@ -67,7 +69,7 @@ static const struct row rows[] = {
 static void own_address(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct kernel_observed_entry memory[16] = {0};
         struct kernel_observed observed = {0};
         struct kernel_links links = {0};

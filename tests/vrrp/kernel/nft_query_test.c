@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define OURS 7
 
 #define HEAD 5, 0, 0, 0 /* struct nfgenmsg */
@@ -70,7 +72,7 @@ static void test_answers(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct kernel_nft_query_search search = {.sequence = OURS, .key = rows[at].key};
 
         take(&search, rows[at].type, rows[at].sequence, rows[at].bytes, rows[at].count);

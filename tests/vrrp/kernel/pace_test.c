@@ -7,10 +7,11 @@
 
 #include <cmocka.h>
 
-#define MS         NS_PER_MS
-#define SENT_MAX   64
-#define BEGIN      ((struct monotime){1000 * NS_PER_S})
-#define COUNT(row) (sizeof(row) / sizeof(row[0]))
+#include "base/macro.h"
+
+#define MS       NS_PER_MS
+#define SENT_MAX 64
+#define BEGIN    ((struct monotime){1000 * NS_PER_S})
 
 /* When one address is announced during `span_ns`, in ms after its start. */
 static size_t run(struct kernel_pace *pace, int64_t span_ns, int64_t sent_ms[SENT_MAX])
@@ -34,7 +35,7 @@ static void one_address(void **state)
 
     (void)state;
     kernel_pace_start(&pace, 3, 60 * NS_PER_S, BEGIN);
-    assert_int_equal(run(&pace, 150 * NS_PER_S, sent_ms), COUNT(want_ms));
+    assert_int_equal(run(&pace, 150 * NS_PER_S, sent_ms), ARRAY_SIZE(want_ms));
     assert_memory_equal(sent_ms, want_ms, sizeof(want_ms));
 }
 
@@ -46,7 +47,7 @@ static void without_refresh_it_ends(void **state)
 
     (void)state;
     kernel_pace_start(&pace, 0, 0, BEGIN); /* no repeat is still one announcement */
-    assert_int_equal(run(&pace, 3600 * NS_PER_S, sent_ms), COUNT(want_ms));
+    assert_int_equal(run(&pace, 3600 * NS_PER_S, sent_ms), ARRAY_SIZE(want_ms));
     assert_memory_equal(sent_ms, want_ms, sizeof(want_ms));
 }
 
@@ -78,7 +79,7 @@ static void firsts_do_not_wait_for_repeats(void **state)
     for (; kernel_pace_take(&busy, &limits, BEGIN); repeats++)
         busy.due = BEGIN;
     assert_int_equal(repeats, KERNEL_PACE_REPEAT_BURST);
-    for (size_t at = 0; at < COUNT(firsts); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(firsts); at++) {
         kernel_pace_start(&firsts[at], 5, 0, BEGIN);
         assert_true(kernel_pace_is_first(&firsts[at]));
         assert_true(kernel_pace_take(&firsts[at], &limits, BEGIN));
@@ -94,14 +95,14 @@ static void rate_is_bounded(void **state)
     int64_t sent = 0, last_first_ms = 0, last_ms = 0;
 
     (void)state;
-    for (size_t at = 0; at < COUNT(all); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(all); at++)
         kernel_pace_start(&all[at], 5, 0, BEGIN);
     for (int64_t ms = 0; ms < 30000; ms++) {
         const struct monotime now = monotime_add(BEGIN, ms * MS);
         const int64_t allowed = KERNEL_PACE_FIRST_BURST + KERNEL_PACE_REPEAT_BURST +
                                 ms * (KERNEL_PACE_FIRST_RATE + KERNEL_PACE_REPEAT_RATE) / 1000;
 
-        for (size_t at = 0; at < COUNT(all); at++) {
+        for (size_t at = 0; at < ARRAY_SIZE(all); at++) {
             const bool first = kernel_pace_is_first(&all[at]);
 
             if (!kernel_pace_take(&all[at], &limits, now))

@@ -2,6 +2,7 @@
 /* Many addresses that move at once answer by routes until they are there, and all are renewed. */
 #include <errno.h>
 
+#include "base/macro.h"
 #include "tests/vrrp/kernel/story.h"
 
 /* Three wants of which one change fits each time. */
@@ -95,7 +96,7 @@ static void begin_crowd(struct story *story, size_t routed_from)
 
     begin(story, true);
     memset(entries, 0, sizeof(entries));
-    kernel_observed_move(&story->observed, entries, sizeof(entries) / sizeof(entries[0]));
+    kernel_observed_move(&story->observed, entries, ARRAY_SIZE(entries));
     for (size_t at = 0; at < CROWD; at++) {
         wants[at] = story->want;
         wants[at].address.bytes[3] = (uint8_t)at;

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/macro.h"
 #include "tests/vrrp/kernel/story.h"
 
 struct row {
@@ -41,7 +42,7 @@ static const struct row rows[] = {
 static void rules(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct kernel_observed observed;
         struct kernel_want want = {.index = LINK, .address = vip, .hold = row->hold};
@@ -52,12 +53,12 @@ static void rules(void **state)
             .goals_known = row->goals_known,
             .act_until = row->orphaned ? NOW : MONOTIME_NEVER,
         };
-        struct kernel_change changes[MAX];
+        struct kernel_change changes[CHANGES_MAX];
         struct monotime next;
 
         clear(&observed);
         put(&observed, row->there, NOW);
-        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, MAX, &next);
+        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
         const unsigned got = count > 0 ? changes[0].kind : NOTHING;
         if (got != row->change)
             fail_msg("%s: change %u, want %u", row->rule, got, row->change);
@@ -251,7 +252,7 @@ static void many_addresses_are_renewed_less_often(void **state)
     begin(&story, true);
     wants[0] = story.want;
     story.reconcile.wants = wants;
-    story.reconcile.want_count = sizeof(wants) / sizeof(wants[0]);
+    story.reconcile.want_count = ARRAY_SIZE(wants);
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
     assert_int_equal(story.change.valid_s, KERNEL_RECONCILE_VALID_S); /* nothing else silences it */
     put(&story.observed, TAGGED, NOW);
@@ -378,7 +379,7 @@ static void an_unfit_ipv6_address_goes_first(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(cases) / sizeof(cases[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
         static struct kernel_observed_entry entries[8];
         struct kernel_observed observed = {0};
         struct kernel_observed_entry there = {.index = LINK,
@@ -389,14 +390,14 @@ static void an_unfit_ipv6_address_goes_first(void **state)
                                               .seen = NOW};
         struct kernel_want want = {.index = LINK, .address = there.address, .hold = true};
         struct kernel_reconcile reconcile = wanting(&want, &observed);
-        struct kernel_change changes[MAX];
+        struct kernel_change changes[CHANGES_MAX];
         struct monotime next;
 
         memset(entries, 0, sizeof(entries));
         kernel_observed_move(&observed, entries, 8);
         there.address.prefix_bits = cases[at].prefix_bits;
         kernel_observed_put(&observed, &there);
-        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, MAX, &next);
+        const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
         const unsigned got = count > 0 ? changes[0].kind : NOTHING;
         if (got != cases[at].change || count > 1)
             fail_msg("%s: %zu changes, the first is %u", cases[at].rule, count, got);
@@ -405,7 +406,7 @@ static void an_unfit_ipv6_address_goes_first(void **state)
         assert_int_equal(changes[0].address.prefix_bits, cases[at].prefix_bits);
         kernel_reconcile_result(&reconcile, &changes[0], 0, NOW);
         kernel_observed_remove(&observed, LINK, &there.address); /* its event */
-        assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, MAX, &next), 1);
+        assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
         assert_int_equal(changes[0].kind, KERNEL_CHANGE_ADD);
         assert_int_equal(changes[0].address.prefix_bits, 128);
     }
@@ -419,16 +420,16 @@ static void an_ipv6_address_is_there_with_the_answer(void **state)
     struct kernel_want want = {
         .index = LINK, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .hold = true};
     struct kernel_reconcile reconcile = wanting(&want, &observed);
-    struct kernel_change changes[MAX];
+    struct kernel_change changes[CHANGES_MAX];
     struct monotime next;
 
     (void)state;
     kernel_observed_move(&observed, entries, 8);
-    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, MAX, &next), 1);
+    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
     assert_int_equal(kernel_reconcile_result(&reconcile, &changes[0], 0, NOW),
                      KERNEL_OUTCOME_ADDED);
     assert_true(kernel_reconcile_is_settled(&reconcile, &want));
-    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, MAX, &next), 0);
+    assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 0);
 }
 
 int main(void)

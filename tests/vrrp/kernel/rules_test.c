@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "vrrp/kernel/device.h"
 
 #define MS NS_PER_MS
@@ -161,7 +162,7 @@ static void nothing_to_guard_is_no_table(void **state)
     struct stage stage;
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_goal one =
             goal("a", rows[at].interface, "10.0.0.100", rows[at].guard_ns);
 

@@ -11,10 +11,12 @@
 
 #include <cmocka.h>
 
-#define LINK  7
-#define OTHER 8
-#define NOW   ((struct monotime){1000 * NS_PER_S})
-#define MAX   16
+#include "base/macro.h"
+
+#define LINK        7
+#define OTHER       8
+#define NOW         ((struct monotime){1000 * NS_PER_S})
+#define CHANGES_MAX 16
 
 #define NOTHING KERNEL_CHANGE_REMOVE + 1
 
@@ -51,7 +53,7 @@ static inline void clear(struct kernel_observed *observed)
 {
     memset(memory, 0, sizeof(memory));
     *observed = (struct kernel_observed){0};
-    kernel_observed_move(observed, memory, sizeof(memory) / sizeof(memory[0]));
+    kernel_observed_move(observed, memory, ARRAY_SIZE(memory));
 }
 
 struct story {

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 #define BOOT "0f0f0f0f-1111-2222-3333-444444444444"
 
 static void test_recipe_and_undo(void **state)
@@ -26,7 +28,7 @@ static void test_recipe_and_undo(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_observe_sysctls before = {rows[at].before[0], rows[at].before[1], 0};
         const struct kernel_observe_sysctls is = {rows[at].is[0], rows[at].is[1], 0};
         const struct kernel_observe_sysctls recipe = kernel_sysctl_keep_recipe(&before);
@@ -90,7 +92,7 @@ static void test_broken(void **state)
 
     (void)state;
     assert_non_null(keep);
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         if (kernel_sysctl_keep_read(keep, BOOT, rows[at]))
             fail_msg("row %zu is taken", at);
         assert_int_equal(keep->count, 0);
