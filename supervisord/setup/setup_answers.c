@@ -97,7 +97,7 @@ static void write_host(char host[64], const char *from, size_t head, unsigned nu
     char before[64] = "", after[64] = "";
 
     memcpy(before, from, head);
-    memcpy(after, tail, strcspn(tail, ":/"));
+    memcpy(after, tail, strcspn(tail, ":/ "));
     setup_text_add(&text, before, digits + (number < 10 ? 2 : number < 100), after, NULL);
 }
 

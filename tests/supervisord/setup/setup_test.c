@@ -172,6 +172,12 @@ static void test_hosts(void **state)
     assert_int_equal(setup_answers_hosts("/srv/disk{1...4}", hosts, 8), 0);
     assert_int_equal(setup_answers_hosts("http://10.0.0.{1...20}/a", hosts, 8), 0);
     assert_int_equal(setup_answers_hosts("http://10.0.0.{1...", hosts, 8), 0);
+
+    /* A space ends the host name, however long the text after it is. */
+    char volumes[256];
+    snprintf(volumes, sizeof(volumes), "http://m{1...2}.lan %0200d", 0);
+    assert_int_equal(setup_answers_hosts(volumes, hosts, 8), 2);
+    assert_string_equal(hosts[1], "m2.lan");
 }
 
 int main(void)
