@@ -518,7 +518,7 @@ void golden_check(const char *name, const char *got)
     FILE *out;
 
     snprintf(path, sizeof(path), GOLDEN_FOLDER "/%s", name);
-    if (getenv("REGHA_GOLDEN_WRITE")) {
+    if (getenv("REGHA_WRITE_GOLDEN")) {
         out = fopen(path, "we");
         assert_non_null(out);
         fputs(shown, out);

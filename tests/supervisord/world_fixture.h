@@ -54,7 +54,7 @@ struct world_event *world_fixture_event(struct world_fixture *fixture, enum worl
 
 /*
  * Fails the test unless `got` is what ../golden/NAME holds, "@VERSION@" standing for the version.
- * With REGHA_GOLDEN_WRITE in the environment the file is written instead: read its difference.
+ * With REGHA_WRITE_GOLDEN in the environment the file is written instead: read its difference.
  */
 void golden_check(const char *name, const char *got);
 
