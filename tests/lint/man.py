@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fail on what mandoc finds in the manual pages, and on references to pages of ours that are not.
+"""Fail on what mandoc finds in the manual pages, on references to pages of ours that are not, and on missing topics.
 
 man.py ROOT PAGE... prints path:line: message, one per finding; exit status 1 if any. Needs mandoc.
 PAGE is one that the build made.
@@ -9,6 +9,9 @@ import pathlib, re, shutil, subprocess, sys
 
 # Whether a page is installed on this machine says nothing about ours.
 ELSEWHERE = re.compile(r"referenced manual not found|outdated mandoc\.db")
+# Behaviour that surprises operators unless the manual explains it: topic, and a pattern that finds it in any page.
+TOPICS = {"pauses of virtual machines": r"\.S[hs] VIRTUAL MACHINES",
+          "preemption of priorities 1 to 8 despite preempt = false": r"priority\s+of\s+1\s+to\s+8"}
 
 def main(root, *made):
     if not shutil.which("mandoc"):
@@ -23,6 +26,9 @@ def main(root, *made):
             for name, section in re.findall(r"^\.Xr (regha\S*) (\d)", line):
                 if f"{name}.{section}" not in ours:
                     findings.append(f"{page}:{number}: there is no {name}({section})")
+    manual = "".join(page.read_text() for page in pages)
+    findings += [f"man:1: no page explains {topic} (/{pattern}/)" for topic, pattern in TOPICS.items()
+                 if not re.search(pattern, manual)]
     print("\n".join(findings))
     return 1 if findings else 0
 
