@@ -5,6 +5,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import glob
+import json
 import os
 import pathlib
 import re
@@ -48,22 +49,24 @@ def fresh_if_changed(folder, compiler):
         shutil.rmtree(ROOT / folder)
 
 
-def build(summary, folder, compiler, *options):
-    fresh_if_changed(folder, compiler)
+def build(summary, preset):
+    """Configures and builds a preset of CMakePresets.json."""
+    presets = json.loads((ROOT / "CMakePresets.json").read_text())["configurePresets"]
+    settings = next(entry for entry in presets if entry["name"] == preset)
+    folder = settings["binaryDir"].removeprefix("${sourceDir}/")
+    fresh_if_changed(folder, settings["cacheVariables"]["CMAKE_C_COMPILER"])
     with summary.timed(f"build {folder}"):
-        status, output = compile_tree(folder, compiler, options)
+        status, output = compile_tree(preset)
     if status:
         summary.fail(f"build {folder}", last(output, 25))
     else:
-        summary.ok(f"build {folder}", compiler + (" " + " ".join(options) if options else ""))
+        summary.ok(f"build {folder}", settings["displayName"])
     return status == 0
 
 
-def compile_tree(folder, compiler, options):
-    configured = run(["cmake", "-G", "Ninja", "-B", folder, "-S", ".", f"-DCMAKE_C_COMPILER={compiler}",
-                      f"-DPython3_EXECUTABLE={PYTHON}", "-DBUILD_TESTING=ON", "-DREGHA_WERROR=ON", *options],
-                     GIVES_WAY_S)
-    return configured if configured[0] else run(["cmake", "--build", folder, "-j", JOBS], GIVES_WAY_S)
+def compile_tree(preset):
+    configured = run(["cmake", "--preset", preset], GIVES_WAY_S)
+    return configured if configured[0] else run(["cmake", "--build", "--preset", preset, "-j", JOBS], GIVES_WAY_S)
 
 
 CTEST_LINE = re.compile(r"Test +#\d+: (\S+) \.+\s*(\S.*?)\s+([\d.]+) sec")
@@ -262,13 +265,13 @@ def judged_by_no_clock(summary, with_sanitizers):
     """tests/CMakeLists.txt says which label means what, and why. with_sanitizers: is told whether build-asan is built."""
     is_built = False
     try:
-        is_built = build(summary, "build-asan", "gcc", "-DREGHA_SANITIZE=ON")
+        is_built = build(summary, "sanitize")
     finally:
         with_sanitizers.set_result(is_built)
     unit_tests(summary, "build", "computing", "-L", "^computes$", "-LE", "^sanitized$")
     if is_built:
         unit_tests(summary, "build-asan", "sanitized computing", "-L", "^computes$", "-LE", "^plain$")
-    if build(summary, "build-clang", "clang", "-DREGHA_FUZZ=ON"):
+    if build(summary, "fuzz"):
         unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/")
     deep_lint(summary)
 
@@ -303,13 +306,13 @@ def some(summary, word):
     """The scenarios with this word in their name, one after the other: somebody is looking for something."""
     side_by_side(summary, [job for job in [*boot(), *lab(), *distribution_lab()] if word in job[0]], lanes=1)
     sanitized = [job for job in sanitized_lab() if word in job[0]]
-    if sanitized and build(summary, "build-asan", "gcc", "-DREGHA_SANITIZE=ON"):
+    if sanitized and build(summary, "sanitize"):
         side_by_side(summary, sanitized, lanes=1)
 
 
 def steps(summary, options):
     print("== build", flush=True)
-    built = build(summary, "build", "gcc")
+    built = build(summary, "gcc")
     if built and options.quick:
         print("== unit tests", flush=True)
         unit_tests(summary, "build", "unit", "-E", "^(lab|boot|long)/", "-LE", "^computes$")

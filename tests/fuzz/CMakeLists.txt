@@ -3,7 +3,7 @@
 # runs each for a few seconds, and a minute each of those that anybody on the network can write to or
 # that pass between processes, from its seeds, each time in the same order, so that a check can be
 # repeated; to run one for hours, in another order:
-#   build-fuzz/tests/NAME_fuzz -max_total_time=3600 FOLDER tests/fuzz/corpus/NAME
+#   build-clang/tests/NAME_fuzz -max_total_time=3600 FOLDER tests/fuzz/corpus/NAME
 if(NOT REGHA_FUZZ)
   return()
 endif()
