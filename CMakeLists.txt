@@ -103,7 +103,7 @@ function(regha_program name)
   endif()
 endfunction()
 
-# regha_test(PATH LIBRARY...): tests/PATH_test.c, run beside its files.
+# regha_test(PATH LIBRARY...): tests/PATH_test.c, run beside its files. Its level is unit.
 function(regha_test path)
   string(MAKE_C_IDENTIFIER ${path}_test name)
   get_filename_component(folder tests/${path} DIRECTORY)
@@ -113,7 +113,17 @@ function(regha_test path)
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests
     EXCLUDE_FROM_ALL ${REGHA_FUZZ}) # there only the fuzz targets run
   add_test(NAME ${path} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/${folder})
-  set_tests_properties(${path} PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS package)
+  set_tests_properties(${path} PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS "unit;package")
+endfunction()
+
+# regha_level(LEVEL TEST...): set the level (unit, slow or root) of tests of this directory, and
+# keep their other labels. tests/README.md defines the levels.
+function(regha_level level)
+  foreach(test ${ARGN})
+    get_property(labels TEST ${test} PROPERTY LABELS)
+    list(REMOVE_ITEM labels unit slow root)
+    set_property(TEST ${test} PROPERTY LABELS ${level} ${labels})
+  endforeach()
 endfunction()
 
 add_subdirectory(supervisord/base)

@@ -262,7 +262,7 @@ def nothing_left(summary, before):
 
 
 def judged_by_no_clock(summary, with_sanitizers):
-    """tests/CMakeLists.txt says which label means what, and why. with_sanitizers: is told whether build-asan is built."""
+    """tests/README.md says which label means what, and why. with_sanitizers: is told whether build-asan is built."""
     is_built = False
     try:
         is_built = build(summary, "sanitize")

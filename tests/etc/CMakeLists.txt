@@ -3,12 +3,12 @@
 foreach(name alerts completion dashboard scripts)
   add_test(NAME etc/${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
     ${CMAKE_SOURCE_DIR})
-  set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS plain)
+  set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS "unit;plain")
 endforeach()
 add_test(NAME etc/prefix COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/prefix_test.py
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
 add_test(NAME etc/rpm COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/rpm_test.py
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
-set_tests_properties(etc/prefix PROPERTIES LABELS plain)
-set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "plain;computes")
+set_tests_properties(etc/prefix PROPERTIES LABELS "unit;plain")
+set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)

@@ -25,13 +25,13 @@ function(regha_fuzz name)
   add_test(NAME fuzz/${name} COMMAND ${name}_fuzz -seed=1 -max_total_time=${seconds} -rss_limit_mb=1024
     -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/ ${found}
     ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-  set_tests_properties(fuzz/${name} PROPERTIES TIMEOUT 300 COST ${seconds})
+  set_tests_properties(fuzz/${name} PROPERTIES TIMEOUT 300 COST ${seconds} LABELS slow)
 endfunction()
 
 # That a mistake of one byte is found at all, in time.
 add_test(NAME fuzz/planted COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/planted_test.py
   ${CMAKE_BINARY_DIR})
-set_tests_properties(fuzz/planted PROPERTIES TIMEOUT 1200)
+set_tests_properties(fuzz/planted PROPERTIES TIMEOUT 1200 LABELS slow)
 
 regha_fuzz(probe_plain probes_pure)
 regha_fuzz(probe_request probes_pure)

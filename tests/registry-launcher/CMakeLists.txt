@@ -4,6 +4,7 @@ regha_test(registry-launcher/message registry_message)
 foreach(name bundle_dir bundle_paths fsm fsm_handover goal_check helper hook_queue listen policy_file port process process_pair report restart runner state_file)
   regha_test(registry-launcher/${name} registry_launcher)
 endforeach()
+regha_level(root registry-launcher/bundle_dir registry-launcher/helper)
 
 add_executable(registry_want want.c)
 target_link_libraries(registry_want PRIVATE registry_message base strict)
@@ -14,29 +15,29 @@ add_test(NAME lab/launcher_start COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/start_test.py $<TARGET_FILE:regha-launcher> $<TARGET_FILE:registry_want>)
 add_test(NAME lab/launcher_handover COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/handover_test.py $<TARGET_FILE:regha-launcher> $<TARGET_FILE:registry_want>)
-set_tests_properties(lab/launcher_handover PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized COST 30)
+set_tests_properties(lab/launcher_handover PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 30)
 add_test(NAME lab/launcher_programs COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py $<TARGET_FILE:regha-launcher> $<TARGET_FILE:registry_want>)
-set_tests_properties(lab/launcher_programs PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
+set_tests_properties(lab/launcher_programs PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME lab/launcher_container COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py $<TARGET_FILE:regha-launcher> $<TARGET_FILE:registry_want>)
-set_tests_properties(lab/launcher_container PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized COST 30)
-set_tests_properties(lab/launcher_start PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
-set_tests_properties(lab/launcher_real PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized COST 50)
+set_tests_properties(lab/launcher_container PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 30)
+set_tests_properties(lab/launcher_start PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
+set_tests_properties(lab/launcher_real PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 50)
 if(NOT REGHA_SANITIZE) # whose runtime the machine does not have
   add_test(NAME boot/launcher COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/systemd_test.py ${CMAKE_BINARY_DIR} $<TARGET_FILE:registry_want>)
-  set_tests_properties(boot/launcher PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77)
+  set_tests_properties(boot/launcher PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77 LABELS root)
 endif()
 # The same where pidfd_open is refused (tests/vrrp/kernel/refusing.c).
 if(NOT REGHA_SANITIZE) # whose runtime must be the first library
   foreach(folder supervisord/base registry-launcher)
     string(MAKE_C_IDENTIFIER ${folder}_process_test name)
     add_test(NAME ${folder}/process_without_pidfd COMMAND ${name})
-    set_tests_properties(${folder}/process_without_pidfd PROPERTIES TIMEOUT 120
+    set_tests_properties(${folder}/process_without_pidfd PROPERTIES TIMEOUT 120 LABELS unit
       ENVIRONMENT "LD_PRELOAD=$<TARGET_FILE:refusing>;REGHA_REFUSE=pidfd")
   endforeach()
   add_test(NAME lab/launcher_refused COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/refused_test.py
     $<TARGET_FILE:regha-launcher> $<TARGET_FILE:registry_want> $<TARGET_FILE:refusing>)
-  set_tests_properties(lab/launcher_refused PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS plain)
+  set_tests_properties(lab/launcher_refused PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;plain")
 endif()

@@ -32,25 +32,28 @@ foreach(floor policy settings import cluster world bundle console core commands)
     endif()
   endforeach()
 endforeach()
+regha_level(slow supervisord/bundle/bundles supervisord/policy/bundle_order)
+regha_level(root supervisord/commands/control)
 target_sources(supervisord_core_maint_ask_test PRIVATE ${CMAKE_SOURCE_DIR}/tests/probes/server.c)
 add_test(NAME supervisord/console/page COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/console/page_test.py ${CMAKE_SOURCE_DIR}/tests/golden/page.html)
-set_tests_properties(supervisord/console/page PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS plain)
+set_tests_properties(supervisord/console/page PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;plain")
 add_test(NAME lab/registry_forms COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/settings/forms_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/registry_forms PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS plain COST 40)
+set_tests_properties(lab/registry_forms PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 40)
 add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/import/program_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR}/tests/golden/import)
+set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/setup/setup settings supervisord_pure)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml" MANUAL="${CMAKE_SOURCE_DIR}/man/regha.conf.5")
 add_test(NAME lab/setup COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS sanitized COST 60)
+set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 60)
 
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS sanitized COST 20)
+set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
 
 # What is promised under random evidence; and that each promise would be missed.
 foreach(path policy/bundle policy/policy)
@@ -59,9 +62,9 @@ foreach(path policy/bundle policy/policy)
   target_link_libraries(${name} PRIVATE supervisord_pure base strict)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   add_test(NAME supervisord/${path}_property COMMAND ${name})
-  set_tests_properties(supervisord/${path}_property PROPERTIES TIMEOUT 900 LABELS "sanitized;computes")
+  set_tests_properties(supervisord/${path}_property PROPERTIES TIMEOUT 900 LABELS "slow;sanitized;computes")
 endforeach()
 add_test(NAME supervisord/policy/policy_mutants COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/policy/policy_mutants.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER}
   $<TARGET_FILE:supervisord_pure>)
-set_tests_properties(supervisord/policy/policy_mutants PROPERTIES TIMEOUT 900 LABELS "plain;computes")
+set_tests_properties(supervisord/policy/policy_mutants PROPERTIES TIMEOUT 900 LABELS "slow;plain;computes")

@@ -2,6 +2,7 @@
 regha_test(supervisord/base/certificate base)
 regha_test(supervisord/base/channel base)
 regha_test(supervisord/base/confine base PkgConfig::CAPNG)
+regha_level(root supervisord/base/confine)
 regha_test(supervisord/base/event_id base)
 regha_test(supervisord/base/field base)
 regha_test(supervisord/base/heap base)

@@ -6,6 +6,7 @@ target_compile_definitions(supervisord_ctl_fit_test PRIVATE GOLDEN_FOLDER="${CMA
 regha_test(supervisord/ctl/key ctl)
 regha_test(supervisord/ctl/paint ctl)
 regha_test(supervisord/ctl/reghactl world_fixture commands)
+regha_level(root supervisord/ctl/reghactl)
 target_compile_definitions(supervisord_ctl_reghactl_test
   PRIVATE REGHACTL="$<TARGET_FILE:reghactl>")
 add_dependencies(supervisord_ctl_reghactl_test reghactl)

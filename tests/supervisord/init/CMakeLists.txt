@@ -3,4 +3,4 @@ regha_test(supervisord/init/restart init)
 regha_test(supervisord/init/policy init)
 add_test(NAME supervisord/init/init COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/init_test.py $<TARGET_FILE:regha-init>)
-set_tests_properties(supervisord/init/init PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+set_tests_properties(supervisord/init/init PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77 LABELS root)

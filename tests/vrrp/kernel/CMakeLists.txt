@@ -21,21 +21,21 @@ regha_test(vrrp/kernel/hold kernel)
 # Only a kernel can show these; root, in namespaces of its own.
 add_test(NAME lab/kernel_namespaces COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/namespaces_test.py $<TARGET_FILE:regha-net>)
-set_tests_properties(lab/kernel_namespaces PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS sanitized COST 100)
+set_tests_properties(lab/kernel_namespaces PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 100)
 add_test(NAME lab/kernel_breaker COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/breaker_test.py $<TARGET_FILE:regha-net>)
-set_tests_properties(lab/kernel_breaker PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
+set_tests_properties(lab/kernel_breaker PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 # A kernel without what a test names.
 if(NOT REGHA_SANITIZE) # whose runtime must be the first library
   add_library(refusing MODULE refusing.c)
   target_link_libraries(refusing PRIVATE strict PkgConfig::NL ${CMAKE_DL_LIBS})
   add_test(NAME lab/kernel_refused COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/refused_test.py $<TARGET_FILE:regha-net> $<TARGET_FILE:refusing>)
-  set_tests_properties(lab/kernel_refused PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS plain)
+  set_tests_properties(lab/kernel_refused PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;plain")
 endif()
 add_test(NAME lab/kernel_by_hand COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/by_hand_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(lab/kernel_by_hand PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
+set_tests_properties(lab/kernel_by_hand PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME lab/kernel_share COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py $<TARGET_FILE:regha-net> lapse)
-set_tests_properties(lab/kernel_share PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS sanitized)
+set_tests_properties(lab/kernel_share PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
