@@ -17,7 +17,7 @@ BuildRequires:  libev-devel
 BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(libcap-ng)
 BuildRequires:  pkgconfig(libconfig)
-BuildRequires:  pkgconfig(libcurl)
+BuildRequires:  pkgconfig(libcurl) >= 7.74
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnftables)
 BuildRequires:  pkgconfig(libnl-3.0)

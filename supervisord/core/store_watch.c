@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/store_watch.h"
 
-#include <string.h>
-
 #include "supervisord/policy/role_store.h"
 #include "supervisord/world/world_ready.h"
 

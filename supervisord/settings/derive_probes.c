@@ -318,6 +318,7 @@ static void warn(const struct addition *addition, const char *sentence)
 static void add_storage(const struct addition *addition)
 {
     const char *endpoint = addition->facts->endpoint;
+    struct settings_router *router;
     struct url url;
 
     if (*endpoint == '\0' || is_storage_written(addition->derive) ||
@@ -328,6 +329,10 @@ static void add_storage(const struct addition *addition)
                        "storage are derived");
         return;
     }
+    /* Health probes use no proxy, and there may be no direct route. The bucket probes remain. */
+    if (addition->facts->endpoint_has_proxy &&
+        find_place(addition->derive, url.host, &router) == PLACE_FAR)
+        return;
     add_live(addition, &url);
     add_cluster(addition, PROBE_CHECK_CLUSTER, CLUSTER);
     add_cluster(addition, PROBE_CHECK_CLUSTER_READ, CLUSTER_READ);

@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "base/monotime.h"
+#include "base/proxy.h"
 #include "base/texts.h"
 #include "supervisord/settings/registry_option.h"
 #include "supervisord/settings/registry_overlay.h"
@@ -291,6 +292,18 @@ static void take_option(struct work *work, const char *option, const char *value
     take_text(work, &formatted, path, field, size_bytes);
 }
 
+static bool is_behind_proxy(const char *endpoint, const struct s3_config *s3)
+{
+    struct url url;
+    char port[8];
+
+    if (url_parse(endpoint, &url) != URL_FINE)
+        return false;
+    const char *proxy = strcmp(url.scheme, "https") == 0 ? s3->https_proxy : s3->http_proxy;
+    snprintf(port, sizeof(port), "%u", url.port);
+    return proxy[0] && !proxy_is_bypassed(s3->no_proxy, url.host, port);
+}
+
 static void take_s3(struct work *work, const struct s3_config *s3)
 {
     struct registry_facts *facts = &work->facts;
@@ -302,6 +315,7 @@ static void take_s3(struct work *work, const struct s3_config *s3)
     const char *scheme = s3->plain_http ? "http://" : "https://";
     snprintf(facts->endpoint, sizeof(facts->endpoint), "%s%s",
              strstr(bare, "://") || !*bare ? "" : scheme, bare);
+    facts->endpoint_has_proxy = is_behind_proxy(facts->endpoint, s3);
     take_option(work, "bucket", s3->bucket, facts->bucket, sizeof(facts->bucket));
     memcpy(facts->region, s3->region, sizeof(facts->region));
     memcpy(facts->root, s3->root_directory, sizeof(facts->root));

@@ -42,6 +42,7 @@ struct registry_facts {
     char storage[16];                   /* "s3", "filesystem", ... */
     char endpoint[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself */
     bool endpoint_verify;               /* not s3.skipverify */
+    bool endpoint_has_proxy; /* the registry reaches the endpoint through HTTP(S)_PROXY */
     char bucket[64];
     struct registry_place
         redirect;               /* the storage's endpoint if clients are sent there for images */
