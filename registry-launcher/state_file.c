@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/monotime.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/process.h"
@@ -48,7 +49,7 @@ static const struct wire_layout state_layout = {
 };
 
 /* The file: each message with its length before it. */
-struct file {
+struct state_buffer {
     uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES)];
     size_t length_bytes;
 };
@@ -67,7 +68,7 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES])
     return 0;
 }
 
-static int append(struct file *file, const struct wire_layout *layout, const void *value)
+static int append(struct state_buffer *file, const struct wire_layout *layout, const void *value)
 {
     uint8_t *at = file->bytes + file->length_bytes;
     const int length = wire_encode(layout, value, at + 2, WIRE_MESSAGE_BYTES);
@@ -80,7 +81,8 @@ static int append(struct file *file, const struct wire_layout *layout, const voi
     return 0;
 }
 
-static int take(const struct file *file, size_t *at, const struct wire_layout *layout, void *value)
+static int take(const struct state_buffer *file, size_t *at, const struct wire_layout *layout,
+                void *value)
 {
     if (file->length_bytes - *at < 2)
         return -EPROTO;
@@ -99,23 +101,13 @@ static int path_of(char path[PATH_MAX], const char *folder, const char *name, co
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-static int write_whole(const char *path, const struct file *file)
-{
-    CLEANUP(cleanup_close)
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-
-    if (fd < 0)
-        return -errno;
-    const ssize_t put = write(fd, file->bytes, file->length_bytes);
-    return put < 0 ? -errno : (size_t)put == file->length_bytes ? 0 : -ENOSPC;
-}
-
 int registry_state_file_write(const char *folder, struct registry_state_file *state,
                               const struct registry_goal *goal, struct err *err)
 {
     const char *name = goal->params.name;
-    struct file file = {.length_bytes = 0};
+    struct state_buffer file = {.length_bytes = 0};
     char path[PATH_MAX] = "", fresh[PATH_MAX] = "";
+    const struct file_target target = {.path = path, .temporary = fresh, .mode = 0600};
     int failed = read_boot_id(state->boot_id);
 
     if (failed == 0)
@@ -127,15 +119,13 @@ int registry_state_file_write(const char *folder, struct registry_state_file *st
     if (failed == 0)
         failed = path_of(fresh, folder, name, ".new");
     if (failed == 0)
-        failed = write_whole(fresh, &file);
-    if (failed == 0 && rename(fresh, path) < 0)
-        failed = -errno;
+        failed = file_replace(AT_FDCWD, &target, file.bytes, file.length_bytes);
     return failed == 0 ? 0
                        : err_set(err, -failed, "cannot write the state of %s in %s: %s", name,
                                  folder, strerror(-failed));
 }
 
-static int read_whole(const char *path, struct file *file)
+static int read_whole(const char *path, struct state_buffer *file)
 {
     struct stat stat;
 
@@ -153,8 +143,8 @@ static int read_whole(const char *path, struct file *file)
     return 0;
 }
 
-static int parse(const struct file *file, const char *name, struct registry_state_file *state,
-                 struct registry_goal *goal)
+static int parse(const struct state_buffer *file, const char *name,
+                 struct registry_state_file *state, struct registry_goal *goal)
 {
     char boot_id[BOOT_ID_BYTES];
     size_t at = 0;
@@ -179,7 +169,7 @@ int registry_state_file_read(const char *folder, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,
                              struct err *err)
 {
-    struct file file;
+    struct state_buffer file;
     char path[PATH_MAX];
     int failed = registry_goal_check_name(name) ? path_of(path, folder, name, SUFFIX) : -EINVAL;
 

@@ -5,7 +5,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   settings/place_rule settings/registry_key settings/registry_place settings/router_family
   settings/yaml_value
   policy/breaker policy/handover policy/run_policy policy/role policy/role_store
-  policy/share policy/turn
+  policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/url import/import_word
   setup/setup_answers setup/setup_config setup/setup_text gc/gc_key gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
@@ -28,7 +28,6 @@ function(regha_floor folder)
   target_link_libraries(${folder} PUBLIC base supervisord_pure ${ARGN})
 endfunction()
 
-regha_floor(policy)
 regha_floor(settings probe_credential PkgConfig::LIBCONFIG PkgConfig::YAML PkgConfig::SODIUM)
 regha_floor(cluster settings PkgConfig::SODIUM)
 # All of setup/ that is in reghad.
@@ -37,7 +36,7 @@ target_link_libraries(setup_reach PUBLIC base)
 # All of gc/ that is in reghad.
 add_library(gc_message STATIC gc/gc_message.c)
 target_link_libraries(gc_message PUBLIC base)
-regha_floor(world gc_message import_reader settings policy cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
+regha_floor(world gc_message import_reader settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
 regha_floor(bundle world probes PkgConfig::SODIUM)
 regha_floor(console world PkgConfig::JSON PkgConfig::MICROHTTPD)
 regha_floor(core console bundle probes setup_reach PkgConfig::SODIUM)

@@ -3,7 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,4 +86,65 @@ void file_free(struct file *file)
 {
     free(file->bytes);
     *file = (struct file){.bytes = NULL};
+}
+
+static int write_all(int fd, const char *bytes, size_t length)
+{
+    while (length > 0) {
+        const ssize_t written = write(fd, bytes, length);
+
+        if (written < 0 && errno == EINTR)
+            continue;
+        if (written <= 0)
+            return written < 0 ? -errno : -ENOSPC;
+        bytes += written;
+        length -= (size_t)written;
+    }
+    return 0;
+}
+
+static int fill(int fd, const struct file_target *target, const void *bytes, size_t length)
+{
+    if ((target->flags & FILE_SET_OWNER) && fchown(fd, target->owner, target->group) < 0)
+        return -errno;
+    if ((target->flags & FILE_IGNORE_UMASK) && fchmod(fd, target->mode) < 0)
+        return -errno;
+    const int r = write_all(fd, bytes, length);
+    return r == 0 && (target->flags & FILE_SYNC) && fsync(fd) < 0 ? -errno : r;
+}
+
+static int sync_parent(int directory, const char *path)
+{
+    char copy[PATH_MAX];
+
+    snprintf(copy, sizeof(copy), "%s", path);
+    CLEANUP(cleanup_close)
+    int fd = openat(directory, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 || fsync(fd) < 0 ? -errno : 0;
+}
+
+int file_replace(int directory, const struct file_target *target, const void *bytes, size_t length)
+{
+    /* Until the owner is set, the group bits would apply to the wrong group. */
+    const mode_t mode = target->flags & FILE_SET_OWNER ? target->mode & S_IRWXU : target->mode;
+    char name[PATH_MAX];
+    const char *const temporary = target->temporary ? target->temporary : name;
+
+    if ((size_t)snprintf(name, sizeof(name), "%s.new", target->path) >= sizeof(name))
+        return -ENAMETOOLONG;
+    if (unlinkat(directory, temporary, 0) < 0 && errno != ENOENT)
+        return -errno;
+    CLEANUP(cleanup_close)
+    int fd =
+        openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+    if (fd < 0)
+        return -errno;
+    int r = fill(fd, target, bytes, length);
+    if (r == 0 && renameat(directory, temporary, directory, target->path) < 0)
+        r = -errno;
+    if (r < 0) {
+        (void)unlinkat(directory, temporary, 0);
+        return r;
+    }
+    return target->flags & FILE_SYNC_DIRECTORY ? sync_parent(directory, target->path) : 0;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * file - reads a whole small file into memory.
+ * file - reads a whole small file into memory, and replaces a file atomically.
  *
- * Never waits: a FIFO, a device or a folder is refused, and so is a file above the limit.
+ * Reading never waits: a FIFO, a device or a folder is refused, and so is a file above the limit.
  */
 #ifndef BASE_FILE_H
 #define BASE_FILE_H
@@ -24,5 +24,29 @@ struct file {
  */
 int file_read(const char *path, size_t most_bytes, struct file *ret_file, struct err *err);
 void file_free(struct file *file);
+
+enum file_flag {
+    FILE_SYNC = 1 << 0,           /* fsync the content before the rename */
+    FILE_SYNC_DIRECTORY = 1 << 1, /* fsync the directory after it, so that the rename is durable */
+    FILE_IGNORE_UMASK = 1 << 2,
+    FILE_SET_OWNER = 1 << 3, /* without FILE_IGNORE_UMASK only the owner's bits of `mode` apply */
+};
+
+struct file_target {
+    const char *path;
+    const char *temporary; /* NULL: `path` with ".new" appended */
+    mode_t mode;
+    unsigned flags; /* enum file_flag */
+    uid_t owner;    /* with FILE_SET_OWNER */
+    gid_t group;
+};
+
+/*
+ * Writes a temporary file and renames it to the target. Both paths are relative to `directory`,
+ * which may be AT_FDCWD. A leftover temporary file is removed first, so a link there is never
+ * followed. Returns 0 or a negative errno. If the rename is not reached, the old file stays and the
+ * temporary one is removed.
+ */
+int file_replace(int directory, const struct file_target *target, const void *bytes, size_t length);
 
 #endif

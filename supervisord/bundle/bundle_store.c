@@ -134,25 +134,10 @@ struct blob *bundle_store_read_bundle(const char *folder, const char *digest, st
 
 static int write_file(int folder, const char *name, const void *bytes, size_t length_bytes)
 {
-    const char *rest = bytes;
+    const struct file_target target = {
+        .path = name, .temporary = FRESH, .mode = 0600, .flags = FILE_SYNC};
 
-    if (unlinkat(folder, FRESH, 0) < 0 && errno != ENOENT)
-        return -errno;
-    CLEANUP(cleanup_close)
-    int fd = openat(folder, FRESH, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0)
-        return -errno;
-    while (length_bytes > 0) {
-        const ssize_t put = write(fd, rest, length_bytes);
-
-        if (put < 0 && errno != EINTR)
-            return -errno;
-        rest += put > 0 ? put : 0;
-        length_bytes -= put > 0 ? (size_t)put : 0;
-    }
-    if (fsync(fd) < 0 || renameat(folder, FRESH, folder, name) < 0)
-        return -errno;
-    return 0;
+    return file_replace(folder, &target, bytes, length_bytes);
 }
 
 static int write_state(int folder, const struct bundle_store_state *state)

@@ -41,7 +41,7 @@ void core_operator_open(struct core *core, const char *path)
     operator_save_init(&core->operator_save, core->loop, path);
     core->operator_save.done = handle_saved;
     core->operator_save.owner = core;
-    world->operator_lost = operator_read(path, &world->operator, & err) < 0;
+    world->operator_lost = operator_save_read(path, &world->operator, & err) < 0;
     if (world->operator_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
     if (world->operator.mode_is_once)

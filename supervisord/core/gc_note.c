@@ -10,12 +10,13 @@
 #include "base/file.h"
 #include "base/log.h"
 
-#define NAME      "gc-closed"
-#define TEMPORARY NAME ".new"
+#define NAME "gc-closed"
 
 /* In the child. Returns an errno. */
 static int write_file(void *argument)
 {
+    static const struct file_target target = {
+        .path = NAME, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     const struct gc_note *note = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&gc_message_order, &note->writing, bytes, sizeof(bytes));
@@ -26,15 +27,7 @@ static int write_file(void *argument)
         return folder < 0 ? errno : -length;
     if (note->writing.token == 0)
         return unlinkat(folder, NAME, 0) < 0 && errno != ENOENT ? errno : 0;
-    CLEANUP(cleanup_close)
-    int fd = openat(folder, TEMPORARY, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return errno;
-    errno = ENOSPC; /* of a short write */
-    if (write(fd, bytes, (size_t)length) != length || fsync(fd) < 0 ||
-        renameat(folder, TEMPORARY, folder, NAME) < 0 || fsync(folder) < 0)
-        return errno;
-    return 0;
+    return -file_replace(folder, &target, bytes, (size_t)length);
 }
 
 bool gc_note_is_written(const struct gc_note *note)

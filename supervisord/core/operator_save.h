@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * operator_save - has a child write the operator's file, for a disk may be slow.
+ * operator_save - reads the file of operator overrides, and writes it in a child because a disk may
+ * be slow.
  *
  * One child at a time; a state that changes meanwhile is written by the next one. A write that
  * fails, for example because the disk is full, is repeated until it succeeds.
@@ -28,6 +29,15 @@ struct operator_save {
     void (*done)(void *owner, int result, struct monotime now);
     void *owner;
 };
+
+/*
+ * `path` is a file of the state directory. A missing one is a node that is ready; one that cannot
+ * be understood is told in `err` and taken as ready, too.
+ */
+int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err);
+
+/* Replaces the file whole, and syncs it: what an operator said survives a power cut. */
+int operator_save_write(const char *path, const struct operator_state *state, struct err *err);
 
 void operator_save_init(struct operator_save *save, struct loop *loop, const char *path);
 void operator_save_fini(struct operator_save *save); /* waits for a child that is at work */

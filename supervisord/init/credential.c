@@ -13,11 +13,11 @@
 
 #include "base/cleanup.h"
 #include "base/confine.h"
+#include "base/file.h"
 #include "base/process.h"
 #include "supervisord/init/folders.h"
 
 #define KEY_NAME     "cluster.key"
-#define FRESH_SUFFIX ".new"
 #define PREFIX       "probe_" /* as LoadCredential= calls what it finds in a folder */
 #define SECRET_BYTES 4096     /* more than any */
 #define SECRETS_MAX  64
@@ -51,16 +51,13 @@ static ssize_t read_secret(const char *path, char secret[SECRET_BYTES], struct e
 static int write_copy(const struct target *target, const char *name, const char *secret,
                       ssize_t length)
 {
-    char fresh[NAME_MAX + 1];
+    const struct file_target file = {.path = name,
+                                     .mode = 0400,
+                                     .flags = FILE_SET_OWNER,
+                                     .owner = target->uid,
+                                     .group = target->gid};
 
-    if (snprintf(fresh, sizeof(fresh), "%s" FRESH_SUFFIX, name) >= (int)sizeof(fresh))
-        return -ENAMETOOLONG;
-    (void)unlinkat(target->folder, fresh, 0); /* of one that was killed here */
-    CLEANUP(cleanup_close)
-    int fd = openat(target->folder, fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
-    const bool is_written = fd >= 0 && write(fd, secret, (size_t)length) == length &&
-                            fchown(fd, target->uid, target->gid) == 0;
-    return is_written && renameat(target->folder, fresh, target->folder, name) == 0 ? 0 : -errno;
+    return file_replace(target->folder, &file, secret, (size_t)length);
 }
 
 /* Copy the secret at `path` as `name`; if there is none, its copy goes, too. */

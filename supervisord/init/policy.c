@@ -11,44 +11,24 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
 #include "base/err.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "supervisord/init/spawn.h"
 
 #define DEADLINE_NS (10 * NS_PER_S)
 
-static int write_all(int fd, const char *text, size_t length_bytes)
-{
-    while (length_bytes > 0) {
-        const ssize_t written = write(fd, text, length_bytes);
-        if (written < 0)
-            return -errno;
-        text += written;
-        length_bytes -= (size_t)written;
-    }
-    return 0;
-}
-
 /* On a tmpfs: neither the write nor the rename waits for a disk. */
 static int replace_file(const struct init_policy *policy, struct err *err)
 {
     char fresh[PATH_MAX];
+    const struct file_target target = {
+        .path = policy->path, .temporary = fresh, .mode = 0644, .flags = FILE_IGNORE_UMASK};
 
     /* Units that start at the same time write it, each a file of its own. */
     snprintf(fresh, sizeof(fresh), "%s.%d", policy->path, (int)getpid());
-    if (unlink(fresh) < 0 && errno != ENOENT)
-        return err_errno(err, "cannot remove %s", fresh);
-    CLEANUP(cleanup_close)
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
-    if (fd < 0)
-        return err_errno(err, "cannot write %s", fresh);
-    const int written = write_all(fd, policy->text, policy->used_bytes);
-    if (written == 0 && fchmod(fd, 0644) == 0 && rename(fresh, policy->path) == 0)
-        return 0;
-    const int failed = written < 0 ? -written : errno;
-    (void)unlink(fresh);
-    return err_set(err, failed, "cannot write %s: %s", policy->path, strerror(failed));
+    const int r = file_replace(AT_FDCWD, &target, policy->text, policy->used_bytes);
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", policy->path, strerror(-r)) : 0;
 }
 
 static int judge(const struct init_policy *policy, struct err *err)

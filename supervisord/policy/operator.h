@@ -2,7 +2,7 @@
 /*
  * operator - what operators have said about this node: ready, drained, in maintenance, paused.
  *
- * Kept in /var/lib/regha/operator across restarts, with the user id and time of each command.
+ * Pure. core/operator_save stores them across restarts, with the user id and time of each command.
  */
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H
@@ -11,8 +11,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
-
-#include "base/err.h"
 
 enum operator_mode {
     OPERATOR_READY,
@@ -69,15 +67,6 @@ struct operator_state {
 };
 
 bool operator_is_paused(const struct operator_state *state, int64_t wall_ns);
-
-/*
- * `path` is a file of the state directory. A missing one is a node that is ready; one that cannot
- * be understood is told in `err` and taken as ready, too.
- */
-int operator_read(const char *path, struct operator_state *ret_state, struct err *err);
-
-/* Replaces the file whole, and syncs it: what an operator said survives a power cut. */
-int operator_write(const char *path, const struct operator_state *state, struct err *err);
 
 /* The operator's word on this registry; NULL: there is none. */
 const struct operator_registry *operator_registry(const struct operator_state *state,

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
+#include "base/file.h"
 
 #define COPIES_MAX 1000
 
@@ -28,17 +28,6 @@ static int keep_copy(const char *path, char ret_copy[PATH_MAX], struct err *err)
     return err_errno(err, "cannot keep a copy of %s", path);
 }
 
-static int fill(int fd, const struct setup_file *file, struct err *err)
-{
-    const size_t length = strlen(file->text);
-
-    if (fchown(fd, file->owner, file->group) < 0 || fchmod(fd, file->mode) < 0)
-        return err_errno(err, "cannot set who may read %s", file->path);
-    if (write(fd, file->text, length) != (ssize_t)length || fsync(fd) < 0)
-        return err_errno(err, "cannot write %s", file->path);
-    return 0;
-}
-
 static int make_folders(const char *path, struct err *err)
 {
     char folder[PATH_MAX];
@@ -55,23 +44,22 @@ static int make_folders(const char *path, struct err *err)
 
 int setup_file_write(const struct setup_file *file, char ret_copy[PATH_MAX], struct err *err)
 {
-    char fresh[PATH_MAX];
-    int result = make_folders(file->path, err);
+    const struct file_target target = {.path = file->path,
+                                       .mode = file->mode,
+                                       .flags = FILE_SYNC | FILE_SET_OWNER | FILE_IGNORE_UMASK,
+                                       .owner = file->owner,
+                                       .group = file->group};
+    int r = make_folders(file->path, err);
 
-    if (result < 0)
-        return result;
-    snprintf(fresh, sizeof(fresh), "%s.new", file->path);
-    (void)unlink(fresh); /* of a run that was ended */
-    CLEANUP(cleanup_close)
-    int fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_errno(err, "cannot create %s", fresh);
-    result = fill(fd, file, err);
-    if (result == 0)
-        result = keep_copy(file->path, ret_copy, err);
-    if (result == 0 && rename(fresh, file->path) < 0)
-        result = err_errno(err, "cannot put %s in its place", file->path);
-    if (result < 0)
-        (void)unlink(fresh);
-    return result;
+    if (r == 0)
+        r = keep_copy(file->path, ret_copy, err);
+    if (r < 0)
+        return r;
+    r = file_replace(AT_FDCWD, &target, file->text, strlen(file->text));
+    if (r == 0)
+        return 0;
+    if (ret_copy[0])
+        (void)unlink(ret_copy); /* the old file is still in place */
+    ret_copy[0] = '\0';
+    return err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r));
 }

@@ -231,19 +231,10 @@ struct kernel_macvlan {
 
 /* The file with the former values of sysctls. */
 
-static int write_all(int fd, const char *text, size_t length, struct err *err)
-{
-    const ssize_t written = write(fd, text, length);
-
-    if (written != (ssize_t)length)
-        return err_set(err, EIO, "cannot write the former values of sysctls");
-    return 0;
-}
-
 /* Written before any sysctl is changed. The folder is a tmpfs: like sysctls, it ends with this boot. */
 static int save(struct kernel_macvlan *macvlan, struct err *err)
 {
-    char path[PATH_MAX];
+    const struct file_target target = {.path = macvlan->params.path, .mode = 0600};
     const size_t length = kernel_sysctl_keep_write(&macvlan->keep, macvlan->boot, macvlan->text);
 
     if (macvlan->keep.count == 0) {
@@ -251,17 +242,8 @@ static int save(struct kernel_macvlan *macvlan, struct err *err)
             return err_errno(err, "cannot remove %s", macvlan->params.path);
         return 0;
     }
-    snprintf(path, sizeof(path), "%s.new", macvlan->params.path);
-    CLEANUP(cleanup_close)
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return err_errno(err, "cannot open %s", path);
-    const int failed = write_all(fd, macvlan->text, length, err);
-    if (failed < 0)
-        return failed;
-    if (rename(path, macvlan->params.path) < 0)
-        return err_errno(err, "cannot rename %s", path);
-    return 0;
+    const int r = file_replace(AT_FDCWD, &target, macvlan->text, length);
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", target.path, strerror(-r)) : 0;
 }
 
 static void load(struct kernel_macvlan *macvlan)

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* A whole file, or why not; never a wait. */
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -68,9 +71,52 @@ static void test_read(void **state)
     rmdir(folder);
 }
 
+static void expect_file(const char *path, const char *text, mode_t mode)
+{
+    struct file file;
+    struct err err;
+
+    assert_int_equal(file_read(path, 8, &file, &err), 0);
+    assert_string_equal(file.bytes, text);
+    assert_int_equal(file.stat.st_mode & 0777, mode);
+    file_free(&file);
+}
+
+static void test_replace(void **state)
+{
+    char directory[] = "/tmp/regha-file-XXXXXX";
+    struct file_target target = {
+        .path = "file", .mode = 0664, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
+    struct rlimit limit;
+
+    (void)state;
+    assert_non_null(mkdtemp(directory));
+    assert_int_equal(chdir(directory), 0);
+    umask(077);
+    write_file("other", "other");
+    assert_int_equal(symlink("other", "file.new"), 0);
+    assert_int_equal(file_replace(AT_FDCWD, &target, "one", 3), 0);
+    expect_file("file", "one", 0600);
+    expect_file("other", "other", 0600);
+    target.flags = FILE_IGNORE_UMASK;
+    assert_int_equal(file_replace(AT_FDCWD, &target, "two", 3), 0);
+    expect_file("file", "two", 0664);
+
+    /* The size limit causes a short write, whose cause only the next write reports. */
+    signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){2, limit.rlim_max}), 0);
+    const int r = file_replace(AT_FDCWD, &target, "three", 5);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    assert_int_equal(r, -EFBIG);
+    expect_file("file", "two", 0664);
+    assert_int_equal(unlink("file") | unlink("other"), 0);
+    assert_int_equal(rmdir(directory), 0); /* no temporary file is left */
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_read)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_read), cmocka_unit_test(test_replace)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

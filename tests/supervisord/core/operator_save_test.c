@@ -83,8 +83,8 @@ static void all_of_it_comes_back(void **slot)
     struct stat status;
     struct err err;
 
-    assert_int_equal(operator_write(place->path, &state, &err), 0);
-    assert_int_equal(operator_read(place->path, &back, &err), 0);
+    assert_int_equal(operator_save_write(place->path, &state, &err), 0);
+    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
     assert_memory_equal(&back, &state, sizeof(state));
     assert_int_equal(stat(place->path, &status), 0);
     assert_int_equal(status.st_mode & 07777, 0600);
@@ -97,7 +97,7 @@ static void a_missing_file_is_a_node_that_is_ready(void **slot)
     struct operator_state back = full();
     struct err err;
 
-    assert_int_equal(operator_read(place->path, &back, &err), 0);
+    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
     assert_int_equal(back.mode, OPERATOR_READY);
     assert_false(operator_is_paused(&back, 0));
 }
@@ -132,7 +132,7 @@ static void what_cannot_be_understood_is_told_and_is_ready(void **slot)
         assert_non_null(file);
         fputs(texts[at], file);
         fclose(file);
-        if (operator_read(place->path, &back, &err) != -EINVAL || back.mode != OPERATOR_READY)
+        if (operator_save_read(place->path, &back, &err) != -EINVAL || back.mode != OPERATOR_READY)
             fail_msg("accepted: %s", texts[at]);
         assert_non_null(strstr(err.text, place->path));
     }
@@ -149,10 +149,10 @@ static void foreign_things_in_its_place_are_told(void **slot)
     assert_non_null(file);
     fwrite(HEAD "\0" MODE "end\n", 1, sizeof(HEAD "\0" MODE "end\n") - 1, file);
     fclose(file);
-    assert_int_equal(operator_read(place->path, &back, &err), -EINVAL);
+    assert_int_equal(operator_save_read(place->path, &back, &err), -EINVAL);
     unlink(place->path);
     assert_int_equal(mkdir(place->path, 0700), 0);
-    assert_true(operator_read(place->path, &back, &err) < 0);
+    assert_true(operator_save_read(place->path, &back, &err) < 0);
     rmdir(place->path);
 }
 
@@ -166,7 +166,7 @@ static void what_a_later_version_says_on_top_is_passed_over(void **slot)
     assert_non_null(file);
     fputs(HEAD MODE PAUSED "weight n2 7\nend\n", file);
     fclose(file);
-    assert_int_equal(operator_read(place->path, &back, &err), 0);
+    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
     assert_int_equal(back.mode, OPERATOR_DRAINED);
 }
 
@@ -176,11 +176,11 @@ static void the_former_file_stays_where_the_new_one_cannot_be_written(void **slo
     struct operator_state state = full(), back;
     struct err err;
 
-    assert_int_equal(operator_write(place->path, &state, &err), 0);
+    assert_int_equal(operator_save_write(place->path, &state, &err), 0);
     assert_int_equal(mkdir(place->temporary, 0700), 0); /* in its way, even for root */
     state.mode = OPERATOR_READY;
-    assert_true(operator_write(place->path, &state, &err) < 0);
-    assert_int_equal(operator_read(place->path, &back, &err), 0);
+    assert_true(operator_save_write(place->path, &state, &err) < 0);
+    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
     assert_int_equal(back.mode, OPERATOR_MAINTENANCE);
     rmdir(place->temporary);
 }
@@ -260,7 +260,7 @@ static void the_last_word_is_written_and_told_once(void **slot)
 
     assert_int_equal(saving.calls, 1);
     assert_int_equal(saving.result, 0);
-    assert_int_equal(operator_read(place->path, &back, &err), 0);
+    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
     assert_int_equal(back.mode, OPERATOR_DRAINED);
 }
 
@@ -308,7 +308,7 @@ static void and_is_tried_again(void **slot)
     operator_save_fini(&save);
     loop_free(saving.loop);
     assert_int_equal(saving.calls, 2);
-    assert_int_equal(operator_read(path, &back, &err), 0);
+    assert_int_equal(operator_save_read(path, &back, &err), 0);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(saving.folder), 0);
 }
