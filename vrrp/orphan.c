@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/orphan.h"
 
+#include "base/fnv.h"
+
 /* A client that receives sends no more at once: a keepalive, or HTTP/2's window updates in TLS. */
 #define RECEIVER_BYTES 64
 /* Open, so that a client with more to say does, and is reset. */
@@ -11,22 +13,20 @@
  */
 #define FINS_IN_A_ROW 4
 
-/* FNV-1a. */
 static uint32_t mix(uint32_t hash, const struct address *address, uint16_t port)
 {
-    static const uint32_t prime = 16777619;
+    const uint8_t port_bytes[] = {(uint8_t)port, (uint8_t)(port >> 8)};
 
-    for (size_t at = 0; at < address_bytes(address); at++)
-        hash = (hash ^ address->bytes[at]) * prime;
-    return (((hash ^ (port & 0xffU)) * prime) ^ (uint32_t)(port >> 8)) * prime;
+    hash = fnv32_add(hash, address->bytes, address_bytes(address));
+    return fnv32_add(hash, port_bytes, sizeof(port_bytes));
 }
 
 enum vrrp_orphan_verdict vrrp_orphan_answer(struct vrrp_orphans *orphans,
                                             const struct segment *segment,
                                             struct segment *ret_answer)
 {
-    const uint32_t hash = mix(mix(UINT32_C(2166136261), &segment->from, segment->from_port),
-                              &segment->to, segment->to_port);
+    const uint32_t hash =
+        mix(mix(FNV32_INIT, &segment->from, segment->from_port), &segment->to, segment->to_port);
     struct vrrp_orphan *known = &orphans->all[(hash ^ hash >> 16) % VRRP_ORPHANS];
     const bool is_known = known->hash == hash, closes = segment->flags & SEGMENT_FIN;
     const bool has_fin = is_known && segment->acknowledged == known->sequence + 1;

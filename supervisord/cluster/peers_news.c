@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/fnv.h"
 #include "base/integer.h"
 #include "base/monotime.h"
 #include "probes/message.h"
@@ -502,13 +503,10 @@ bool peers_news_decode(const uint8_t *bytes, size_t length_bytes, struct peers_n
     return true;
 }
 
-/* FNV-1a. */
 uint32_t peers_news_hash(const char *name)
 {
-    uint32_t hash = UINT32_C(2166136261);
+    const uint32_t hash = fnv32_add(FNV32_INIT, name, strlen(name));
 
-    for (; *name != '\0'; name++)
-        hash = (hash ^ (uint8_t)*name) * UINT32_C(16777619);
     return hash != 0 ? hash : 1;
 }
 

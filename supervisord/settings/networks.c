@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fnv.h"
 #include "vrrp/kernel/message.h"
 
 #define BITS_PER_BYTE 8
@@ -170,20 +171,16 @@ bool networks_has_interface(const struct networks *networks, const char *name)
     return false;
 }
 
-/* FNV-1a. The order in which the kernel has them does not count. */
+/* The order in which the kernel has them does not count. */
 uint32_t networks_hash(const struct networks *networks)
 {
     uint32_t sum = 1;
 
     for (size_t at = 0; at < networks->place_count; at++) {
         const struct place *place = &networks->places[at];
-        const uint8_t *bytes = (const uint8_t *)place;
-        uint32_t hash = UINT32_C(2166136261);
 
-        for (size_t byte = 0; byte < sizeof(*place); byte++)
-            hash = (hash ^ bytes[byte]) * UINT32_C(16777619);
         if (!place->is_ours && !address_is_link_local(&place->address))
-            sum += hash;
+            sum += fnv32_add(FNV32_INIT, place, sizeof(*place));
     }
     return sum != 0 ? sum : 1;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/fnv.h"
 #include "base/macro.h"
 #include "probes/message.h"
 #include "supervisord/settings/router_family.h"
@@ -634,10 +635,7 @@ static const struct address *address_before(const struct settings *settings, siz
 /* Notes it, by FNV-1a. False: it is new for certain, and needs no search among thousands. */
 static bool may_be_seen(struct settings_check *check, const struct address *address)
 {
-    uint32_t hash = UINT32_C(2166136261);
-
-    for (size_t at = 0; at < address_bytes(address); at++)
-        hash = (hash ^ address->bytes[at]) * UINT32_C(16777619);
+    const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_bytes(address));
     uint8_t *const byte = &check->seen[hash / 8 % sizeof(check->seen)];
     const uint8_t before = *byte;
     *byte |= (uint8_t)(1u << hash % 8);

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/fnv.h"
 #include "supervisord/settings/settings_scan.h"
 
 /* From `first_line` of the whole text on it is this file's, beginning with its `file_line`. */
@@ -177,14 +178,13 @@ int settings_text_read(const char *path, struct arena *arena, struct mistakes *m
     return result;
 }
 
-/* FNV-1a. */
 uint32_t settings_text_hash(const struct settings_text *text)
 {
-    uint32_t hash = UINT32_C(2166136261);
+    uint32_t hash = FNV32_INIT;
 
     for (const char *at = text->bytes; *at != '\0'; at++)
         if ((uint8_t)*at > ' ') /* no blank, no end of a line */
-            hash = (hash ^ (uint8_t)*at) * UINT32_C(16777619);
+            hash = fnv32_add(hash, at, 1);
     return hash != 0 ? hash : 1;
 }
 

@@ -14,6 +14,7 @@
 #include <netlink/netlink.h>
 #include <netlink/socket.h>
 
+#include "base/fnv.h"
 #include "vrrp/kernel/netlink.h"
 
 struct nl_sock *kernel_nft_query_open(struct err *err)
@@ -91,15 +92,14 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_search 
     search->whole_ms = (int64_t)read_number(of[NFTA_SET_ELEM_TIMEOUT]);
 }
 
-/* FNV-1a. The handles of rules are unique in their table, those of tables in the network namespace. */
+/* The handles of rules are unique in their table, those of tables in the network namespace. */
 static void take_handle(struct kernel_nft_query_search *search, struct nlmsghdr *message, int type)
 {
-    static const uint64_t prime = 0x100000001b3;
     struct nlattr *of[NFTA_TABLE_HANDLE + 1];
 
     _Static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
     if (nlmsg_parse(message, sizeof(struct nfgenmsg), of, NFTA_TABLE_HANDLE, NULL) == 0)
-        search->print = (search->print ^ read_number(of[type])) * prime;
+        search->print = fnv64_round(search->print, read_number(of[type]));
 }
 
 static void take_counter(struct kernel_nft_query_search *search, struct nlmsghdr *message)
@@ -208,7 +208,7 @@ int kernel_nft_query_is_table(struct nl_sock *socket, uint8_t family, const char
 
 int kernel_nft_query_print(struct nl_sock *socket, const char *table, uint64_t *ret_print)
 {
-    struct kernel_nft_query_search search = {.print = 0xcbf29ce484222325};
+    struct kernel_nft_query_search search = {.print = FNV64_INIT};
     int failed =
         ask(socket, kernel_nft_query_begin(NFT_MSG_GETTABLE, NLM_F_ACK, NFPROTO_NETDEV, table),
             &search);

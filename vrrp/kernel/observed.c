@@ -3,14 +3,13 @@
 
 #include <string.h>
 
+#include "base/fnv.h"
+
 /* FNV-1a over interface and host: all prefix lengths of a host share a chain. */
 static size_t hash(uint32_t index, const struct address *address)
 {
-    const size_t length_bytes = address_bytes(address);
-    uint64_t sum = UINT64_C(14695981039346656037) ^ index;
+    const uint64_t sum = fnv64_add(FNV64_INIT ^ index, address->bytes, address_bytes(address));
 
-    for (size_t at = 0; at < length_bytes; at++)
-        sum = (sum ^ address->bytes[at]) * UINT64_C(1099511628211);
     return (size_t)(sum ^ sum >> 32);
 }
 
