@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A library for reghad.
 regha_pure(probes challenge echo health locator outcome params redis_reply reply request schedule target
-  text transfer verdict verdict_page verdict_plain verdict_registry verdict_store)
+  transfer verdict verdict_page verdict_plain verdict_registry verdict_store)
 target_link_libraries(probes_pure PUBLIC supervisord_base_pure)
 # Secret files, which the configuration checks, too.
 add_library(probe_credential STATIC credential.c)

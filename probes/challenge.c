@@ -2,8 +2,9 @@
 #include "probes/challenge.h"
 
 #include <string.h>
+#include <strings.h>
 
-#include "probes/text.h"
+#include "base/strbuf.h"
 
 /* One `name = value` of a challenge, or a word that stands alone. */
 struct item {
@@ -15,11 +16,6 @@ struct item {
     bool quoted;
 };
 
-static char lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c;
-}
-
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t';
@@ -28,14 +24,8 @@ static bool is_blank(char c)
 /* RFC 9110 section 5.6.2, and what token68 has besides but for its '=' (section 11.2). */
 static bool is_token(char c)
 {
-    static const char others[] = "!#$%&'*+-.^_`|~/";
-
-    if ((c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'z'))
-        return true;
-    for (size_t at = 0; at < sizeof(others) - 1; at++)
-        if (c == others[at])
-            return true;
-    return false;
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           (c != '\0' && strchr("!#$%&'*+-.^_`|~/", c) != NULL);
 }
 
 static const char *skip_blanks(const char *text)
@@ -45,16 +35,9 @@ static const char *skip_blanks(const char *text)
     return text;
 }
 
-/* `name` is in lower case. */
 static bool is_named(const struct item *item, const char *name)
 {
-    size_t at = 0;
-
-    if (strlen(name) != item->name_bytes)
-        return false;
-    while (at < item->name_bytes && lower(item->name[at]) == name[at])
-        at++;
-    return at == item->name_bytes;
+    return strlen(name) == item->name_bytes && strncasecmp(item->name, name, item->name_bytes) == 0;
 }
 
 /* After the opening quote; NULL if there is no other one. */
@@ -166,12 +149,12 @@ void probe_challenge_decode(const char *text, struct probe_challenge *ret_challe
 
 const char *probe_challenge_mistake(const struct probe_challenge *challenge, const char *asked_url)
 {
-    const bool is_secure = probe_text_begins(challenge->realm, "https://");
+    const bool is_secure = string_has_prefix(challenge->realm, "https://");
     const char *host = challenge->realm + (is_secure ? strlen("https://") : strlen("http://"));
 
-    if (!is_secure && !probe_text_begins(challenge->realm, "http://"))
+    if (!is_secure && !string_has_prefix(challenge->realm, "http://"))
         return "is no http(s) URL";
-    if (!is_secure && probe_text_begins(asked_url, "https://"))
+    if (!is_secure && string_has_prefix(asked_url, "https://"))
         return "is http, while the registry is https";
     for (const char *at = challenge->realm; *at != '\0'; at++)
         if (*at <= ' ' || *at > '~' || *at == '#' || *at == '"')

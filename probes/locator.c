@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "probes/text.h"
+#include "base/strbuf.h"
 
 #define PING "ping://"
 #define EXEC "exec://"
@@ -60,7 +60,7 @@ static const char *ping_mistake(const char *url)
     const char *host, *address;
     size_t bytes = 0;
 
-    if (!probe_text_begins(url, PING))
+    if (!string_has_prefix(url, PING))
         return "its url does not begin with ping://";
     host = url + strlen(PING);
     address = address_of(host, &bytes);
@@ -73,7 +73,7 @@ static const char *ping_mistake(const char *url)
 
 static const char *file_mistake(const struct probe_params *params)
 {
-    if (!probe_text_begins(params->url, FILE "/"))
+    if (!string_has_prefix(params->url, FILE "/"))
         return "its url does not begin with file:///";
     if (params->file.max_age_ns < 0)
         return "its max_age is less than 0";
@@ -83,7 +83,7 @@ static const char *file_mistake(const struct probe_params *params)
 const char *probe_locator_mistake(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_EXEC)
-        return probe_text_begins(params->url, EXEC "/") && params->url[strlen(EXEC "/")] != '\0'
+        return string_has_prefix(params->url, EXEC "/") && params->url[strlen(EXEC "/")] != '\0'
                    ? NULL
                    : "its url names no program, as in exec:///usr/local/bin/check";
     return params->type == PROBE_TYPE_FILE ? file_mistake(params) : ping_mistake(params->url);

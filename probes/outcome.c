@@ -1,18 +1,46 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "probes/outcome.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "probes/text.h"
+#include "base/macro.h"
+#include "base/strbuf.h"
+
+struct probe_outcome_string probe_outcome_duration(int64_t duration_ns)
+{
+    const int64_t ns = MAX(duration_ns, 0), unit_ns = ns >= NS_PER_S ? NS_PER_S : NS_PER_MS;
+    const char *const unit = unit_ns == NS_PER_S ? "s" : "ms";
+    struct probe_outcome_string string;
+
+    if (ns < 10 * unit_ns && (ns == 0 || ns % unit_ns != 0))
+        snprintf(string.text, sizeof(string.text), "%" PRId64 ".%" PRId64 " %s", ns / unit_ns,
+                 ns / (unit_ns / 10) % 10, unit);
+    else
+        snprintf(string.text, sizeof(string.text), "%" PRId64 " %s", ns / unit_ns, unit);
+    return string;
+}
+
+struct probe_outcome_string probe_outcome_sanitize(const char *untrusted)
+{
+    struct probe_outcome_string string = {""};
+
+    for (size_t i = 0; i < sizeof(string.text) - 1 && untrusted[i] != '\0'; i++) {
+        const char c = untrusted[i];
+
+        string.text[i] = (char)(c >= ' ' && c <= '~' && c != '"' ? c : '?');
+    }
+    return string;
+}
 
 __attribute__((format(printf, 2, 0))) static void add(struct probe_verdict *verdict,
                                                       const char *format, va_list values)
 {
-    struct probe_text text = {.bytes = verdict->text,
-                              .size_bytes = sizeof(verdict->text),
-                              .used_bytes = strlen(verdict->text)};
+    struct strbuf text = {
+        .data = verdict->text, .size = sizeof(verdict->text), .length = strlen(verdict->text)};
 
-    probe_text_vformat(&text, format, values);
+    strbuf_vformat(&text, format, values);
 }
 
 #define ADD(verdict, format)                                                                       \
@@ -58,7 +86,7 @@ void probe_outcome_add_stranger(struct probe_verdict *verdict, const struct prob
 {
     probe_outcome_add(verdict, "%d", reply->status);
     if (reply->server[0] != '\0')
-        probe_outcome_add(verdict, " from \"%.s\"", reply->server);
+        probe_outcome_add(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
     if (reply->html)
         probe_outcome_add(verdict, " with a web page");
     /* The words of Go's net/http, which MinIO and registries are made with. */

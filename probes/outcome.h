@@ -2,13 +2,24 @@
 /*
  * outcome - gives a verdict its outcome and its sentence.
  *
- * Pure. Formats are those of probe_text_format(); what they give is added to the sentence. The
+ * Pure. Formats are those of printf(); what they give is added to the sentence. The
  * first three end a judgement, and return true for judges to return.
  */
 #ifndef PROBES_OUTCOME_H
 #define PROBES_OUTCOME_H
 
 #include "probes/verdict_facts.h"
+
+/* Returned by value, so that `.text` can be an argument for "%s". */
+struct probe_outcome_string {
+    char text[101];
+};
+
+/* With one decimal below ten units, unless it is a whole number: "0.4 ms", "19 ms", "1.5 s". */
+struct probe_outcome_string probe_outcome_duration(int64_t duration_ns);
+
+/* At most 100 bytes of another host's string, with '?' for quotes and unprintable characters. */
+struct probe_outcome_string probe_outcome_sanitize(const char *untrusted);
 
 __attribute__((format(printf, 2, 3))) bool probe_outcome_success(struct probe_verdict *verdict,
                                                                  const char *format, ...);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "probes/text.h"
 
 #define PLACE(name) offsetof(struct probe_params, name)
 #define VALUE(name)                                                                                \
@@ -62,7 +61,7 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
     const char *const left = (const char *)a, *const right = (const char *)b;
 
     for (size_t at = 0; at < ARRAY_SIZE(texts); at++)
-        if (!probe_text_is(left + texts[at], right + texts[at]))
+        if (strcmp(left + texts[at], right + texts[at]) != 0)
             return false;
     for (size_t at = 0; at < ARRAY_SIZE(values); at++)
         if (memcmp(left + values[at].offset, right + values[at].offset, values[at].size_bytes) != 0)

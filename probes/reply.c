@@ -2,6 +2,7 @@
 #include "probes/reply.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/macro.h"
 
@@ -16,11 +17,6 @@ void probe_reply_clear(struct probe_reply *reply)
     memset(reply, 0, offsetof(struct probe_reply, kept));
 }
 
-static char lower(char c)
-{
-    return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c;
-}
-
 static bool is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
@@ -31,17 +27,10 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-/* `text` is in lower case. */
+/* Ignores case. */
 static bool begins(struct span span, const char *text)
 {
-    const size_t bytes = strlen(text);
-
-    if (span.bytes < bytes)
-        return false;
-    for (size_t at = 0; at < bytes; at++)
-        if (lower(span.at[at]) != text[at])
-            return false;
-    return true;
+    return span.bytes >= strlen(text) && strncasecmp(span.at, text, strlen(text)) == 0;
 }
 
 static struct span skip(struct span span, size_t bytes)
@@ -127,11 +116,7 @@ static void keep_version(struct probe_reply *reply, struct span value)
 
 static bool is_same_name(struct span a, struct span b)
 {
-    size_t at = 0;
-
-    while (a.bytes == b.bytes && at < a.bytes && lower(a.at[at]) == lower(b.at[at]))
-        at++;
-    return a.bytes == b.bytes && at == a.bytes;
+    return a.bytes == b.bytes && strncasecmp(a.at, b.at, a.bytes) == 0;
 }
 
 static struct span name_of(struct span line)

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "probes/locator.h"
 #include "probes/message.h"
-#include "probes/text.h"
 
 /* The last of `wanted` in `text` before `end`, or NULL. */
 static const char *find_last(const char *text, const char *end, char wanted)
@@ -14,13 +14,6 @@ static const char *find_last(const char *text, const char *end, char wanted)
         if (*--end == wanted)
             return end;
     return NULL;
-}
-
-static const char *find(const char *text, char wanted)
-{
-    while (*text != wanted && *text != '\0')
-        text++;
-    return *text == wanted ? text : NULL;
 }
 
 /* Behind "scheme://", where the host begins. */
@@ -80,12 +73,12 @@ static const char *host_mistake(const struct probe_params *params, const char *h
 static const char *scheme_mistake(enum probe_type type, const char *url)
 {
     if (type == PROBE_TYPE_TCP)
-        return probe_text_begins(url, "tcp://") ? NULL : "its url does not begin with tcp://";
+        return string_has_prefix(url, "tcp://") ? NULL : "its url does not begin with tcp://";
     if (type == PROBE_TYPE_REDIS)
-        return probe_text_begins(url, "redis://") || probe_text_begins(url, "rediss://")
+        return string_has_prefix(url, "redis://") || string_has_prefix(url, "rediss://")
                    ? NULL
                    : "its url does not begin with redis:// or rediss://";
-    return probe_text_begins(url, "http://") || probe_text_begins(url, "https://")
+    return string_has_prefix(url, "http://") || string_has_prefix(url, "https://")
                ? NULL
                : "its url does not begin with http:// or https://";
 }
@@ -102,7 +95,7 @@ const char *probe_request_url_mistake(const struct probe_params *params)
     if (scheme_mistake(type, params->url) != NULL)
         return scheme_mistake(type, params->url);
     if (type != PROBE_TYPE_HTTP &&
-        (find(params->url, '?') != NULL || find(params->url, '#') != NULL))
+        (strchr(params->url, '?') != NULL || strchr(params->url, '#') != NULL))
         return "its url has a query, must end where the probe's own path is added";
     return host_mistake(params, host_of(params->url));
 }
@@ -118,7 +111,7 @@ static bool is_read_character(char c)
 static const char *read_divide(const char *read)
 {
     const char *const end = read + strlen(read);
-    const char *const digest = find(read, '@');
+    const char *const digest = strchr(read, '@');
     const char *const slash = find_last(read, end, '/');
     const char *const tag = find_last(slash != NULL ? slash : read, end, ':');
 
@@ -156,7 +149,7 @@ static const char *bucket_mistake(const struct probe_params *params)
 {
     const struct probe_bucket *const bucket = &params->bucket;
 
-    if (!is_plain(bucket->name) || find(bucket->name, '/') != NULL)
+    if (!is_plain(bucket->name) || strchr(bucket->name, '/') != NULL)
         return "its bucket is missing or has other characters than letters, digits, '.' and '-'";
     if (!is_plain(bucket->read_key))
         return "its read_key is missing or has other characters than letters, digits, '.', '-', "
@@ -164,7 +157,7 @@ static const char *bucket_mistake(const struct probe_params *params)
     if (bucket->write_key[0] != '\0' && !is_plain(bucket->write_key))
         return "its write_key has other characters than letters, digits, '.', '-', '_' and '/'";
     /* A write that hangs locks its object, and the read would wait for it. */
-    if (probe_text_is(bucket->read_key, bucket->write_key))
+    if (strcmp(bucket->read_key, bucket->write_key) == 0)
         return "its write_key is its read_key";
     if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
         return "it has no credentials";
@@ -212,7 +205,7 @@ const char *probe_request_mistake(const struct probe_params *params)
 
 bool probe_request_is_blob(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_REGISTRY && find(params->read, '@') != NULL;
+    return params->type == PROBE_TYPE_REGISTRY && strchr(params->read, '@') != NULL;
 }
 
 /* After the host, where ":PORT" or the path begins. */
@@ -229,90 +222,71 @@ void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_
 {
     const char *const begin = host_of(params->url);
     const size_t bracket = *begin == '[';
-    struct probe_text to;
+    struct strbuf to = strbuf_from(host, PROBE_HOST_BYTES);
 
-    probe_text_start(&to, host, PROBE_HOST_BYTES);
     if (params->server_name[0] != '\0')
-        probe_text_add(&to, params->server_name);
+        strbuf_add(&to, params->server_name);
     else
-        probe_text_add_bytes(&to, begin + bracket, (size_t)(host_end(begin) - begin) - 2 * bracket);
+        strbuf_add_bytes(&to, begin + bracket, (size_t)(host_end(begin) - begin) - 2 * bracket);
 }
 
 /* The url, with the server's own name. */
-static void add_url(struct probe_text *to, const struct probe_params *params)
+static void add_url(struct strbuf *to, const struct probe_params *params)
 {
     const char *const host = host_of(params->url);
 
     if (params->server_name[0] == '\0') {
-        probe_text_add(to, params->url);
+        strbuf_add(to, params->url);
         return;
     }
-    probe_text_add_bytes(to, params->url, (size_t)(host - params->url));
-    probe_text_format(to, "%s%s", params->server_name, host_end(host));
+    strbuf_add_bytes(to, params->url, (size_t)(host - params->url));
+    strbuf_format(to, "%s%s", params->server_name, host_end(host));
 }
 
 /* `path` begins with a slash, which takes the place of one at the end. */
-static void add_path(struct probe_text *to, const char *path)
+static void add_path(struct strbuf *to, const char *path)
 {
-    if (to->used_bytes > 0 && to->bytes[to->used_bytes - 1] == '/')
-        to->used_bytes--;
-    probe_text_add(to, path);
+    if (to->length > 0 && to->data[to->length - 1] == '/')
+        to->length--;
+    strbuf_add(to, path);
 }
 
 /* "HOST:PORT" of an http(s) or redis(s) URL; `name` is the host unless it is "". */
-static void add_server(struct probe_text *to, const char *url, const char *name)
+static void add_server(struct strbuf *to, const char *url, const char *name)
 {
     const char *const host = host_of(url);
     const char *const end = host_end(host);
 
     if (name[0] != '\0')
-        probe_text_add(to, name);
+        strbuf_add(to, name);
     else
-        probe_text_add_bytes(to, host, (size_t)(end - host));
+        strbuf_add_bytes(to, host, (size_t)(end - host));
     if (*end == ':')
-        probe_text_add_bytes(to, end, (size_t)(authority_end(host) - end));
+        strbuf_add_bytes(to, end, (size_t)(authority_end(host) - end));
     else
-        probe_text_add(to, probe_text_begins(url, "https") ? ":443" : ":80");
+        strbuf_add(to, string_has_prefix(url, "https") ? ":443" : ":80");
 }
 
 void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_BYTES])
 {
-    struct probe_text to;
+    struct strbuf to = strbuf_from(text, PROBE_REQUEST_BYTES);
 
-    probe_text_start(&to, text, PROBE_REQUEST_BYTES);
     if (params->server_name[0] == '\0')
         return;
     add_server(&to, params->url, params->server_name);
-    probe_text_add(&to, ":");
+    strbuf_add(&to, ":");
     add_server(&to, params->url, "");
 }
 
 bool probe_request_is_own(const struct probe_params *params, const char *url)
 {
     char own[PROBE_REQUEST_BYTES], other[PROBE_REQUEST_BYTES];
-    struct probe_text to;
+    struct strbuf to = strbuf_from(own, sizeof(own));
 
-    probe_text_start(&to, own, sizeof(own));
     add_server(&to, params->url, params->server_name);
-    probe_text_start(&to, other, sizeof(other));
+    to = strbuf_from(other, sizeof(other));
     add_server(&to, url, "");
-    return probe_text_is(own, other);
-}
-
-/* RFC 3986 section 2.3: all but the unreserved ones as %XX. */
-static void add_encoded(struct probe_text *to, const char *text, size_t length_bytes)
-{
-    static const char digits[] = "0123456789ABCDEF";
-
-    for (size_t at = 0; at < length_bytes; at++) {
-        const unsigned char c = (unsigned char)text[at];
-        const char encoded[] = {'%', digits[c >> 4], digits[c & 15]};
-
-        if (is_read_character((char)c) && c != ':' && c != '@' && c != '/')
-            probe_text_add_bytes(to, text + at, 1);
-        else
-            probe_text_add_bytes(to, encoded, sizeof(encoded));
-    }
+    return strcmp(own, other) == 0;
 }
 
 /* A probe that names nothing reads what does not exist: that asks the storage as well. */
@@ -325,30 +299,28 @@ bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge, char url[PROBE_REQUEST_BYTES])
 {
     const char *const read = probe_request_read(params);
-    struct probe_text to;
+    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
 
-    probe_text_start(&to, url, PROBE_REQUEST_BYTES);
-    probe_text_format(&to, "%s%s", challenge->realm,
-                      find(challenge->realm, '?') != NULL ? "&" : "?");
+    strbuf_format(&to, "%s%s", challenge->realm, strchr(challenge->realm, '?') != NULL ? "&" : "?");
     if (challenge->service[0] != '\0') {
-        probe_text_add(&to, "service=");
-        add_encoded(&to, challenge->service, strlen(challenge->service));
-        probe_text_add(&to, "&");
+        strbuf_add(&to, "service=");
+        strbuf_add_encoded(&to, challenge->service, strlen(challenge->service), "");
+        strbuf_add(&to, "&");
     }
-    probe_text_add(&to, "scope=repository%3A");
-    add_encoded(&to, read, (size_t)(read_divide(read) - read));
-    probe_text_add(&to, "%3Apull");
-    return !to.cut;
+    strbuf_add(&to, "scope=repository%3A");
+    strbuf_add_encoded(&to, read, (size_t)(read_divide(read) - read), "");
+    strbuf_add(&to, "%3Apull");
+    return !to.truncated;
 }
 
-static void add_read(struct probe_text *to, const struct probe_params *params)
+static void add_read(struct strbuf *to, const struct probe_params *params)
 {
     const char *const read = probe_request_read(params);
     const char *const divide = read_divide(read);
 
-    probe_text_add_bytes(to, read, (size_t)(divide - read));
-    probe_text_format(to, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
-                      *divide != '\0' ? divide + 1 : "latest");
+    strbuf_add_bytes(to, read, (size_t)(divide - read));
+    strbuf_format(to, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
+                  *divide != '\0' ? divide + 1 : "latest");
 }
 
 bool probe_request_is_pull(unsigned step)
@@ -361,31 +333,29 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
                             char url[PROBE_REQUEST_BYTES])
 {
     const char *const read = probe_request_read(params);
-    struct probe_text to;
+    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
 
-    probe_text_start(&to, url, PROBE_REQUEST_BYTES);
     add_url(&to, params);
     add_path(&to, "/v2/");
-    probe_text_add_bytes(&to, read, (size_t)(read_divide(read) - read));
-    probe_text_format(&to, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
+    strbuf_add_bytes(&to, read, (size_t)(read_divide(read) - read));
+    strbuf_format(&to, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
 }
 
 /* libcurl connects to what looks like a web server, and says nothing to it. */
-static void add_bare(struct probe_text *to, const struct probe_params *params)
+static void add_bare(struct strbuf *to, const struct probe_params *params)
 {
     const char *const host = host_of(params->url);
     const char *const rest = params->server_name[0] != '\0' ? host_end(host) : host;
 
-    probe_text_format(to, "%s://%s", probe_text_begins(params->url, "rediss://") ? "https" : "http",
-                      params->server_name);
-    probe_text_add_bytes(to, rest, (size_t)(authority_end(host) - rest));
+    strbuf_format(to, "%s://%s", string_has_prefix(params->url, "rediss://") ? "https" : "http",
+                  params->server_name);
+    strbuf_add_bytes(to, rest, (size_t)(authority_end(host) - rest));
 }
 
-static void add_registry_url(struct probe_text *to, const struct probe_params *params,
-                             unsigned step)
+static void add_registry_url(struct strbuf *to, const struct probe_params *params, unsigned step)
 {
     if (step == PROBE_REQUEST_HEALTH) {
-        probe_text_add(to, params->debug_url);
+        strbuf_add(to, params->debug_url);
         add_path(to, "/debug/health");
         return;
     }
@@ -405,9 +375,8 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
         [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
-    struct probe_text to;
+    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
 
-    probe_text_start(&to, url, PROBE_REQUEST_BYTES);
     if (params->type == PROBE_TYPE_REGISTRY) {
         add_registry_url(&to, params, step);
         return;

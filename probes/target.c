@@ -4,15 +4,15 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "probes/request.h"
-#include "probes/text.h"
 
 /* 0: neither. */
 static size_t scheme_bytes(const char *url)
 {
-    if (probe_text_begins(url, "https://"))
+    if (string_has_prefix(url, "https://"))
         return strlen("https://");
-    return probe_text_begins(url, "http://") ? strlen("http://") : 0;
+    return string_has_prefix(url, "http://") ? strlen("http://") : 0;
 }
 
 static bool is_server_byte(char c)
@@ -33,10 +33,10 @@ static bool is_loopback(const char *host)
     for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
         const size_t bytes = strlen(hosts[at]);
 
-        if (probe_text_begins(host, hosts[at]) && (host[bytes] == ':' || ends_server(host[bytes])))
+        if (string_has_prefix(host, hosts[at]) && (host[bytes] == ':' || ends_server(host[bytes])))
             return true;
     }
-    if (!probe_text_begins(host, "127."))
+    if (!string_has_prefix(host, "127."))
         return false;
     while (*host == '.' || (*host >= '0' && *host <= '9'))
         host++;
@@ -47,7 +47,7 @@ struct probe_target probe_target_judge(const struct probe_params *params, const 
 {
     const char *const server = url + scheme_bytes(url);
     struct probe_target target = {.kind = PROBE_TARGET_NONE};
-    struct probe_text shown;
+    struct strbuf shown;
     size_t bytes = 0;
 
     while (is_server_byte(server[bytes]))
@@ -55,8 +55,8 @@ struct probe_target probe_target_judge(const struct probe_params *params, const 
     if (server == url || bytes == 0 || !ends_server(server[bytes]) ||
         strlen(url) >= PROBE_TARGET_URL_BYTES)
         return target;
-    probe_text_start(&shown, target.server, sizeof(target.server));
-    probe_text_add_bytes(&shown, server, bytes);
+    shown = strbuf_from(target.server, sizeof(target.server));
+    strbuf_add_bytes(&shown, server, bytes);
     if (scheme_bytes(url) == scheme_bytes(params->url) && probe_request_is_own(params, url))
         target.kind = PROBE_TARGET_OWN;
     else if (is_loopback(server) && !is_loopback(params->url + scheme_bytes(params->url)))

@@ -38,10 +38,12 @@ static bool judge_timeout(const struct probe_facts *facts, struct probe_verdict 
         probe_outcome_add(verdict, "the read hangs: ");
         verdict->fault = PROBE_FAULT_WAITS;
     }
-    probe_outcome_add(verdict, "%s in %jd", missed[facts->stage], params->timeout_ns);
+    probe_outcome_add(verdict, "%s in %s", missed[facts->stage],
+                      probe_outcome_duration(params->timeout_ns).text);
     if (facts->overslept_ns > params->timeout_ns / OVERSLEPT_DIVISOR)
         return probe_outcome_unknown(verdict, PROBE_REASON_TIMEOUT,
-                                     ", but regha itself was late by %jd", facts->overslept_ns);
+                                     ", but regha itself was late by %s",
+                                     probe_outcome_duration(facts->overslept_ns).text);
     if (is_cluster_check(params))
         return probe_outcome_unknown(verdict, PROBE_REASON_TIMEOUT,
                                      "; a silent peer delays this check");
@@ -88,7 +90,7 @@ static bool judge_broken(const struct probe_facts *facts, struct probe_verdict *
                           ? "what answers is not Redis"
                           : broken[facts->transfer].text);
     if (facts->detail[0] != '\0' && facts->transfer != PROBE_TRANSFER_REFUSED)
-        probe_outcome_add(verdict, ": %.s", facts->detail);
+        probe_outcome_add(verdict, ": %s", probe_outcome_sanitize(facts->detail).text);
     /* Without descriptors or memory nothing is known of the server. */
     return is_ours ? probe_outcome_unknown(verdict, reason, "")
                    : probe_outcome_failure(verdict, reason, "");

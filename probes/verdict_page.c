@@ -55,11 +55,12 @@ static bool judge_body(const struct probe_facts *facts, struct probe_verdict *ve
     case PROBE_WEB_BODY_NO_JSON:
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but the body is no JSON");
     case PROBE_WEB_BODY_NO_MEMBER:
-        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but the body has no %.s",
-                                     place);
+        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but the body has no %s",
+                                     probe_outcome_sanitize(place).text);
     case PROBE_WEB_BODY_OTHER_VALUE:
-        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but %.s is \"%.s\"", place,
-                                     facts->web->found);
+        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but %s is \"%s\"",
+                                     probe_outcome_sanitize(place).text,
+                                     probe_outcome_sanitize(facts->web->found).text);
     case PROBE_WEB_BODY_UNSURE:
         return probe_outcome_unknown(verdict, PROBE_REASON_OTHER,
                                      ", but regha had no memory to look at the body");
@@ -72,14 +73,15 @@ bool probe_verdict_page_http(const struct probe_facts *facts, struct probe_verdi
     const struct probe_params *const params = facts->params;
     const struct probe_reply *const reply = facts->reply;
 
-    probe_outcome_add(verdict, "%d in %jd", reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     if (!is_status_good(params, reply->status))
         return judge_status(facts, verdict);
     if (params->wanted.header[0] != '\0' && !reply->header_is_good)
-        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "%s%.s",
+        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "%s%s",
                                      reply->has_header ? ", but the header has another value than "
                                                        : ", but without the header ",
-                                     params->wanted.header);
+                                     probe_outcome_sanitize(params->wanted.header).text);
     return judge_body(facts, verdict);
 }
 
@@ -92,14 +94,16 @@ bool probe_verdict_page_harbor(const struct probe_facts *facts, struct probe_ver
     if (is_good && (body == PROBE_WEB_BODY_NO_JSON ||
                     (body == PROBE_WEB_BODY_NO_MEMBER && facts->web->found[0] == '\0')))
         return probe_outcome_stranger(verdict, facts->reply, "the health of a Harbor");
-    probe_outcome_add(verdict, "%d in %jd", facts->reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     if (!is_good)
         return probe_outcome_failure(verdict, PROBE_REASON_STATUS, "");
     if (body == PROBE_WEB_BODY_OTHER_VALUE)
-        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", unhealthy: %.s",
-                                     facts->web->found);
+        return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", unhealthy: %s",
+                                     probe_outcome_sanitize(facts->web->found).text);
     if (body == PROBE_WEB_BODY_NO_MEMBER)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT,
-                                     ", but it has no component \"%.s\"", facts->web->found);
+                                     ", but it has no component \"%s\"",
+                                     probe_outcome_sanitize(facts->web->found).text);
     return judge_body(facts, verdict);
 }

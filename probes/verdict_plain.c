@@ -8,14 +8,16 @@
 
 bool probe_verdict_plain_tcp(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
-    return probe_outcome_success(verdict, "connected in %jd", facts->spent_ns);
+    return probe_outcome_success(verdict, "connected in %s",
+                                 probe_outcome_duration(facts->spent_ns).text);
 }
 
 bool probe_verdict_plain_ping(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (facts->by_arp)
         return probe_outcome_success(verdict, "no echo, but it answers ARP");
-    return probe_outcome_success(verdict, "echo in %jd", facts->spent_ns);
+    return probe_outcome_success(verdict, "echo in %s",
+                                 probe_outcome_duration(facts->spent_ns).text);
 }
 
 /*
@@ -30,7 +32,7 @@ static void add_line(const struct probe_redis_reply *reply, struct probe_verdict
     for (; reply->kept[bytes] != '\0' && !(reply->is_login && reply->kept[bytes] == ' '); bytes++)
         name[bytes] = reply->kept[bytes];
     name[bytes] = '\0';
-    probe_outcome_add(verdict, "\"%.s\"", name);
+    probe_outcome_add(verdict, "\"%s\"", probe_outcome_sanitize(name).text);
 }
 
 /* A server that is loading, or whose master is gone, answers PING by an error that says so. */
@@ -40,7 +42,8 @@ bool probe_verdict_plain_redis(const struct probe_facts *facts, struct probe_ver
     const bool wants_login = reply->is_error && probe_redis_reply_is(reply, "NOAUTH");
 
     if (!reply->is_error && !reply->is_login && probe_redis_reply_is(reply, "PONG"))
-        return probe_outcome_success(verdict, "PONG in %jd", facts->spent_ns);
+        return probe_outcome_success(verdict, "PONG in %s",
+                                     probe_outcome_duration(facts->spent_ns).text);
     if (wants_login || reply->is_login)
         probe_outcome_add(verdict,
                           wants_login ? "asks for credentials: " : "refuses the credentials: ");
@@ -113,7 +116,8 @@ static bool judge_room(const struct probe_facts *facts, struct probe_verdict *ve
     if (file->is_readonly)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT,
                                      "its file system is mounted read-only");
-    return probe_outcome_success(verdict, "there, with room, seen in %jd", facts->spent_ns);
+    return probe_outcome_success(verdict, "there, with room, seen in %s",
+                                 probe_outcome_duration(facts->spent_ns).text);
 }
 
 bool probe_verdict_plain_file(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -129,18 +133,19 @@ bool probe_verdict_plain_file(const struct probe_facts *facts, struct probe_verd
         return judge_room(facts, verdict);
     probe_outcome_add(verdict, "%s", wanted->mount ? "mounted" : "there");
     if (wanted->max_age_ns == 0)
-        return probe_outcome_success(verdict, ", seen in %jd", facts->spent_ns);
-    probe_outcome_add(verdict, ", changed %jd ago", file->age_ns);
+        return probe_outcome_success(verdict, ", seen in %s",
+                                     probe_outcome_duration(facts->spent_ns).text);
+    probe_outcome_add(verdict, ", changed %s ago", probe_outcome_duration(file->age_ns).text);
     if (file->age_ns <= wanted->max_age_ns)
         return probe_outcome_success(verdict, "");
-    return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", wanted at most %jd",
-                                 wanted->max_age_ns);
+    return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", wanted at most %s",
+                                 probe_outcome_duration(wanted->max_age_ns).text);
 }
 
 static void add_output(const struct probe_exec_end *end, struct probe_verdict *verdict)
 {
     if (end->words[0] != '\0')
-        probe_outcome_add(verdict, ", \"%.s\"", end->words);
+        probe_outcome_add(verdict, ", \"%s\"", probe_outcome_sanitize(end->words).text);
 }
 
 /*
@@ -151,7 +156,8 @@ static bool judge_exit(const struct probe_facts *facts, struct probe_verdict *ve
 {
     const int code = facts->exec->code;
 
-    probe_outcome_add(verdict, "status %d in %jd", code, facts->spent_ns);
+    probe_outcome_add(verdict, "status %d in %s", code,
+                      probe_outcome_duration(facts->spent_ns).text);
     add_output(facts->exec, verdict);
     if (code == 0)
         return probe_outcome_success(verdict, "");
@@ -167,7 +173,8 @@ bool probe_verdict_plain_exec(const struct probe_facts *facts, struct probe_verd
         return judge_exit(facts, verdict);
     case PROBE_EXEC_TIMEOUT:
         return probe_outcome_failure(verdict, PROBE_REASON_TIMEOUT,
-                                     "the command was killed after %jd", facts->params->timeout_ns);
+                                     "the command was killed after %s",
+                                     probe_outcome_duration(facts->params->timeout_ns).text);
     case PROBE_EXEC_SIGNAL:
         return probe_outcome_unknown(verdict, PROBE_REASON_OTHER,
                                      "the command was killed by signal %d", facts->exec->code);

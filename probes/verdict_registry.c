@@ -5,9 +5,10 @@
  * Source: the distribution specification, "Determining Support", "Pulling manifests", "Token
  * Authentication".
  */
+#include <string.h>
+
 #include "probes/outcome.h"
 #include "probes/request.h"
-#include "probes/text.h"
 #include "probes/verdict_facts.h"
 
 /*
@@ -30,7 +31,8 @@ static void add_obstacle(const struct probe_facts *facts, struct probe_verdict *
 {
     if (facts->web->target.server[0] != '\0') {
         verdict->obstacle = PROBE_OBSTACLE_REDIRECT;
-        probe_outcome_add(verdict, "blobs are redirected to %.s: ", facts->web->target.server);
+        probe_outcome_add(verdict, "blobs are redirected to %s: ",
+                          probe_outcome_sanitize(facts->web->target.server).text);
         return;
     }
     verdict->obstacle = PROBE_OBSTACLE_BLOB;
@@ -61,14 +63,13 @@ static bool judge_error(const struct probe_facts *facts, struct probe_verdict *v
 {
     char code[PROBE_REPLY_WORD_BYTES];
     const bool is_for_all = probe_reply_s3_code(facts->reply, code) &&
-                            !probe_text_is(code, "AccessDenied") &&
-                            !probe_text_is(code, "NoSuchKey");
+                            strcmp(code, "AccessDenied") != 0 && strcmp(code, "NoSuchKey") != 0;
 
     add_obstacle(facts, verdict);
     probe_outcome_add(verdict, "%d%s", facts->reply->status,
                       facts->reply->html ? " with a web page" : "");
     if (code[0] != '\0' || probe_reply_error_code(facts->reply, code))
-        probe_outcome_add(verdict, ", %.s", code);
+        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
     return is_for_all || facts->reply->status >= 500
                ? probe_outcome_failure(verdict, PROBE_REASON_STATUS, "")
                : probe_outcome_success(verdict, "");
@@ -78,10 +79,12 @@ static bool judge_silence(const struct probe_facts *facts, struct probe_verdict 
 {
     add_obstacle(facts, verdict);
     if (facts->transfer == PROBE_TRANSFER_TIMEOUT)
-        return probe_outcome_success(verdict, "no answer in %jd", facts->params->timeout_ns);
+        return probe_outcome_success(verdict, "no answer in %s",
+                                     probe_outcome_duration(facts->params->timeout_ns).text);
     if (facts->transfer == PROBE_TRANSFER_REFUSED)
         return probe_outcome_success(verdict, "connection refused");
-    return probe_outcome_success(verdict, "%.s", facts->detail[0] ? facts->detail : "no answer");
+    return probe_outcome_success(
+        verdict, "%s", probe_outcome_sanitize(facts->detail[0] ? facts->detail : "no answer").text);
 }
 
 /* For a registry probe that pulls: after its read, after each further step, and on its verdict. */
@@ -91,9 +94,9 @@ static bool probe_verdict_pull_begin(const struct probe_facts *facts, struct pro
 
     if (part == PROBE_JSON_NO_PART ||
         (part == PROBE_JSON_IMAGE && facts->step == PROBE_REQUEST_IMAGE))
-        return probe_outcome_success(verdict, "%d in %jd, no blob of %s to pull",
-                                     facts->reply->status, facts->spent_ns,
-                                     probe_request_read(facts->params));
+        return probe_outcome_success(
+            verdict, "%d in %s, no blob of %s to pull", facts->reply->status,
+            probe_outcome_duration(facts->spent_ns).text, probe_request_read(facts->params));
     verdict->next = part == PROBE_JSON_IMAGE ? PROBE_REQUEST_IMAGE : PROBE_REQUEST_BLOB;
     return false;
 }
@@ -111,8 +114,9 @@ static bool probe_verdict_pull_judge(const struct probe_facts *facts, struct pro
         return judge_error(facts, verdict);
     if (facts->step == PROBE_REQUEST_IMAGE)
         return probe_verdict_pull_begin(facts, verdict);
-    return probe_outcome_success(verdict, "200 in %jd, with a blob%s%.s", facts->spent_ns,
-                                 server[0] != '\0' ? " from " : "", server);
+    return probe_outcome_success(
+        verdict, "200 in %s, with a blob%s%s", probe_outcome_duration(facts->spent_ns).text,
+        server[0] != '\0' ? " from " : "", probe_outcome_sanitize(server).text);
 }
 
 static void probe_verdict_pull_name(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -125,7 +129,8 @@ static void probe_verdict_pull_name(const struct probe_facts *facts, struct prob
     probe_request_host(facts->params, host);
     verdict->obstacle = PROBE_OBSTACLE_NAME;
     verdict->text[0] = '\0';
-    probe_outcome_add(verdict, "its certificate has no subjectAltName for %.s", host);
+    probe_outcome_add(verdict, "its certificate has no subjectAltName for %s",
+                      probe_outcome_sanitize(host).text);
 }
 
 /* The API check, the token and the first read. */
@@ -155,9 +160,10 @@ static void add_answer(const struct probe_facts *facts, struct probe_verdict *ve
 {
     char code[PROBE_REPLY_WORD_BYTES];
 
-    probe_outcome_add(verdict, "%d in %jd", facts->reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     if (facts->reply->status >= 400 && probe_reply_error_code(facts->reply, code))
-        probe_outcome_add(verdict, ", %.s", code);
+        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
 }
 
 /*
@@ -184,8 +190,9 @@ static bool judge_bearer(const struct probe_facts *facts, struct probe_verdict *
         return go_on(verdict, PROBE_REQUEST_READ);
     if (mistake == NULL)
         return go_on(verdict, PROBE_REQUEST_TOKEN);
-    probe_outcome_add(verdict, "%d in %jd, but its realm \"%.s\" ", facts->reply->status,
-                      facts->spent_ns, web->challenge.realm);
+    probe_outcome_add(verdict, "%d in %s, but its realm \"%s\" ", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text,
+                      probe_outcome_sanitize(web->challenge.realm).text);
     return judge_shallow(verdict, mistake);
 }
 
@@ -198,7 +205,8 @@ static bool judge_challenge(const struct probe_facts *facts, struct probe_verdic
         return judge_bearer(facts, verdict);
     if (web->access == PROBE_WEB_HELD && web->challenge.scheme == PROBE_SCHEME_BASIC)
         return go_on(verdict, PROBE_REQUEST_READ);
-    probe_outcome_add(verdict, "%d in %jd", facts->reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     switch (web->access) {
     case PROBE_WEB_ANONYMOUS:
         return judge_shallow(verdict, ", asks for credentials");
@@ -229,7 +237,8 @@ static bool judge_lost_token(const struct probe_facts *facts, struct probe_verdi
     if (facts->transfer != PROBE_TRANSFER_TLS &&
         (facts->transfer != PROBE_TRANSFER_OURS || facts->detail[0] == '\0'))
         return judge_shallow(verdict, "/v2/ is well, the token server cannot be asked");
-    probe_outcome_add(verdict, "/v2/ is well, the token server: %.s", facts->detail);
+    probe_outcome_add(verdict, "/v2/ is well, the token server: %s",
+                      probe_outcome_sanitize(facts->detail).text);
     return judge_shallow(verdict, "");
 }
 
@@ -266,7 +275,8 @@ static bool judge_refusal(const struct probe_facts *facts, struct probe_verdict 
     if (web->access == PROBE_WEB_HELD && web->challenge.scheme == PROBE_SCHEME_BEARER &&
         !web->token_asked)
         return go_on(verdict, PROBE_REQUEST_TOKEN);
-    probe_outcome_add(verdict, "%d in %jd", facts->reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     return judge_shallow(verdict, web->access == PROBE_WEB_HELD ? ", refuses the credentials"
                                                                 : ", asks for credentials");
 }
@@ -288,8 +298,8 @@ static bool is_asked(const struct probe_facts *facts)
         return reply->status == 404 && reply->registry_api;
     /* The last one is Harbor's, which has looked for the project in its database. */
     return probe_reply_error_code(reply, code) &&
-           (probe_text_is(code, "MANIFEST_UNKNOWN") || probe_text_is(code, "NAME_UNKNOWN") ||
-            probe_text_is(code, "NOT_FOUND"));
+           (strcmp(code, "MANIFEST_UNKNOWN") == 0 || strcmp(code, "NAME_UNKNOWN") == 0 ||
+            strcmp(code, "NOT_FOUND") == 0);
 }
 
 static bool judge_read(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -319,8 +329,8 @@ static bool judge_health(const struct probe_facts *facts, struct probe_verdict *
     if (facts->reply->status == 200 && facts->params->pull)
         return probe_verdict_pull_begin(facts, verdict);
     if (facts->reply->status == 200)
-        return probe_outcome_success(verdict, "200 in %jd, read and /debug/health",
-                                     facts->spent_ns);
+        return probe_outcome_success(verdict, "200 in %s, read and /debug/health",
+                                     probe_outcome_duration(facts->spent_ns).text);
     verdict->fault = PROBE_FAULT_READS;
     return probe_outcome_failure(verdict, PROBE_REASON_STATUS,
                                  "the read is well, /debug/health says %d", facts->reply->status);

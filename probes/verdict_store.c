@@ -8,9 +8,9 @@
  */
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "probes/outcome.h"
 #include "probes/request.h"
-#include "probes/text.h"
 #include "probes/verdict_facts.h"
 
 /* Error codes in words. */
@@ -44,8 +44,8 @@ static const struct {
 static const char *meaning_of(const char *code)
 {
     for (size_t at = 0; at < sizeof(meanings) / sizeof(meanings[0]); at++)
-        if (probe_text_is(meanings[at].code, code) || (strlen(code) == PROBE_REPLY_WORD_BYTES - 1 &&
-                                                       probe_text_begins(meanings[at].code, code)))
+        if (strcmp(meanings[at].code, code) == 0 || (strlen(code) == PROBE_REPLY_WORD_BYTES - 1 &&
+                                                     string_has_prefix(meanings[at].code, code)))
             return meanings[at].words;
     return "";
 }
@@ -62,7 +62,7 @@ static void add_code(struct probe_verdict *verdict, const char *code)
 
     if (code[0] != '\0') {
         verdict->cause_at = strlen(verdict->text) + strlen(", ");
-        probe_outcome_add(verdict, ", %.s", code);
+        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
     }
     if (meaning[0] != '\0')
         probe_outcome_add(verdict, ": %s", meaning);
@@ -75,7 +75,7 @@ static bool is_asked(const struct probe_params *params, const struct probe_reply
     if (reply->status == 200)
         return true;
     return reply->status == 404 && !reply->html &&
-           (probe_text_is(code, "NoSuchKey") ||
+           (strcmp(code, "NoSuchKey") == 0 ||
             (code[0] == '\0' && params->method == PROBE_METHOD_HEAD));
 }
 
@@ -89,10 +89,10 @@ static enum probe_ability judge_bad(const struct probe_facts *facts, const char 
     const struct probe_reply *const reply = facts->reply;
     const bool is_registry = facts->params->keys_of[0] != '\0';
     const bool is_denied = reply->status == 401 || reply->status == 403 ||
-                           probe_text_is(code, "AuthorizationHeaderMalformed") ||
-                           probe_text_is(code, "PermanentRedirect");
+                           strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
+                           strcmp(code, "PermanentRedirect") == 0;
 
-    if (is_denied && !is_registry && !probe_text_is(code, "RequestTimeTooSkewed")) {
+    if (is_denied && !is_registry && strcmp(code, "RequestTimeTooSkewed") != 0) {
         (void)probe_outcome_unknown(verdict, PROBE_REASON_DENIED, "");
         return PROBE_ABILITY_UNKNOWN;
     }
@@ -119,7 +119,8 @@ static bool judge_read(const struct probe_facts *facts, struct probe_verdict *ve
     }
     if (!is_good && params->method == PROBE_METHOD_GET && is_stranger(facts->reply, code))
         return probe_outcome_stranger(verdict, facts->reply, "the answer of an S3 store");
-    probe_outcome_add(verdict, "%d in %jd", facts->reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     add_code(verdict, code);
     verdict->readable = is_good ? PROBE_ABILITY_YES : judge_bad(facts, code, verdict);
     return is_good ? probe_outcome_success(verdict, "") : true;
@@ -131,16 +132,17 @@ static void add_read(const struct probe_facts *facts, struct probe_verdict *verd
     const struct probe_web *const web = facts->web;
 
     verdict->readable = PROBE_ABILITY_YES;
-    probe_outcome_add(verdict, "read %d in %jd", web->read_status, web->read_ns);
+    probe_outcome_add(verdict, "read %d in %s", web->read_status,
+                      probe_outcome_duration(web->read_ns).text);
     if (web->read_code[0] != '\0')
-        probe_outcome_add(verdict, " (%.s)", web->read_code);
+        probe_outcome_add(verdict, " (%s)", probe_outcome_sanitize(web->read_code).text);
     probe_outcome_add(verdict, ", ");
 }
 
 static bool is_full(const struct probe_reply *reply, const char *code)
 {
-    return reply->status == 507 || probe_text_is(code, "QuotaExceeded") ||
-           probe_text_is(code, "XMinioAdminBucketQuotaExceeded");
+    return reply->status == 507 || strcmp(code, "QuotaExceeded") == 0 ||
+           strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
 }
 
 static bool judge_write(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -164,9 +166,11 @@ static bool judge_write(const struct probe_facts *facts, struct probe_verdict *v
     add_read(facts, verdict);
     if (reply->status == 200) {
         verdict->writable = PROBE_ABILITY_YES;
-        return probe_outcome_success(verdict, "write 200 in %jd", spent_ns);
+        return probe_outcome_success(verdict, "write 200 in %s",
+                                     probe_outcome_duration(spent_ns).text);
     }
-    probe_outcome_add(verdict, "but write %d in %jd", reply->status, spent_ns);
+    probe_outcome_add(verdict, "but write %d in %s", reply->status,
+                      probe_outcome_duration(spent_ns).text);
     add_code(verdict, code);
     verdict->writable = judge_bad(facts, code, verdict);
     verdict->is_full = facts->params->keys_of[0] != '\0' && is_full(reply, code);
@@ -192,9 +196,9 @@ static bool judge_forget(const struct probe_facts *facts, struct probe_verdict *
 
     add_read(facts, verdict);
     verdict->writable = PROBE_ABILITY_YES;
-    (void)probe_outcome_success(verdict, "%s in %jd",
+    (void)probe_outcome_success(verdict, "%s in %s",
                                 facts->web->is_dry_write ? "dry write" : "write 200",
-                                facts->web->write_ns);
+                                probe_outcome_duration(facts->web->write_ns).text);
     if (is_answered && (reply->status / 100 == 2 || reply->status == 404))
         return true;
     probe_outcome_add(verdict, facts->web->version[0] != '\0' ? ", but its version stays"
@@ -220,7 +224,7 @@ bool probe_verdict_store_s3(const struct probe_facts *facts, struct probe_verdic
 
 static bool is_minio(const struct probe_reply *reply)
 {
-    return probe_text_begins(reply->server, "MinIO") || reply->server_status[0] != '\0' ||
+    return string_has_prefix(reply->server, "MinIO") || reply->server_status[0] != '\0' ||
            reply->write_quorum > 0 || reply->read_quorum > 0;
 }
 
@@ -269,7 +273,7 @@ bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_ver
     const struct probe_reply *const reply = facts->reply;
     const enum probe_check check = (enum probe_check)facts->params->check;
     const bool is_ready =
-        reply->server_status[0] == '\0' || probe_text_is(reply->server_status, "online");
+        reply->server_status[0] == '\0' || strcmp(reply->server_status, "online") == 0;
     const bool is_good = reply->status == 200;
     const enum probe_ability ability = is_good && is_ready ? PROBE_ABILITY_YES : PROBE_ABILITY_NO;
 
@@ -281,10 +285,12 @@ bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_ver
         verdict->writable = ability;
     if (check == PROBE_CHECK_CLUSTER_READ)
         verdict->readable = ability;
-    probe_outcome_add(verdict, "%d in %jd", reply->status, facts->spent_ns);
+    probe_outcome_add(verdict, "%d in %s", reply->status,
+                      probe_outcome_duration(facts->spent_ns).text);
     if (!is_ready)
         return probe_outcome_failure(verdict, is_good ? PROBE_REASON_CONTENT : PROBE_REASON_STATUS,
-                                     ", but the server says \"%.s\"", reply->server_status);
+                                     ", but the server says \"%s\"",
+                                     probe_outcome_sanitize(reply->server_status).text);
     add_reason(reply, check, verdict);
     add_quorum(reply, verdict);
     return is_good ? probe_outcome_success(verdict, "")

@@ -4,22 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-struct output {
-    char *bytes;
-    size_t size_bytes;
-    size_t length_bytes;
-    bool is_full;
-};
-
-static void put(struct output *output, const char *bytes, size_t length_bytes)
-{
-    if (output->is_full || length_bytes >= output->size_bytes - output->length_bytes) {
-        output->is_full = true;
-        return;
-    }
-    memcpy(output->bytes + output->length_bytes, bytes, length_bytes);
-    output->length_bytes += length_bytes;
-}
+#include "base/strbuf.h"
 
 static bool is_letter_or_digit(char byte)
 {
@@ -42,19 +27,12 @@ static bool is_of_path(char byte)
 void registry_bundle_paths_name(const struct bundle *bundle, size_t at,
                                 char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES])
 {
-    const char *path = bundle->items[at].name, *base = path;
-    size_t length = 0;
+    const char *path = bundle->items[at].name, *slash = strrchr(path, '/');
+    struct strbuf name = strbuf_from(ret_name, REGISTRY_BUNDLE_PATHS_NAME_BYTES);
 
-    for (; *path != '\0'; path++)
-        base = *path == '/' ? path + 1 : base;
-    /* Three digits at most: BUNDLE_ITEMS_MAX. */
-    for (size_t unit = 100; unit > 0; unit /= 10)
-        if (at >= unit || unit == 1)
-            ret_name[length++] = (char)('0' + at / unit % 10);
-    ret_name[length++] = '-';
-    for (; *base != '\0' && length < REGISTRY_BUNDLE_PATHS_NAME_BYTES - 1; base++)
-        ret_name[length++] = (char)(is_plain(*base) ? *base : '_');
-    ret_name[length] = '\0';
+    strbuf_format(&name, "%zu-", at);
+    for (const char *base = slash ? slash + 1 : path; *base != '\0'; base++)
+        strbuf_add_bytes(&name, is_plain(*base) ? base : "_", 1);
 }
 
 static bool begins(const char *text, size_t left_bytes, const char *with, size_t *ret_length)
@@ -80,13 +58,13 @@ static size_t find_path(const struct bundle *bundle, const char *text, size_t le
 
 /* Returns how many bytes of `text` it took; 0: nothing to replace stands there. */
 static size_t replace(const struct registry_bundle_paths *resolve, const char *text,
-                      size_t left_bytes, struct output *output)
+                      size_t left_bytes, struct strbuf *output)
 {
     char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
     size_t length;
 
     if (resolve->has_word && begins(text, left_bytes, REGISTRY_BUNDLE_WORD, &length)) {
-        put(output, resolve->folder, strlen(resolve->folder));
+        strbuf_add(output, resolve->folder);
         return length;
     }
     if (text[0] != '/')
@@ -95,20 +73,20 @@ static size_t replace(const struct registry_bundle_paths *resolve, const char *t
     if (at == BUNDLE_ITEMS_MAX)
         return 0;
     registry_bundle_paths_name(resolve->bundle, at, name);
-    put(output, resolve->folder, strlen(resolve->folder));
-    put(output, "/", 1);
-    put(output, name, strlen(name));
+    strbuf_add(output, resolve->folder);
+    strbuf_add(output, "/");
+    strbuf_add(output, name);
     return length;
 }
 
 int64_t registry_bundle_paths_text(const struct registry_bundle_paths *resolve, const char *text,
                                    size_t length_bytes, char *resolved, size_t size_bytes)
 {
-    struct output output = {.bytes = resolved, .size_bytes = size_bytes};
     size_t at = 0;
 
     if (size_bytes == 0)
         return -EMSGSIZE;
+    struct strbuf output = strbuf_from(resolved, size_bytes);
     while (at < length_bytes) {
         const bool is_start = at == 0 || !is_of_path(text[at - 1]);
         const size_t taken = is_start || text[at] == '{'
@@ -116,11 +94,10 @@ int64_t registry_bundle_paths_text(const struct registry_bundle_paths *resolve, 
                                  : 0;
 
         if (taken == 0)
-            put(&output, text + at, 1);
+            strbuf_add_bytes(&output, text + at, 1);
         at += taken == 0 ? 1 : taken;
     }
-    if (output.is_full)
+    if (output.truncated)
         return -EMSGSIZE;
-    resolved[output.length_bytes] = '\0';
-    return (int64_t)output.length_bytes;
+    return (int64_t)output.length;
 }

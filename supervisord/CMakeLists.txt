@@ -7,7 +7,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   policy/breaker policy/handover policy/run_policy policy/role policy/role_store
   policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/url import/import_word
-  setup/setup_answers setup/setup_config setup/setup_text gc/gc_key gc/gc_plan)
+  setup/setup_answers setup/setup_config gc/gc_key gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.

@@ -3,6 +3,8 @@
 
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
+#include <time.h>
 
 #define BEGIN "-----BEGIN CERTIFICATE-----"
 
@@ -29,12 +31,10 @@ struct der {
 
 static const char *find(const char *bytes, size_t length_bytes, const char *text)
 {
-    const size_t length = strlen(text);
+    const char *const found =
+        length_bytes > 0 ? memmem(bytes, length_bytes, text, strlen(text)) : NULL;
 
-    for (size_t at = 0; at + length <= length_bytes; at++)
-        if (memcmp(bytes + at, text, length) == 0)
-            return bytes + at + length;
-    return NULL;
+    return found ? found + strlen(text) : NULL;
 }
 
 /* 64: none of the alphabet. */
@@ -92,15 +92,6 @@ static bool take(struct der *from, uint8_t tag, struct der *ret_value)
     return true;
 }
 
-static int64_t days_of(int64_t year, int64_t month, int64_t day)
-{
-    /* The year begins with March, so that a leap day is its last one. */
-    const int64_t shifted = year - (month <= 2);
-    const int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-
-    return shifted * 365 + shifted / 4 - shifted / 100 + shifted / 400 + of_year - 719468;
-}
-
 /* YYMMDDhhmmssZ, or with four digits of the year. */
 static int64_t read_time(const struct der *time, bool is_general)
 {
@@ -118,7 +109,16 @@ static int64_t read_time(const struct der *time, bool is_general)
     const int64_t *rest = fields + (is_general ? 2 : 1);
     const int64_t year =
         is_general ? fields[0] * 100 + fields[1] : fields[0] + (fields[0] < 50 ? 2000 : 1900);
-    return ((days_of(year, rest[0], rest[1]) * 24 + rest[2]) * 60 + rest[3]) * 60 + rest[4];
+    struct tm utc = {.tm_year = (int)year - 1900,
+                     .tm_mon = (int)rest[0] - 1,
+                     .tm_mday = (int)rest[1],
+                     .tm_hour = (int)rest[2],
+                     .tm_min = (int)rest[3],
+                     .tm_sec = (int)rest[4]};
+    const time_t seconds = timegm(&utc);
+
+    /* A 32-bit time_t cannot hold the far future, which certificates use for "never". */
+    return seconds == -1 && year >= 2038 ? INT32_MAX : seconds;
 }
 
 int64_t certificate_end(const char *bytes, size_t length_bytes)
@@ -174,11 +174,6 @@ static bool find_names(struct der signed_part, struct der *ret_names)
     return false;
 }
 
-static int lower(int byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? byte + ('a' - 'A') : byte;
-}
-
 /* RFC 9525 section 6.3: a star stands for the first label, and for no more. */
 static bool is_name(struct der pattern, const char *name)
 {
@@ -187,10 +182,10 @@ static bool is_name(struct der pattern, const char *name)
         while (*name != '.' && *name != '\0')
             name++;
     }
-    for (; pattern.at < pattern.end; pattern.at++, name++)
-        if (*name == '\0' || lower(*pattern.at) != lower(*name))
-            return false;
-    return name[0] == '\0' || (name[0] == '.' && name[1] == '\0');
+    const size_t length = (size_t)(pattern.end - pattern.at);
+    if (strlen(name) < length || strncasecmp((const char *)pattern.at, name, length) != 0)
+        return false;
+    return name[length] == '\0' || strcmp(name + length, ".") == 0;
 }
 
 static bool has_host(struct der names, const struct certificate_host *host)

@@ -140,9 +140,8 @@ static bool parse_endpoint(const char *text, struct target *target)
 static int find_target(const struct s3_config *config, struct target *target, struct err *err)
 {
     char text[S3_URL_BYTES + 16];
-    struct strbuf buf;
+    struct strbuf buf = strbuf_from(text, sizeof(text));
 
-    strbuf_init(&buf, text, sizeof(text));
     if (!strstr(config->endpoint, "://"))
         strbuf_add(&buf, config->plain_http ? "http://" : "https://");
     if (config->endpoint[0])
@@ -161,7 +160,7 @@ static int find_target(const struct s3_config *config, struct target *target, st
                        "an S3 endpoint with an IP address needs forcepathstyle: true in the "
                        "registry's configuration");
     memcpy(text, target->host, S3_URL_BYTES);
-    strbuf_init(&buf, target->host, sizeof(target->host));
+    buf = strbuf_from(target->host, sizeof(target->host));
     strbuf_format(&buf, "%s.%s", config->bucket, text);
     return 0;
 }
@@ -266,9 +265,8 @@ static void collect_headers(struct message *message)
     const struct target *const target = &message->target;
     const char *const body = request->body ? request->body : "";
     struct fields *const headers = &message->headers;
-    struct strbuf buf;
+    struct strbuf buf = strbuf_from(message->authority, sizeof(message->authority));
 
-    strbuf_init(&buf, message->authority, sizeof(message->authority));
     strbuf_add(&buf, target->host);
     if (strcmp(target->port, target->is_tls ? "443" : "80") != 0)
         strbuf_format(&buf, ":%s", target->port);
@@ -283,7 +281,7 @@ static void collect_headers(struct message *message)
         add_field(headers, "x-amz-date", message->timestamp);
         add_field(headers, "x-amz-security-token", if_set(message->config->session_token));
     }
-    strbuf_init(&buf, message->signed_headers, sizeof(message->signed_headers));
+    buf = strbuf_from(message->signed_headers, sizeof(message->signed_headers));
     for (size_t i = 0; i < headers->count; i++)
         strbuf_format(&buf, "%s%s", i > 0 ? ";" : "", headers->items[i].name);
 }
@@ -395,9 +393,8 @@ static void sign_hash(struct message *message, const char *request_hash)
 static int sign(struct message *message, struct err *err)
 {
     char hash[DIGEST_TEXT_BYTES];
-    struct strbuf buf;
+    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
 
-    strbuf_init(&buf, message->text, sizeof(message->text));
     strbuf_format(&buf, "%s\n", message->request->method);
     add_path(&buf, message);
     strbuf_add(&buf, "\n");
@@ -420,9 +417,8 @@ static int sign(struct message *message, struct err *err)
 
 static bool set_url(CURL *easy, struct message *message)
 {
-    struct strbuf buf;
+    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
 
-    strbuf_init(&buf, message->text, sizeof(message->text));
     strbuf_format(&buf, "%s://%s", message->target.is_tls ? "https" : "http", message->authority);
     add_path(&buf, message);
     strbuf_add(&buf, message->query.count > 0 ? "?" : "");
@@ -450,7 +446,7 @@ static bool set_headers(CURL *easy, struct message *message, struct curl_slist *
     curl_slist_free_all(*headers);
     *headers = NULL;
     for (size_t i = 0; i < message->headers.count; i++) {
-        strbuf_init(&buf, message->text, sizeof(message->text));
+        buf = strbuf_from(message->text, sizeof(message->text));
         strbuf_format(&buf, "%s: ", message->headers.items[i].name);
         add_header_value(&buf, message->headers.items[i].value);
         if (!append_line(headers, buf.data))

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/strbuf.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/macro.h"
 
-void strbuf_init(struct strbuf *buf, char *data, size_t size)
+struct strbuf strbuf_from(char *data, size_t size)
 {
-    *buf = (struct strbuf){.data = data, .size = size};
     data[0] = '\0';
+    return (struct strbuf){.data = data, .size = size};
 }
 
 /* Accounts for `length` more bytes and returns how many of them fit. */
@@ -37,16 +35,28 @@ void strbuf_add(struct strbuf *buf, const char *string)
     strbuf_add_bytes(buf, string, strlen(string));
 }
 
+void strbuf_add_array(struct strbuf *buf, const char *const *strings)
+{
+    for (; *strings; strings++)
+        strbuf_add(buf, *strings);
+}
+
+void strbuf_vformat(struct strbuf *buf, const char *format, va_list arguments)
+{
+    const int length =
+        vsnprintf(buf->data + buf->length, buf->size - buf->length, format, arguments);
+
+    buf->truncated |= length < 0;
+    advance(buf, length < 0 ? 0 : (size_t)length);
+}
+
 void strbuf_format(struct strbuf *buf, const char *format, ...)
 {
     va_list arguments;
 
     va_start(arguments, format);
-    const int length =
-        vsnprintf(buf->data + buf->length, buf->size - buf->length, format, arguments);
+    strbuf_vformat(buf, format, arguments);
     va_end(arguments);
-    buf->truncated |= length < 0;
-    advance(buf, length < 0 ? 0 : (size_t)length);
 }
 
 void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length, const char *keep)

@@ -2,14 +2,16 @@
 /*
  * strbuf - builds a string in the caller's buffer.
  *
- * The string is always NUL-terminated. What does not fit is dropped and `truncated` is set, so a
+ * Pure. The string is always NUL-terminated. What does not fit is dropped and `truncated` is set, so a
  * caller checks once, at the end.
  */
 #ifndef BASE_STRBUF_H
 #define BASE_STRBUF_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 struct strbuf {
     char *data;
@@ -18,13 +20,24 @@ struct strbuf {
     bool truncated;
 };
 
-void strbuf_init(struct strbuf *buf, char *data, size_t size);
+struct strbuf strbuf_from(char *data, size_t size); /* an empty string in `data` */
 void strbuf_add(struct strbuf *buf, const char *string);
 void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length);
 __attribute__((format(printf, 2, 3))) void strbuf_format(struct strbuf *buf, const char *format,
                                                          ...);
+__attribute__((format(printf, 2, 0))) void strbuf_vformat(struct strbuf *buf, const char *format,
+                                                          va_list arguments);
+
+/* Adds each string up to the first NULL. */
+#define strbuf_add_all(buf, ...) strbuf_add_array(buf, (const char *const[]){__VA_ARGS__})
+void strbuf_add_array(struct strbuf *buf, const char *const *strings);
 
 /* Percent-encodes all but the unreserved characters (RFC 3986 section 2.3) and those in `keep`. */
 void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length, const char *keep);
+
+static inline bool string_has_prefix(const char *string, const char *prefix)
+{
+    return strncmp(string, prefix, strlen(prefix)) == 0;
+}
 
 #endif

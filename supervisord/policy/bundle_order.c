@@ -8,9 +8,7 @@
 
 static bool is_same_digest(const char *a, const char *b)
 {
-    const size_t length = strlen(a);
-
-    return length == strlen(b) && memcmp(a, b, length) == 0;
+    return strcmp(a, b) == 0;
 }
 
 bool bundle_order_is_same(const struct bundle_order_version *a,

@@ -5,9 +5,7 @@
 
 static bool is_same_text(const char *a, const char *b)
 {
-    const size_t length = strlen(a);
-
-    return length == strlen(b) && memcmp(a, b, length) == 0;
+    return strcmp(a, b) == 0;
 }
 
 static const struct bundle_order_report *on_disk(const struct bundle_step_state *state)

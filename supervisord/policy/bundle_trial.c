@@ -5,9 +5,7 @@
 
 static bool is_same_digest(const char *a, const char *b)
 {
-    const size_t length = strlen(a);
-
-    return length == strlen(b) && memcmp(a, b, length) == 0;
+    return strcmp(a, b) == 0;
 }
 
 enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report)

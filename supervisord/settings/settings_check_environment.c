@@ -35,12 +35,7 @@ static size_t variable_length(const char *text)
 /* Before the '='. */
 static bool has_word(const char *text, size_t length, const char *word)
 {
-    const size_t word_length = strlen(word);
-
-    for (size_t at = 0; at + word_length <= length; at++)
-        if (memcmp(text + at, word, word_length) == 0)
-            return true;
-    return false;
+    return memmem(text, length, word, strlen(word)) != NULL;
 }
 
 static bool is_secret(const char *text, size_t length)

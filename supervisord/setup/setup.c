@@ -234,7 +234,7 @@ static int say_what_is_next(const struct setup_here *here, const struct setup_an
                             bool tls, struct err *err)
 {
     char words[WORDS_BYTES];
-    struct setup_text text = setup_text_in(words, sizeof(words));
+    struct strbuf text = strbuf_from(words, sizeof(words));
     const int failed = answers->node_count > 1 ? setup_parts_pack(err) : 0;
 
     setup_config_copies(answers, setup_check_self(here, answers), SETUP_PARTS_CARRIER,

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/setup/setup_answers.h"
 
+#include <stdio.h>
 #include <string.h>
-
-#include "supervisord/setup/setup_text.h"
 
 #define LOWER  "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
@@ -90,15 +89,9 @@ static unsigned number_of(const char *digits, size_t *ret_length)
 
 static void write_host(char host[64], const char *from, size_t head, unsigned number)
 {
-    struct setup_text text = setup_text_in(host, 64);
-    const char digits[] = {(char)('0' + number / 100 % 10), (char)('0' + number / 10 % 10),
-                           (char)('0' + number % 10), '\0'};
     const char *tail = strchr(from, '}') + 1;
-    char before[64] = "", after[64] = "";
 
-    memcpy(before, from, head);
-    memcpy(after, tail, strcspn(tail, ":/ "));
-    setup_text_add(&text, before, digits + (number < 10 ? 2 : number < 100), after, NULL);
+    snprintf(host, 64, "%.*s%u%.*s", (int)head, from, number, (int)strcspn(tail, ":/ "), tail);
 }
 
 /* One server, or a range of them: "10.0.0.{11...14}". */

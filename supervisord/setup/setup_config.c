@@ -3,11 +3,20 @@
 
 #include <string.h>
 
-void setup_config_registry(const struct setup_answers *answers, struct setup_text *text)
+/* A YAML string in single quotes, in which a quote is written twice. */
+static void add_quoted(struct strbuf *text, const char *value)
+{
+    strbuf_add(text, "'");
+    for (; *value; value++)
+        strbuf_add_bytes(text, *value == '\'' ? "''" : value, *value == '\'' ? 2 : 1);
+    strbuf_add(text, "'");
+}
+
+void setup_config_registry(const struct setup_answers *answers, struct strbuf *text)
 {
     const bool secure = strncmp(answers->endpoint, "https:", 6) == 0;
 
-    setup_text_add(
+    strbuf_add_all(
         text,
         "# A registry that stores in MinIO, for docker-registry 2.8 and Distribution 3.\n"
         "# The same on every node. It holds a secret: mode 0640, of the registry's group.\n"
@@ -20,12 +29,12 @@ void setup_config_registry(const struct setup_answers *answers, struct setup_tex
         "  s3:\n"
         "    regionendpoint: ",
         answers->endpoint, "\n    region: ", answers->region, "\n    bucket: ", NULL);
-    setup_text_add_quoted(text, answers->bucket);
-    setup_text_add(text, "\n    accesskey: ", NULL);
-    setup_text_add_quoted(text, answers->access_key);
-    setup_text_add(text, "\n    secretkey: ", NULL);
-    setup_text_add_quoted(text, answers->secret_key);
-    setup_text_add(text, "\n    secure: ", secure ? "true" : "false",
+    add_quoted(text, answers->bucket);
+    strbuf_add_all(text, "\n    accesskey: ", NULL);
+    add_quoted(text, answers->access_key);
+    strbuf_add_all(text, "\n    secretkey: ", NULL);
+    add_quoted(text, answers->secret_key);
+    strbuf_add_all(text, "\n    secure: ", secure ? "true" : "false",
                    "\n"
                    "    v4auth: true\n"
                    "    forcepathstyle: true\n"
@@ -37,31 +46,31 @@ void setup_config_registry(const struct setup_answers *answers, struct setup_tex
                    "  addr: :",
                    answers->port, "\n", NULL);
     if (answers->certificate[0] != '\0') {
-        setup_text_add(text, "  tls:\n    certificate: ", NULL);
-        setup_text_add_quoted(text, answers->certificate);
-        setup_text_add(text, "\n    key: ", NULL);
-        setup_text_add_quoted(text, answers->private_key);
-        setup_text_add(text, "\n", NULL);
+        strbuf_add_all(text, "  tls:\n    certificate: ", NULL);
+        add_quoted(text, answers->certificate);
+        strbuf_add_all(text, "\n    key: ", NULL);
+        add_quoted(text, answers->private_key);
+        strbuf_add_all(text, "\n", NULL);
     }
-    setup_text_add(text,
+    strbuf_add_all(text,
                    "  draintimeout: 30s # what has begun is finished when the address moves\n"
                    "  headers:\n"
                    "    X-Content-Type-Options: [nosniff]\n",
                    NULL);
 }
 
-void setup_config_regha(const struct setup_answers *answers, struct setup_text *text)
+void setup_config_regha(const struct setup_answers *answers, struct strbuf *text)
 {
-    setup_text_add(text,
+    strbuf_add_all(text,
                    "# The configuration of regha, the same file on every node: regha.conf(5).\n"
                    "# `reghad -t` checks it; `reghad -t --dump` prints what it comes to.\n"
                    "nodes = (\n",
                    NULL);
     for (size_t at = 0; at < answers->node_count; at++)
-        setup_text_add(text, "    { name = \"", answers->nodes[at].name, "\"; address = \"",
+        strbuf_add_all(text, "    { name = \"", answers->nodes[at].name, "\"; address = \"",
                        answers->nodes[at].address,
                        at + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
-    setup_text_add(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
+    strbuf_add_all(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
                    answers->address,
                    "\" ); } );\n"
                    "registries = ( { config = \"" SETUP_CONFIG_REGISTRY
@@ -102,16 +111,16 @@ void setup_config_find(const char *yaml, const char *key, char *ret_value, size_
 /* host:port as clients write it. */
 static void add_place(const struct setup_answers *answers, char place[80])
 {
-    struct setup_text text = setup_text_in(place, 80);
+    struct strbuf text = strbuf_from(place, 80);
     const bool is_ipv6 = strchr(answers->address, ':') != NULL;
 
-    setup_text_add(&text, is_ipv6 ? "[" : "", answers->address, is_ipv6 ? "]:" : ":", answers->port,
+    strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->address, is_ipv6 ? "]:" : ":", answers->port,
                    NULL);
 }
 
-static void add_insecure(const char *place, struct setup_text *text)
+static void add_insecure(const char *place, struct strbuf *text)
 {
-    setup_text_add(
+    strbuf_add_all(
         text,
         "The registry speaks plain HTTP, which clients refuse unless they are told, once on "
         "each:\n"
@@ -136,9 +145,9 @@ static void add_insecure(const char *place, struct setup_text *text)
 }
 
 /* A CA that everybody knows needs nothing. */
-static void add_authority(const char *place, struct setup_text *text)
+static void add_authority(const char *place, struct strbuf *text)
 {
-    setup_text_add(
+    strbuf_add_all(
         text,
         "The registry speaks TLS. Clients use a name or an address that its certificate is "
         "for; where\na CA of your own has signed it, each client needs the CA's certificate:\n"
@@ -147,13 +156,13 @@ static void add_authority(const char *place, struct setup_text *text)
         place, "/ca.crt\n  podman, skopeo: /etc/containers/certs.d/", place, "/ca.crt\n\n", NULL);
 }
 
-void setup_config_clients(const struct setup_answers *answers, bool tls, struct setup_text *text)
+void setup_config_clients(const struct setup_answers *answers, bool tls, struct strbuf *text)
 {
     char place[80];
 
     add_place(answers, place);
     (tls ? add_authority : add_insecure)(place, text);
-    setup_text_add(text,
+    strbuf_add_all(text,
                    "Then, from any of them:\n"
                    "\n"
                    "  docker pull debian:stable-slim\n"
@@ -163,11 +172,11 @@ void setup_config_clients(const struct setup_answers *answers, bool tls, struct 
 }
 
 void setup_config_copies(const struct setup_answers *answers, size_t self, const char *carrier,
-                         const char *sudo, struct setup_text *text)
+                         const char *sudo, struct strbuf *text)
 {
     if (answers->node_count < 2 || self == answers->node_count)
         return;
-    setup_text_add(text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
+    strbuf_add_all(text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
                    answers->nodes[self].address, ":", carrier, " . && ", sudo,
                    "reghactl setup --join join\n\n"
                    "(That file holds secrets. It is gone with the next start of this machine.)\n\n",

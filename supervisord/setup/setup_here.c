@@ -118,9 +118,9 @@ static void look_at_minio(struct setup_answers *answers)
         return;
     snprintf(line, sizeof(line), "%.*s", (int)strcspn(volumes + 1, "\n"), volumes + 1);
     const size_t count = setup_answers_hosts(line, hosts, SETUP_ANSWERS_NODES);
-    struct setup_text text = setup_text_in(words, sizeof(words));
+    struct strbuf text = strbuf_from(words, sizeof(words));
     for (size_t at = 0; at < count; at++)
-        setup_text_add(&text, hosts[at], " ", NULL);
+        strbuf_add_all(&text, hosts[at], " ", NULL);
     (void)setup_nodes_parse(words, answers, &unused); /* names of hosts are no addresses */
 }
 

@@ -50,8 +50,8 @@ static void choose_text(struct setup_plan *plan, enum setup_part part, const cha
 static void choose_texts(const struct setup_here *here, const struct setup_answers *answers,
                          struct setup_plan *plan)
 {
-    struct setup_text registry = setup_text_in(plan->registry, sizeof(plan->registry));
-    struct setup_text regha = setup_text_in(plan->regha, sizeof(plan->regha));
+    struct strbuf registry = strbuf_from(plan->registry, sizeof(plan->registry));
+    struct strbuf regha = strbuf_from(plan->regha, sizeof(plan->regha));
 
     setup_config_registry(answers, &registry);
     setup_config_regha(answers, &regha);

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fail on objects that are not pure: that need more than memcpy and each other, or have variables.
+"""Fail on objects that are not pure: that need more than string functions and each other, or have variables.
 
 purity.py OBJECT... prints object: message, one per finding; exit status 1 if any. Needs binutils.
 """
 import re, subprocess, sys
 
 # What compilers put in: bcmp is clang's memcmp() == 0, _chk comes of _FORTIFY_SOURCE.
-ALLOWED = re.compile(r"(__)?(memcpy|memmove|memset|memcmp|strlen|str(n?cmp|c?spn|pbrk|chr|str))(_chk)?|bcmp|__stack_chk_fail|__assert_fail"
+# No program calls setlocale(), so formatting and case folding depend on their arguments only.
+ALLOWED = re.compile(r"(__)?(mem(cpy|move|set|cmp|r?chr|mem)|str(len|n?(case)?cmp|c?spn|pbrk|r?chr|str|cpy)|v?snprintf|timegm(64)?)(_chk)?"
+                     r"|bcmp|__stack_chk_fail|__assert_fail"
                      r"|__(asan|ubsan|tsan|msan|sanitizer|sancov)_\w+")
 # Not .data.rel.ro: constants that hold addresses.
 VARIABLES = re.compile(r"^(\.t?(?:data|bss)(?!\.rel\.ro)\S*) +([1-9]\d*) ", re.M)

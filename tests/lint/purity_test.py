@@ -19,6 +19,8 @@ ROWS = [  # file, its code, the only finding (None: it is pure)
     ("constants", "const char *f(int at) { static const char *const names[] = {\"a\", \"b\"};"
      " return names[at]; }", None),
     ("copy", "#include <string.h>\nvoid f(char *to, char *from, size_t n) { memcpy(to, from, n); }", None),
+    ("format", "#include <stdio.h>\nint f(char *to, int n) { return snprintf(to, 9, \"%d\", n); }", None),
+    ("print", "#include <stdio.h>\nint f(int n) { return printf(\"%d\", n); }", "needs printf()"),
     ("caller", "int pure(int); int f(int at) { return pure(at); }", None),
 ]
 

@@ -30,10 +30,10 @@ static char words[SETUP_CONFIG_BYTES];
 
 static const char *registry_of(const struct setup_answers *answers)
 {
-    struct setup_text text = setup_text_in(words, sizeof(words));
+    struct strbuf text = strbuf_from(words, sizeof(words));
 
     setup_config_registry(answers, &text);
-    assert_false(text.cut);
+    assert_false(text.truncated);
     return words;
 }
 
@@ -116,7 +116,7 @@ static void test_find(void **state)
 static void test_words(void **state)
 {
     struct setup_answers answers = four;
-    struct setup_text text = setup_text_in(words, sizeof(words));
+    struct strbuf text = strbuf_from(words, sizeof(words));
 
     (void)state;
     setup_config_copies(&answers, 2, "/run/join", "", &text); /* this machine is no node */
@@ -127,13 +127,13 @@ static void test_words(void **state)
     setup_config_clients(&answers, false, &text);
     assert_non_null(strstr(words, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
     snprintf(answers.address, sizeof(answers.address), "%s", "fd00::100");
-    text = setup_text_in(words, sizeof(words));
+    text = strbuf_from(words, sizeof(words));
     setup_config_clients(&answers, true, &text);
     assert_null(strstr(words, "insecure"));
     assert_non_null(strstr(words, "docker pull [fd00::100]:5000/library/debian"));
-    text = setup_text_in(words, 8);
-    setup_text_add(&text, "seven b", "x", NULL);
-    assert_true(text.cut);
+    text = strbuf_from(words, 8);
+    strbuf_add_all(&text, "seven b", "x", NULL);
+    assert_true(text.truncated);
     assert_string_equal(words, "seven b");
 }
 

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Pieces of sentences, their limits, and texts from other hosts in them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/macro.h"
+#include "base/monotime.h"
+#include "probes/outcome.h"
+
+static void test_spans(void **unused)
+{
+    static const struct {
+        int64_t span_ns;
+        const char *wanted;
+    } rows[] = {
+        {0, "0.0 ms"},
+        {-5, "0.0 ms"},
+        {420000, "0.4 ms"},
+        {NS_PER_MS, "1 ms"},
+        {2 * NS_PER_MS + 390000, "2.3 ms"},
+        {19 * NS_PER_MS + 999999, "19 ms"},
+        {999 * NS_PER_MS + 999999, "999 ms"},
+        {NS_PER_S, "1 s"},
+        {1540 * NS_PER_MS, "1.5 s"},
+        {12 * NS_PER_S + 700 * NS_PER_MS, "12 s"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        assert_string_equal(probe_outcome_duration(rows[i].span_ns).text, rows[i].wanted);
+}
+
+static void test_truncates_long_messages(void **unused)
+{
+    struct probe_verdict verdict = {.text = "status"};
+
+    (void)unused;
+    probe_outcome_add(&verdict, " %d", 200);
+    assert_string_equal(verdict.text, "status 200");
+    probe_outcome_add(&verdict, "%*s", PROBE_TEXT_BYTES, "");
+    probe_outcome_add(&verdict, "more");
+    assert_int_equal(strlen(verdict.text), PROBE_TEXT_BYTES - 1);
+}
+
+static void test_sanitizes_untrusted_strings(void **unused)
+{
+    char many[150] = "";
+
+    (void)unused;
+    assert_string_equal(probe_outcome_sanitize("a\x1b[31m\n\"\xff z").text, "a?[31m??? z");
+    memset(many, 'x', sizeof(many) - 1);
+    assert_int_equal(strlen(probe_outcome_sanitize(many).text), 100);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_spans),
+        cmocka_unit_test(test_truncates_long_messages),
+        cmocka_unit_test(test_sanitizes_untrusted_strings),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
