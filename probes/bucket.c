@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/url.h"
 #include "probes/credential.h"
 #include "probes/request.h"
 
@@ -14,9 +15,7 @@
 /* Returns the length of the URL without scheme and trailing slashes, and advances to its host. */
 static size_t trim_url(const char **url)
 {
-    const char *const separator = strstr(*url, "://");
-
-    *url = separator != NULL ? separator + strlen("://") : *url;
+    *url = url_split(*url).authority.start;
     size_t length = strlen(*url);
     while (length > 0 && (*url)[length - 1] == '/')
         length--;

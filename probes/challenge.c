@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/strbuf.h"
+#include "base/url.h"
 
 /* One `name = value` of a challenge, or a word that stands alone. */
 struct item {
@@ -150,7 +151,7 @@ void probe_challenge_decode(const char *text, struct probe_challenge *ret_challe
 const char *probe_challenge_mistake(const struct probe_challenge *challenge, const char *asked_url)
 {
     const bool is_secure = string_has_prefix(challenge->realm, "https://");
-    const char *host = challenge->realm + (is_secure ? strlen("https://") : strlen("http://"));
+    const struct url_parts realm = url_split(challenge->realm);
 
     if (!is_secure && !string_has_prefix(challenge->realm, "http://"))
         return "is no http(s) URL";
@@ -159,10 +160,7 @@ const char *probe_challenge_mistake(const struct probe_challenge *challenge, con
     for (const char *at = challenge->realm; *at != '\0'; at++)
         if (*at <= ' ' || *at > '~' || *at == '#' || *at == '"')
             return "is no http(s) URL";
-    if (*host == '\0' || *host == '/' || *host == '?')
+    if (realm.authority.length == 0)
         return "names no host";
-    for (; *host != '\0' && *host != '/' && *host != '?'; host++)
-        if (*host == '@')
-            return "has a user in it";
-    return NULL;
+    return realm.has_user ? "has a user in it" : NULL;
 }

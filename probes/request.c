@@ -4,42 +4,9 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "base/url.h"
 #include "probes/locator.h"
 #include "probes/message.h"
-
-/* The last of `wanted` in `text` before `end`, or NULL. */
-static const char *find_last(const char *text, const char *end, char wanted)
-{
-    while (end > text)
-        if (*--end == wanted)
-            return end;
-    return NULL;
-}
-
-/* Behind "scheme://", where the host begins. */
-static const char *host_of(const char *url)
-{
-    while (*url != '/')
-        url++;
-    return url + 2;
-}
-
-static const char *authority_end(const char *host)
-{
-    while (*host != '\0' && *host != '/' && *host != '?' && *host != '#')
-        host++;
-    return host;
-}
-
-/* 1 to 65535 and nothing else up to `end`. */
-static bool is_port(const char *text, const char *end)
-{
-    int port = 0;
-
-    for (; text < end && *text >= '0' && *text <= '9' && port <= UINT16_MAX; text++)
-        port = port * 10 + (*text - '0');
-    return text == end && port > 0 && port <= UINT16_MAX;
-}
 
 /* These connect to a port of their own choice, and have no paths. */
 static bool is_bare(const struct probe_params *params)
@@ -47,25 +14,23 @@ static bool is_bare(const struct probe_params *params)
     return params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
 }
 
-static const char *host_mistake(const struct probe_params *params, const char *host)
+static const char *host_mistake(const struct probe_params *params)
 {
-    const char *const end = authority_end(host);
-    const char *const bracket = find_last(host, end, ']');
-    const char *const colon = find_last(bracket != NULL ? bracket : host, end, ':');
+    const struct url_parts url = url_split(params->url);
+    const bool has_bracket =
+        url.host.start[0] == '[' || memchr(url.authority.start, ']', url.authority.length) != NULL;
 
-    if (end == host || colon == host)
-        return "its url names no host";
-    if ((*host == '[') != (bracket != NULL))
-        return "its url has an IPv6 address without both brackets";
-    if (bracket == NULL && colon != NULL && find_last(host, colon, ':') != NULL)
-        return "its url has an IPv6 address without both brackets";
-    if (find_last(host, end, '@') != NULL)
+    if (url.has_user)
         return "its url has a user in it, which would be shown to everybody";
-    if (colon != NULL && !is_port(colon + 1, end))
+    if (url_has_bare_ipv6(&url) || has_bracket != url.has_brackets)
+        return "its url has an IPv6 address without both brackets";
+    if (url.host.length == 0)
+        return "its url names no host";
+    if (url.port.start != NULL && url_parse_port(url.port.start, url.port.length) == 0)
         return "its url has a port that is not 1 to 65535";
-    if (is_bare(params) && colon == NULL)
+    if (is_bare(params) && url.port.start == NULL)
         return "its url has no port";
-    if (is_bare(params) && *end != '\0' && (end[0] != '/' || end[1] != '\0'))
+    if (is_bare(params) && url.rest[0] != '\0' && strcmp(url.rest, "/") != 0)
         return "its url has a path, for which its type has no use";
     return NULL;
 }
@@ -97,7 +62,7 @@ const char *probe_request_url_mistake(const struct probe_params *params)
     if (type != PROBE_TYPE_HTTP &&
         (strchr(params->url, '?') != NULL || strchr(params->url, '#') != NULL))
         return "its url has a query, must end where the probe's own path is added";
-    return host_mistake(params, host_of(params->url));
+    return host_mistake(params);
 }
 
 /* Characters of names, tags and digests: none that a URL would take for its own. */
@@ -112,8 +77,8 @@ static const char *read_divide(const char *read)
 {
     const char *const end = read + strlen(read);
     const char *const digest = strchr(read, '@');
-    const char *const slash = find_last(read, end, '/');
-    const char *const tag = find_last(slash != NULL ? slash : read, end, ':');
+    const char *const slash = strrchr(read, '/');
+    const char *const tag = strrchr(slash != NULL ? slash : read, ':');
 
     if (digest != NULL)
         return digest;
@@ -208,39 +173,30 @@ bool probe_request_is_blob(const struct probe_params *params)
     return params->type == PROBE_TYPE_REGISTRY && strchr(params->read, '@') != NULL;
 }
 
-/* After the host, where ":PORT" or the path begins. */
-static const char *host_end(const char *host)
+/* Adds `name`, or `host` if that is "". */
+static void add_host(struct strbuf *to, struct url_span host, const char *name)
 {
-    const char *const end = authority_end(host);
-    const char *const bracket = find_last(host, end, ']');
-    const char *const colon = find_last(bracket != NULL ? bracket : host, end, ':');
-
-    return colon != NULL ? colon : end;
+    if (name[0] != '\0')
+        strbuf_add(to, name);
+    else
+        strbuf_add_bytes(to, host.start, host.length);
 }
 
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
 {
-    const char *const begin = host_of(params->url);
-    const size_t bracket = *begin == '[';
     struct strbuf to = strbuf_from(host, PROBE_HOST_BYTES);
 
-    if (params->server_name[0] != '\0')
-        strbuf_add(&to, params->server_name);
-    else
-        strbuf_add_bytes(&to, begin + bracket, (size_t)(host_end(begin) - begin) - 2 * bracket);
+    add_host(&to, url_split(params->url).name, params->server_name);
 }
 
 /* The url, with the server's own name. */
 static void add_url(struct strbuf *to, const struct probe_params *params)
 {
-    const char *const host = host_of(params->url);
+    const struct url_span host = url_split(params->url).host;
 
-    if (params->server_name[0] == '\0') {
-        strbuf_add(to, params->url);
-        return;
-    }
-    strbuf_add_bytes(to, params->url, (size_t)(host - params->url));
-    strbuf_format(to, "%s%s", params->server_name, host_end(host));
+    strbuf_add_bytes(to, params->url, (size_t)(host.start - params->url));
+    add_host(to, host, params->server_name);
+    strbuf_add(to, host.start + host.length);
 }
 
 /* `path` begins with a slash, which takes the place of one at the end. */
@@ -254,15 +210,11 @@ static void add_path(struct strbuf *to, const char *path)
 /* "HOST:PORT" of an http(s) or redis(s) URL; `name` is the host unless it is "". */
 static void add_server(struct strbuf *to, const char *url, const char *name)
 {
-    const char *const host = host_of(url);
-    const char *const end = host_end(host);
+    const struct url_parts parts = url_split(url);
 
-    if (name[0] != '\0')
-        strbuf_add(to, name);
-    else
-        strbuf_add_bytes(to, host, (size_t)(end - host));
-    if (*end == ':')
-        strbuf_add_bytes(to, end, (size_t)(authority_end(host) - end));
+    add_host(to, parts.host, name);
+    if (parts.port.start != NULL)
+        strbuf_format(to, ":%.*s", (int)parts.port.length, parts.port.start);
     else
         strbuf_add(to, string_has_prefix(url, "https") ? ":443" : ":80");
 }
@@ -286,7 +238,7 @@ bool probe_request_is_own(const struct probe_params *params, const char *url)
     add_server(&to, params->url, params->server_name);
     to = strbuf_from(other, sizeof(other));
     add_server(&to, url, "");
-    return strcmp(own, other) == 0;
+    return !url_split(url).has_user && strcmp(own, other) == 0;
 }
 
 /* A probe that names nothing reads what does not exist: that asks the storage as well. */
@@ -344,12 +296,8 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
 /* libcurl connects to what looks like a web server, and says nothing to it. */
 static void add_bare(struct strbuf *to, const struct probe_params *params)
 {
-    const char *const host = host_of(params->url);
-    const char *const rest = params->server_name[0] != '\0' ? host_end(host) : host;
-
-    strbuf_format(to, "%s://%s", string_has_prefix(params->url, "rediss://") ? "https" : "http",
-                  params->server_name);
-    strbuf_add_bytes(to, rest, (size_t)(authority_end(host) - rest));
+    strbuf_add(to, string_has_prefix(params->url, "rediss://") ? "https://" : "http://");
+    add_server(to, params->url, params->server_name);
 }
 
 static void add_registry_url(struct strbuf *to, const struct probe_params *params, unsigned step)

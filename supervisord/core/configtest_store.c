@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/loop.h"
+#include "base/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/settings/url.h"
 #include "supervisord/setup/setup_reach.h"
 
 static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)

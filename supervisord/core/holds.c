@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/url.h"
 #include "supervisord/core/shares.h"
-#include "supervisord/settings/url.h"
 #include "supervisord/world/world_lead.h"
 
 /* The goal is repeated so often that its answers show soon when clients have got everything. */

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/probe_aim.h"
-#include "supervisord/settings/url.h"
 
 /* MinIO waits 10 s for a peer that is silent; longer, and the answer says nothing any more. */
 #define TIMEOUT_NS  (12 * NS_PER_S)

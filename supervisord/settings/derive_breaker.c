@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "base/url.h"
 #include "supervisord/settings/registry_yaml.h"
-#include "supervisord/settings/url.h"
 
 #define SCHEME "tcp://"
 

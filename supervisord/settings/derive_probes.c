@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/url.h"
 #include "supervisord/settings/settings_keys.h"
-#include "supervisord/settings/url.h"
 
 #define LIVE         "minio"
 #define CLUSTER      "cluster"

@@ -2,8 +2,8 @@
 /* The probes that use a registry's storage as the registry does: its bucket, or its folder. */
 #include <string.h>
 
+#include "base/url.h"
 #include "supervisord/settings/derive.h"
-#include "supervisord/settings/url.h"
 
 #define TREE "docker/registry/v2/"
 /* The object that the registry itself looks for when it is asked for regha/any:latest. */

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/monotime.h"
+#include "base/url.h"
 #include "probes/params.h"
-#include "supervisord/settings/url.h"
 
 /* A new holder answers within milliseconds; one that does not is asked again at once. */
 #define INTERVAL_NS (100 * NS_PER_MS)
@@ -22,8 +22,7 @@ bool probe_aim_at(const struct probe_params *of, const struct address *address,
     if (of->type == PROBE_TYPE_EXEC || of->type == PROBE_TYPE_FILE ||
         url_parse(of->url, &url) != URL_FINE || url.port == 0)
         return false;
-    const char *path = strstr(of->url, "://") + 3;
-    path += strcspn(path, "/");
+    const char *path = url_split(of->url).rest;
     address_format_host(address, host);
     const int length = snprintf(params.url, sizeof(params.url),
                                 address->family == AF_INET6 ? "%s://[%s]:%u%s" : "%s://%s:%u%s",

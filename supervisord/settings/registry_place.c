@@ -4,15 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "supervisord/settings/url.h"
-
-/* The last `byte` before `end`; NULL: none. */
-static const char *find_last(const char *text, const char *end, char byte)
-{
-    while (end > text && end[-1] != byte)
-        end--;
-    return end > text ? end - 1 : NULL;
-}
+#include "base/url.h"
 
 static bool is_host(const char *host, size_t length)
 {
@@ -26,27 +18,15 @@ static bool is_host(const char *host, size_t length)
 
 bool registry_place_parse(const char *text, struct registry_place *ret_place)
 {
-    const char *scheme = strstr(text, "://");
-    const char *host = scheme ? scheme + 3 : text;
-    const char *end = host + strcspn(host, "/?#");
-    const char *user = find_last(host, end, '@');
+    const struct url_parts url = url_split(text);
+    const bool is_bare_ipv6 = url_has_bare_ipv6(&url);
+    const size_t length = is_bare_ipv6 ? (size_t)(url.rest - url.name.start) : url.name.length;
 
-    host = user ? user + 1 : host;
-    const char *bracket = *host == '[' ? find_last(host, end, ']') : NULL;
-    const char *colon = find_last(bracket ? bracket : host, end, ':');
-    const char *host_end = colon ? colon : end;
-    if (bracket) {
-        host++;
-        host_end = bracket;
-    } else if (colon && find_last(host, colon, ':')) {
-        host_end = end; /* an IPv6 address without brackets */
-        colon = NULL;
-    }
-    if (!is_host(host, (size_t)(host_end - host)))
+    if (!is_host(url.name.start, length))
         return false;
-    ret_place->port = colon ? url_parse_port(colon + 1, (size_t)(end - colon - 1)) : 0;
+    ret_place->port = is_bare_ipv6 ? 0 : url_parse_port(url.port.start, url.port.length);
     memset(ret_place->host, 0, sizeof(ret_place->host));
-    memcpy(ret_place->host, host, (size_t)(host_end - host));
+    memcpy(ret_place->host, url.name.start, length);
     return true;
 }
 

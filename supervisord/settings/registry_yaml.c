@@ -9,10 +9,10 @@
 #include "base/monotime.h"
 #include "base/proxy.h"
 #include "base/texts.h"
+#include "base/url.h"
 #include "supervisord/settings/registry_option.h"
 #include "supervisord/settings/registry_overlay.h"
 #include "supervisord/settings/registry_section.h"
-#include "supervisord/settings/url.h"
 #include "supervisord/settings/yaml_value.h"
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"

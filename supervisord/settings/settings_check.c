@@ -5,9 +5,9 @@
 
 #include "base/fnv.h"
 #include "base/macro.h"
+#include "base/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/router_family.h"
-#include "supervisord/settings/url.h"
 
 /* The findings so far; `count` goes on when `room` is full. */
 struct settings_check {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/settings/url.h"
+#include "base/url.h"
 #include "supervisord/setup/setup_nodes.h"
 #include "supervisord/setup/setup_reach.h"
 

@@ -25,7 +25,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("supervisord/ctl/main.c", '#include "vrrp/message.h"', "supervisord/ctl may not include vrrp/message.h"),
     ("supervisord/ctl/main.c", '#include "supervisord/params.h"', "supervisord/ctl may not include supervisord/params.h"),
     ("supervisord/base/err.c", '#include "vrrp/params.h"', "supervisord/base may not include vrrp/params.h"),
-    ("supervisord/world/world.c", '#include "supervisord/settings/url.h"', None),
+    ("supervisord/world/world.c", '#include "supervisord/settings/settings.h"', None),
     ("vrrp/packet.h", "/* packet - bytes. Pure. */", None),
     ("vrrp/packet.h", "/* packet - bytes. */", PURE),
     ("vrrp/socket.h", "/* socket - kernel. Pure. */", PURE),

@@ -9,7 +9,8 @@
 
 #include <cmocka.h>
 
-#include "supervisord/settings/url.h"
+#include "base/macro.h"
+#include "base/url.h"
 
 struct url_row {
     const char *text;
@@ -81,9 +82,33 @@ static void test_long_host(void **state)
     assert_int_equal(url_parse(text, &url), URL_FINE);
 }
 
+static void test_splits_without_validating(void **unused)
+{
+    static const char *const rows[][2] = {
+        {"https://u:p@w@[fd00::1]:443/a@b?c", "https|user|[fd00::1]|fd00::1|443|/a@b?c"},
+        {"store:9000/x://y", "||store|store|9000|/x://y"},
+        {"fd00::1", "||fd00|fd00|:1|"},
+        {"tcp://[a#]", "tcp||[a|[a||#]"},
+        {"", "|||||"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct url_parts url = url_split(rows[i][0]);
+        char got[128];
+
+        snprintf(got, sizeof(got), "%.*s|%s|%.*s|%.*s|%.*s|%s", (int)url.scheme.length, rows[i][0],
+                 url.has_user ? "user" : "", (int)url.host.length, url.host.start,
+                 (int)url.name.length, url.name.start, (int)url.port.length,
+                 url.port.start ? url.port.start : "", url.rest);
+        assert_string_equal(got, rows[i][1]);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_parse),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_splits_without_validating),
+                                       cmocka_unit_test(test_parse),
                                        cmocka_unit_test(test_long_host)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
