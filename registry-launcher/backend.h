@@ -37,7 +37,7 @@ struct registry_backend_start {
     const struct registry_policy *policy;
     const char *folder; /* of bundles */
     const char *digest; /* of the bundle there; "": none, the goal itself is started */
-    bool readonly, no_purging;
+    bool readonly, no_purging, no_cache;
 };
 
 #endif

@@ -115,6 +115,7 @@ static int begin(struct registry_instance *instance, const struct registry_backe
     instance->saved.started_ns = now.ns;
     instance->saved.readonly = instance->goal.readonly;
     instance->saved.no_purging = instance->goal.no_purging;
+    instance->saved.no_cache = instance->goal.no_cache;
     if (instance->saved.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_pair_start(&instance->pair, &context->cgroups, start, err);
     const int failed = save(instance, err); /* where the unit finds its goal */
@@ -131,7 +132,8 @@ static void spawn(struct registry_instance *instance, struct monotime now)
                                                  .folder = instance->context->bundle_folder,
                                                  .digest = instance->saved.bundle,
                                                  .readonly = instance->goal.readonly,
-                                                 .no_purging = instance->goal.no_purging};
+                                                 .no_purging = instance->goal.no_purging,
+                                                 .no_cache = instance->goal.no_cache};
     struct registry_program_failure failure;
     struct err err;
 

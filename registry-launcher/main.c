@@ -257,7 +257,8 @@ static int become(const char *instance)
                                                      .folder = PROCESS_BUNDLE_FOLDER,
                                                      .digest = state.bundle,
                                                      .readonly = goal.readonly,
-                                                     .no_purging = goal.no_purging};
+                                                     .no_purging = goal.no_purging,
+                                                     .no_cache = goal.no_cache};
 
         /* The stream of the second unit bears its name, and not the registry's. */
         registry_program_become(&begin, !is_second, &failure);

@@ -37,6 +37,7 @@ static const struct wire_field goal_fields[] = {
     /* From here on fields that the launchers before did not know, whose state files have a goal. */
     WIRE_TEXT(registry_goal, params.debug),
     WIRE_TEXT(registry_goal, params.certificate),
+    WIRE_BOOL(registry_goal, no_cache),
     WIRE_GROWS,
 };
 
@@ -53,6 +54,7 @@ static const struct wire_field status_fields[] = {
     WIRE_BOOL(registry_status, run),
     WIRE_BOOL(registry_status, readonly),
     WIRE_BOOL(registry_status, no_purging),
+    WIRE_BOOL(registry_status, no_cache),
     WIRE_UPTO(registry_status, pid, INT64_MAX),
     WIRE_UPTO(registry_status, draining_pid, INT64_MAX),
     WIRE_UPTO(registry_status, started_ns, INT64_MAX),

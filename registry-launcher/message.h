@@ -52,6 +52,7 @@ struct registry_goal {
     /* The mode of the next start, no part of its identity. */
     bool readonly;
     bool no_purging;                    /* another node purges uploads */
+    bool no_cache;                      /* start without the blob descriptor cache */
     char bundle[REGISTRY_DIGEST_BYTES]; /* to be started; "": its own files, as they are */
 };
 
@@ -62,6 +63,7 @@ struct registry_status {
     bool run;             /* as wanted */
     bool readonly;        /* as it was started; false without a process */
     bool no_purging;      /* as it was started */
+    bool no_cache;        /* the process was started without the blob descriptor cache */
     int64_t pid;          /* 0: none */
     int64_t draining_pid; /* of the one before, which drains beside it; 0: none */
     int64_t started_ns;   /* CLOCK_MONOTONIC; 0: never */

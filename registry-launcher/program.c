@@ -127,6 +127,8 @@ static bool add_modes(const struct registry_backend_start *start,
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
     if (result == REGISTRY_ENVIRONMENT_FINE && start->no_purging)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_PURGING);
+    if (result == REGISTRY_ENVIRONMENT_FINE && start->no_cache)
+        result = registry_environment_disable_cache(environment);
     if (result != REGISTRY_ENVIRONMENT_FINE)
         (void)err_set(err, EINVAL, "its environment %s", registry_environment_file_explain(result));
     else if (!registry_environment_has(environment, REGISTRY_ENVIRONMENT_TRACES)) /* if it fits */

@@ -117,6 +117,7 @@ void registry_report_status(struct registry_instance *instance)
     status->backend = saved->backend;
     status->readonly = saved->readonly;
     status->no_purging = saved->no_purging;
+    status->no_cache = saved->no_cache;
     status->pid = saved->pid;
     status->draining_pid = saved->draining.pid;
     status->started_ns = saved->started_ns;

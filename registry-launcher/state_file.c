@@ -37,6 +37,7 @@ static const struct wire_field state_fields[] = {
     WIRE_UPTO(registry_state_file, draining.deadline_ns, INT64_MAX),
     WIRE_TEXT(registry_state_file, draining.cgroup),
     WIRE_BOOL(registry_state_file, second_unit),
+    WIRE_BOOL(registry_state_file, no_cache),
     WIRE_GROWS,
 };
 

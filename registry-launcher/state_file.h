@@ -25,9 +25,9 @@ struct registry_state_file {
     uint64_t start_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, no_purging;          /* as it was started */
-    char digest[REGISTRY_DIGEST_BYTES]; /* of what it was started with */
-    char bundle[REGISTRY_DIGEST_BYTES]; /* whose folder it is started from; "": from none */
+    bool readonly, no_purging, no_cache; /* as it was started */
+    char digest[REGISTRY_DIGEST_BYTES];  /* of what it was started with */
+    char bundle[REGISTRY_DIGEST_BYTES];  /* whose folder it is started from; "": from none */
     char cgroup[REGISTRY_CGROUP_BYTES];
     struct registry_draining {
         int64_t pid; /* 0: none */

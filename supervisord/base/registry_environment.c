@@ -62,6 +62,29 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
     return REGISTRY_ENVIRONMENT_FINE;
 }
 
+/* The registry also accepts the key in lower case. */
+static bool is_cache_variable(const char *text)
+{
+    static const char upper[] = "REGISTRY_STORAGE_CACHE", mixed[] = "REGISTRY_STORAGE_cache";
+    size_t i = 0;
+
+    while (upper[i] != '\0' && (text[i] == upper[i] || text[i] == mixed[i]))
+        i++;
+    return upper[i] == '\0';
+}
+
+enum registry_environment_result
+registry_environment_disable_cache(struct registry_environment *environment)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < environment->count; i++)
+        if (!is_cache_variable(environment->texts[i]))
+            environment->texts[kept++] = environment->texts[i];
+    environment->count = kept;
+    return registry_environment_add(environment, "REGISTRY_STORAGE_CACHE={}");
+}
+
 /* Ends the line that begins at `line`; false: a byte that no text has. */
 static bool cut(char *line, char *end, char **ret_next)
 {

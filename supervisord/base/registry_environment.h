@@ -37,6 +37,10 @@ enum registry_environment_result {
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
                                                           const char *text);
 
+/* Replaces all variables for storage.cache with one that empties the section, in 2.8 and 3. */
+enum registry_environment_result
+registry_environment_disable_cache(struct registry_environment *environment);
+
 /* Whether there is a variable whose name begins so. */
 bool registry_environment_has(const struct registry_environment *environment, const char *prefix);
 

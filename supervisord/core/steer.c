@@ -107,6 +107,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
             .restart_serial = all ? registry->sent.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
             .no_purging = registry->no_purging,
+            .no_cache = registry->settings.no_cache,
         };
 
         is_postponed |= goal.restart_serial != registry->restart_serial;
@@ -434,6 +435,32 @@ static void move_purging(struct core *core, struct world_registry *registry, str
     (void)loop_timer_set(core->loop, &core->again, monotime_earlier(core->again.deadline, again));
 }
 
+/* After an upgrade, a reload or a new bundle, the process may run with the wrong cache setting. */
+static void apply_cache_setting(struct core *core, struct world_registry *registry,
+                                struct monotime now)
+{
+    const struct registry_status *status = &registry->status;
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
+                                        registry->settings.params.name, "", "restarted"};
+
+    if (!registry->known || !registry->wanted || !registry->settings.facts_known ||
+        status->state != REGISTRY_RUNNING || status->no_cache == registry->settings.no_cache ||
+        status->pid == registry->cache_restart_pid ||
+        operator_is_paused(&core->world.operator, core->world.wall_ns))
+        return;
+    if (shares_are_busy(&core->world, registry, now)) {
+        const struct monotime retry = monotime_add(now, NS_PER_S);
+
+        (void)loop_timer_set(core->loop, &core->again,
+                             monotime_earlier(core->again.deadline, retry));
+        return;
+    }
+    registry->cache_restart_pid = status->pid;
+    registry->restart_serial++;
+    journal_add(&core->world, now, &entry, "restarted %s its blob descriptor cache",
+                registry->settings.no_cache ? "without" : "with");
+}
+
 /* Virtual routers that move as one have one verdict. */
 static void follow_lead(struct world_router *router)
 {
@@ -464,8 +491,10 @@ static void judge_router(struct core *core, struct world_router *router, struct 
                          monotime_earlier(core->again.deadline, verdict.again));
     for (size_t service = 0; service < gather.evidence.service_count; service++) {
         decide_run(core, gather.registries[service], now);
-        if (router->is_decided)
-            move_purging(core, gather.registries[service], now);
+        if (!router->is_decided)
+            continue;
+        move_purging(core, gather.registries[service], now);
+        apply_cache_setting(core, gather.registries[service], now);
     }
 }
 

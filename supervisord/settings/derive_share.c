@@ -63,6 +63,16 @@ static const char *add_registry(struct settings *settings, const struct settings
     return NULL; /* refused elsewhere */
 }
 
+/* The launcher applies this at the start, so the bundle stays the same as on older nodes. */
+static void disable_cache(struct derive *derive, struct settings_registry *registry)
+{
+    registry->no_cache = true;
+    derive_warn(derive, registry->params.config,
+                "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
+                "would offer blobs deleted through another node: remove storage.cache or use redis",
+                registry->params.config);
+}
+
 void derive_share_registry(struct derive *derive, struct settings_registry *registry,
                            const struct registry_facts *facts)
 {
@@ -79,6 +89,8 @@ void derive_share_registry(struct derive *derive, struct settings_registry *regi
         derive_warn(derive, registry->params.config,
                     "%s is not shared out, so the Active node answers all clients: %s",
                     registry->params.config, why);
+    else if (facts->has_inmemory_cache)
+        disable_cache(derive, registry);
     if (is_written)
         return;
     registry->share = !why;

@@ -201,6 +201,7 @@ struct settings_registry {
     bool is_cache;       /* it starts only while the registry that it asks answers */
     bool drains;         /* told to end, it ends what it has begun: its http.draintimeout is set */
     bool secret_derived; /* its configuration has none; the cluster key's is in the environment */
+    bool no_cache;       /* its in-memory cache is disabled, because its port is shared */
     bool redirects_off;  /* by the environment: no client could follow them */
 };
 

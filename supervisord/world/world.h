@@ -222,7 +222,8 @@ struct world_registry {
     /* The policy's memory. */
     struct role_past past;
     uint32_t restart_serial;
-    bool no_purging;               /* of its next start: another node purges uploads */
+    int64_t cache_restart_pid; /* the process being replaced because settings.no_cache changed */
+    bool no_purging;           /* of its next start: another node purges uploads */
     struct monotime purging_moved; /* when it was last restarted for that; 0: never */
     struct monotime failed;        /* when it last failed here; 0: it did not */
     int64_t turned_pid;            /* told to end, to be read-only or no longer; 0: none */

@@ -172,6 +172,7 @@ static void every_cut_is_seen(void **unused)
 #define OTHER_GOAL "\x06\0\x20\xff\x02\0xx"      /* of version 255 */
 
 #define SECOND_UNIT "\x01"
+#define NO_CACHE    "\x01"
 
 static void expect_found(const char *bytes, size_t length_bytes, bool second_unit)
 {
@@ -200,7 +201,7 @@ static void other_versions_are_found(void **unused)
 {
     static const char former[] = "\x4a\0\x01\x03\x46\0" HEAD OTHER_GOAL;
     static const char present[] = "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT OTHER_GOAL;
-    static const char later[] = "\x4c\0\x01\x03\x48\0" HEAD SECOND_UNIT "?" OTHER_GOAL;
+    static const char later[] = "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" OTHER_GOAL;
 
     (void)unused;
     expect_found(former, sizeof(former) - 1, false);

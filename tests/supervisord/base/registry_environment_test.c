@@ -133,11 +133,22 @@ static void knows_a_prefix(void **state)
     assert_true(registry_environment_has(&environment, REGISTRY_ENVIRONMENT_TRACES));
 }
 
+static void disabling_the_cache_replaces_its_variables(void **state)
+{
+    struct registry_environment environment = {
+        {"REGISTRY_STORAGE_CACHE={layerinfo: inmemory}", "A=1", "REGISTRY_STORAGE_cache_X=y"}, 3};
+
+    (void)state;
+    assert_int_equal(registry_environment_disable_cache(&environment), REGISTRY_ENVIRONMENT_FINE);
+    check_texts(&environment, "A=1|REGISTRY_STORAGE_CACHE={}");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(knows_a_prefix),
         cmocka_unit_test(knows_a_text),
+        cmocka_unit_test(disabling_the_cache_replaces_its_variables),
         cmocka_unit_test(reads_files),
         cmocka_unit_test(room_is_bounded),
     };
