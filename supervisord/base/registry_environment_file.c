@@ -34,7 +34,8 @@ const char *registry_environment_file_explain(enum registry_environment_result r
 {
     static const char *const texts[] = {
         [REGISTRY_ENVIRONMENT_FINE] = "",
-        [REGISTRY_ENVIRONMENT_BAD_LINE] = "must be NAME=value",
+        [REGISTRY_ENVIRONMENT_BAD_LINE] =
+            "must be NAME=value without control characters, ended by LF or CRLF",
         [REGISTRY_ENVIRONMENT_TWICE] = "names a variable again",
         [REGISTRY_ENVIRONMENT_TOO_MANY] = "is one variable too many",
         [REGISTRY_ENVIRONMENT_RESERVED] = "is for regha to say",

@@ -101,6 +101,8 @@ static struct probe_params *add(const struct addition *addition, const struct pr
     derive_note(derive, added, "type", configuration);
     derive_note(derive, added, "url", configuration);
     derive_note(derive, added, "tls_verify", configuration);
+    if (added->ca_file[0])
+        derive_note(derive, added, "ca_file", configuration);
     if (added->type == PROBE_TYPE_MINIO)
         derive_note(derive, added, "check", "its name");
     if (added->credentials[0])
@@ -189,6 +191,26 @@ struct probe_params *derive_probes_bring(struct derive *derive,
     return add(&addition, &named);
 }
 
+/*
+ * MinIO's health pages have the same certificate as its S3 API. The requests contain no secret, so
+ * without access to the CA file it is better not to verify than to report a working store as down.
+ */
+static void trust_as_registry(const struct addition *addition, struct probe_params *probe)
+{
+    const struct settings_host *host = addition->derive->host;
+    const char *path = addition->facts->ca_file;
+    struct err unused;
+
+    if (path[0] == '\0' || !probe->tls_verify ||
+        strncmp(probe->url, "https://", strlen("https://")) != 0)
+        return;
+    if (path[0] == '/' && strlen(path) < sizeof(probe->ca_file) &&
+        (!host->find_file || host->find_file(host->owner, path, &unused) == 0))
+        memcpy(probe->ca_file, path, strlen(path) + 1);
+    else
+        probe->tls_verify = false;
+}
+
 static void add_live(const struct addition *addition, const struct url *endpoint)
 {
     struct derive *derive = addition->derive;
@@ -207,6 +229,7 @@ static void add_live(const struct addition *addition, const struct url *endpoint
             return;
         probe.tls_verify = false; /* the certificate is the virtual address's */
     }
+    trust_as_registry(addition, &probe);
     name_probe(derive, LIVE, probe.name);
     const struct probe_params *added = add(addition, &probe);
     if (place == PLACE_VIRTUAL)
@@ -221,6 +244,7 @@ static void add_cluster(const struct addition *addition, enum probe_check check,
                                  .tls_verify = addition->facts->endpoint_verify};
 
     snprintf(probe.url, sizeof(probe.url), "%s", addition->facts->endpoint);
+    trust_as_registry(addition, &probe);
     name_probe(addition->derive, name, probe.name);
     (void)add(addition, &probe);
 }

@@ -260,6 +260,11 @@ static void extract_redis(const struct extraction *from, struct registry_storage
             redis->is_single_plain_server = false;
 }
 
+static bool is_s3(const char *driver)
+{
+    return strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0;
+}
+
 static void extract(const struct registry_reading *reading, const char *const *environment,
                     bool is_version_3, struct registry_storage *storage)
 {
@@ -272,7 +277,7 @@ static void extract(const struct registry_reading *reading, const char *const *e
     if (strcmp(driver, "filesystem") == 0) {
         storage->driver = REGISTRY_STORAGE_FILESYSTEM;
         extract_directory(&from);
-    } else if (strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0) {
+    } else if (is_s3(driver)) {
         storage->driver = REGISTRY_STORAGE_S3;
         extract_s3(&from, &storage->s3);
     } else {
@@ -310,6 +315,18 @@ static const char *find_difference(const struct registry_storage *v2,
     if (memcmp(&v2->redis, &v3->redis, sizeof(v2->redis)) != 0)
         return "the redis section";
     return NULL;
+}
+
+/* 2.8 wraps its HTTP transport to set a user agent, and the SDK then cannot add a CA to it. */
+void registry_storage_validate(struct registry_reading *reading, const char *const *environment)
+{
+    static const struct yaml_tree_node origin = {.variable = "AWS_CA_BUNDLE"};
+    struct extraction from = {.environment = environment};
+
+    if (is_s3(registry_section_driver(reading, &from.options)) &&
+        *find_variable(&from, origin.variable))
+        registry_reading_refuse(reading, REGISTRY_2, &origin,
+                                "is not supported; use SSL_CERT_FILE");
 }
 
 void registry_storage_extract(const struct registry_reading *reading,

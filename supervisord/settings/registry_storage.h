@@ -50,6 +50,9 @@ struct registry_storage {
     const char *ambiguous;
 };
 
+/* Records in `reading` which versions do not start because of the AWS SDK's variables. */
+void registry_storage_validate(struct registry_reading *reading, const char *const *environment);
+
 /*
  * Extracts the model from a validated configuration. `versions` is the set of versions that may run
  * it; `environment` is a NULL-terminated list of NAME=value, or NULL.

@@ -517,6 +517,7 @@ static int resolve(const struct registry_source *source, bool wants_facts, struc
     registry_reading_take(reading, root);
     if (reading->refused_by != REGISTRY_ANY)
         registry_section_judge(reading);
+    registry_storage_validate(reading, source->environment);
     const unsigned accepting = versions & ~reading->refused_by;
     if (reading->refused_by == REGISTRY_ANY || (!wants_facts && accepting == 0))
         return err_set(err, EINVAL, "%s", reading->said[versions == REGISTRY_3]);

@@ -41,6 +41,9 @@ set_tests_properties(supervisord/console/page PROPERTIES TIMEOUT 300 SKIP_RETURN
 add_test(NAME lab/registry_forms COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/settings/forms_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/registry_forms PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 40)
+add_test(NAME lab/registry_storage COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/settings/storage_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/registry_storage PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 30)
 add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/import/program_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR}/tests/golden/import)
 set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/bundle.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/core/gc_consent.h"
 #include "supervisord/core/gc_lead.h"
@@ -172,6 +173,42 @@ static void each_doubt_refuses(void **state)
     assert_int_equal(world->gc_close.effects, 0);
 }
 
+/* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
+static void run_on_bucket(const char *config, const char *bucket, const char *override)
+{
+    char yaml[200];
+    uint8_t bytes[1024];
+    const int length = snprintf(yaml, sizeof(yaml),
+                                "version: 0.1\nhttp: {addr: ':5000'}\n"
+                                "storage: {s3: {region: us-east-1, bucket: %s}}\n",
+                                bucket);
+    const struct bundle bundle = {
+        3,
+        {{BUNDLE_CONFIG, "", yaml, (size_t)length},
+         {BUNDLE_ARGUMENT, "", "/none", strlen("/none")},
+         {BUNDLE_ENVIRONMENT, "REGISTRY_STORAGE_S3_BUCKET", override, strlen(override)}}};
+    const int64_t encoded = bundle_encode(&bundle, bytes, sizeof(bytes));
+
+    assert_true(encoded > 0);
+    assert_true(facts_run(&core->facts, config, bytes, (size_t)encoded));
+}
+
+static void second_writer_is_found_through_the_environment(void **state)
+{
+    struct world_registry other = *registry, *both[] = {registry, &other};
+
+    (void)state;
+    snprintf(other.settings.params.config, sizeof(other.settings.params.config), "/other.yml");
+    world->registries = both;
+    run_on_bucket(registry->settings.params.config, "images", "images");
+    run_on_bucket("/other.yml", "placeholder", "images");
+    REFUSES(world->registry_count, 2, "same storage");
+    run_on_bucket("/other.yml", "images", "elsewhere");
+    world->registry_count = 2;
+    assert_string_equal(give(GC_ORDER_ASK), "");
+    world->registry_count = 1;
+}
+
 static void closed_when_the_process_is_gone_and_until_the_deadline(void **state)
 {
     struct kernel_hold_goal goal;
@@ -313,6 +350,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_doubt_refuses),
+        TEST(second_writer_is_found_through_the_environment),
         TEST(closed_when_the_process_is_gone_and_until_the_deadline),
         TEST(read_only_when_the_registry_says_so),
         TEST(a_killed_registry_is_no_close),

@@ -127,6 +127,17 @@ static void directory_follows_the_driver(void **unused)
     assert_non_null(strstr(storage.inaccessible, "absolute path"));
 }
 
+static void proxy_use_follows_no_proxy(void **unused)
+{
+    (void)unused;
+    resolve(S3(NAMED), ENV("HTTP_PROXY=proxy:3128", "NO_PROXY=store:9001"), 2);
+    assert_true(facts.endpoint_has_proxy);
+    resolve(S3(NAMED), ENV("HTTP_PROXY=proxy:3128", "NO_PROXY=store:9000"), 2);
+    assert_false(facts.endpoint_has_proxy);
+    resolve(S3(NAMED), ENV("HTTPS_PROXY=proxy:3128"), 2);
+    assert_false(facts.endpoint_has_proxy);
+}
+
 static void an_alias_is_not_modified(void **unused)
 {
     (void)unused;
@@ -144,6 +155,7 @@ int main(void)
         cmocka_unit_test(unknown_version_is_reported_only_if_it_matters),
         cmocka_unit_test(redis_includes_the_environment),
         cmocka_unit_test(directory_follows_the_driver),
+        cmocka_unit_test(proxy_use_follows_no_proxy),
         cmocka_unit_test(an_alias_is_not_modified),
     };
 
