@@ -3,7 +3,8 @@
  * curl_options - options and results that an older libcurl's header does not name yet.
  *
  * The numbers are those of curl/curl.h. A libcurl without an option answers CURLE_UNKNOWN_OPTION, and does
- * without it: a renewed ca_file then counts a day later, and the end of reghad may wait for a lookup.
+ * without it: a renewed ca_file then counts a day later, the end of reghad may wait for a lookup, and
+ * before 7.80 a probe keeps its connection for as long as the server does.
  */
 #ifndef BASE_CURL_OPTIONS_H
 #define BASE_CURL_OPTIONS_H

@@ -132,8 +132,14 @@ def write_headers(cluster, _):
               "x-amz-acl": "bucket-owner-full-control", "x-amz-storage-class": "REDUCED_REDUNDANCY"}
     cluster.verify(with_options(GATEWAY, "encrypt: true", "keyid: key", "objectacl: bucket-owner-full-control",
                                 "storageclass: REDUCED_REDUNDANCY"),
-                   lambda request: request.command != "PUT" or "uploadId" in request.path or (
-                       "Content-MD5" in request.headers and all(request.headers[name] == wanted[name] for name in wanted)))
+                   lambda request: request.command != "PUT" or "uploadId" in request.path or all(
+                       request.headers[name] == wanted[name] for name in wanted))
+
+
+def content_md5(cluster, _):
+    """Amazon requires the header for buckets with default retention. MinIO only verifies it."""
+    cluster.verify(registry.configuration(GATEWAY),
+                   lambda request: request.command != "PUT" or "Content-MD5" in request.headers)
 
 
 def session_token(cluster, _):
@@ -177,5 +183,5 @@ def proxy(cluster, _):
 
 
 if __name__ == "__main__":
-    scenario.main([("s3/write_headers", write_headers), ("s3/session_token", session_token), ("s3/virtual_host", virtual_host),
-                   ("s3/proxy", proxy)], make=Single, regha=False)
+    scenario.main([("s3/write_headers", write_headers), ("s3/content_md5", content_md5), ("s3/session_token", session_token),
+                   ("s3/virtual_host", virtual_host), ("s3/proxy", proxy)], make=Single, regha=False)

@@ -160,6 +160,9 @@ def retention(stage, minio):
     kept = re.findall("<VersionId>(.*?)</VersionId>", signed("GET", "registry?versions="))
     if len(kept) != 1:
         raise Failed(f"{len(kept)} versions are kept")
+    signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", '{"quota": 1, "size": 1, "quotatype": "hard"}')
+    printer.wait("locked", "a dry write notices a full bucket", 20, outcome="failure", text="QuotaExceeded")
+    signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", "{}")
     signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
            "</ObjectLockConfiguration>")
     signed("DELETE", f"registry/regha/write?versionId={kept[0]}", headers=["x-amz-bypass-governance-retention: true"])
