@@ -132,7 +132,10 @@ static int resolve_with_environment(const struct registry_params *params, const 
     explicit_bzero(lines, sizeof(lines));
     if (composed == 0 || is_invalid)
         return r;
-    if (r < 0 || (facts && facts->refused_by != 0))
+    const unsigned version = source.release == 2   ? REGISTRY_2
+                             : source.release == 3 ? REGISTRY_3
+                                                   : 0;
+    if (r < 0 || (facts && (facts->refused_by & version) != 0))
         return err_set(err, EACCES, "depends on its environment_file (%.180s)", why.text);
     *err = why;
     return HOST_WITHOUT_ENVIRONMENT_FILE;

@@ -34,7 +34,7 @@ static void take_settings(const struct settings *settings, struct setup_answers 
 }
 
 /* Its mistakes are told by reghad -t; one with any counts as another file. */
-static void look_at_regha(struct setup_here *here, struct registry_params *ret_params)
+static void look_at_regha(struct setup_here *here)
 {
     const char *const given = here->given->texts[SETUP_PART_REGHA];
     struct settings *settings;
@@ -48,7 +48,7 @@ static void look_at_regha(struct setup_here *here, struct registry_params *ret_p
     if (unread && settings_read(path, &here->questions, unread, unread, &settings) == 0) {
         take_settings(settings, &here->configured);
         if (settings->registry_count > 0)
-            *ret_params = settings->registries[0].params;
+            here->registry = settings->registries[0].params;
         settings_free(settings);
     }
     if (unread)
@@ -73,8 +73,27 @@ static void take_s3(const struct s3_config *s3, struct setup_answers *answers)
     suggest(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
 }
 
-static void look_at_registry(struct setup_here *here, const struct registry_params *params)
+/* Compares the settings that setup writes with what the file has without the environment. */
+static bool is_overridden(const char *yaml, const struct s3_config *s3)
 {
+    const struct registry_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
+    struct registry_storage storage;
+    const struct s3_config *file = &storage.s3;
+    struct err unused;
+    const bool differs =
+        registry_yaml_resolve(&source, NULL, &storage, &unused) < 0 ||
+        strcmp(file->endpoint, s3->endpoint) != 0 || strcmp(file->region, s3->region) != 0 ||
+        strcmp(file->bucket, s3->bucket) != 0 || strcmp(file->access_key, s3->access_key) != 0 ||
+        strcmp(file->secret_key, s3->secret_key) != 0 ||
+        strcmp(file->root_directory, s3->root_directory) != 0;
+
+    explicit_bzero(&storage, sizeof(storage));
+    return differs;
+}
+
+static void look_at_registry(struct setup_here *here)
+{
+    const struct registry_params *params = &here->registry;
     const char *const given = here->given->texts[SETUP_PART_REGISTRY];
     struct setup_answers *answers = &here->configured;
     struct registry_storage storage;
@@ -96,6 +115,7 @@ static void look_at_registry(struct setup_here *here, const struct registry_para
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
     take_s3(&storage.s3, answers);
+    here->has_storage_overrides = is_overridden(yaml, &storage.s3);
     explicit_bzero(&storage, sizeof(storage));
     setup_config_find(yaml, "certificate", answers->certificate, sizeof(answers->certificate));
     setup_config_find(yaml, "key", answers->private_key, sizeof(answers->private_key));
@@ -157,9 +177,8 @@ int setup_here_look(struct setup_here *here, const struct setup_parts *given, st
         return failed;
     here->questions = host_settings(here->host);
     here->questions.find_facts = host_no_facts;
-    struct registry_params params = {.environment_bytes = 0};
-    look_at_regha(here, &params);
-    look_at_registry(here, &params);
+    look_at_regha(here);
+    look_at_registry(here);
     look_at_minio(&here->guessed);
     guess_self(&here->guessed);
     return 0;

@@ -14,6 +14,8 @@ struct setup_here {
     struct setup_answers configured; /* by regha.conf and the registry's file, as far as they go;
                                         those of another node where they are given */
     struct setup_answers guessed;    /* else: MinIO's nodes, and what is usual */
+    struct registry_params registry; /* from regha.conf; zero if there is none */
+    bool has_storage_overrides;      /* its environment changes the storage settings of its file */
     bool has_images;                 /* the registry stores in a folder of this machine */
     bool has_tls;                    /* the registry has certificates */
 };

@@ -15,12 +15,33 @@
 #define REGISTRY_UNIT "docker-registry.service"
 #define REGHAD_UNIT   "reghad.service"
 
+static int validate_registry(const struct setup_here *here, const char *yaml, struct err *err)
+{
+    struct registry_facts facts;
+
+    if (!here->given->texts[SETUP_PART_REGISTRY])
+        return registry_yaml_read(yaml, strlen(yaml), &facts, err);
+    /* A file from another node may depend on an environment file that is not here yet. */
+    const int r = host_resolve_registry(&here->registry, yaml, &facts, NULL, err);
+    return r < 0 && r != -EACCES ? r : 0;
+}
+
+/* A generated regha.conf would drop the variables, and they would override a generated config.yml. */
+static bool conflicts_with_environment(const struct setup_here *here, const struct setup_plan *plan)
+{
+    const bool writes_regha =
+        plan->parts[SETUP_PART_REGHA].write && !here->given->texts[SETUP_PART_REGHA];
+    const bool writes_registry =
+        plan->parts[SETUP_PART_REGISTRY].write && !here->given->texts[SETUP_PART_REGISTRY];
+
+    return here->has_storage_overrides && (writes_regha || writes_registry);
+}
+
 /* By the same code that will read them. */
 static int judge_files(const struct setup_here *here, const struct setup_plan *plan,
                        struct err *err)
 {
     const char *const registry = plan->parts[SETUP_PART_REGISTRY].text;
-    struct registry_facts facts;
     char *mistakes = NULL;
     size_t mistakes_bytes = 0;
     FILE *out = open_memstream(&mistakes, &mistakes_bytes);
@@ -32,7 +53,7 @@ static int judge_files(const struct setup_here *here, const struct setup_plan *p
     const int result = mistakes_bytes > 0
                            ? err_set(err, EINVAL, "reghad would refuse these answers: %.*s",
                                      (int)strcspn(mistakes, "\n"), mistakes)
-                           : registry_yaml_read(registry, strlen(registry), &facts, err);
+                           : validate_registry(here, registry, err);
     free(mistakes);
     return result;
 }
@@ -95,6 +116,10 @@ int setup_plan_make(const struct setup_here *here, const struct setup_answers *a
                                  setup_command_is("is-active", REGISTRY_UNIT);
     ret_plan->push = ret_plan->make_bucket || !is_active;
     setup_plan_choose_reghad(ret_plan, is_active, here->given->is_join);
+    if (conflicts_with_environment(here, ret_plan))
+        return err_set(err, ENOTSUP,
+                       "the registry gets storage settings from environment or environment_file in "
+                       "regha.conf, which setup does not write: edit the files by hand");
     return judge_files(here, ret_plan, err);
 }
 

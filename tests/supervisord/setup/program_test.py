@@ -164,6 +164,23 @@ def again(stage):
     print("  ok again, without an option: nothing is changed", flush=True)
 
 
+def storage_in_environment(stage):
+    paths = [stage.folder / "etc" / name for name in ("regha/regha.conf", "docker/registry/config.yml")]
+    regha, config = originals = [path.read_text() for path in paths]
+    assert "    region: us-east-1\n" in config and "mode =" in regha
+    paths[0].write_text(regha.replace("mode =", 'environment = ( "REGISTRY_STORAGE_S3_REGION=us-east-1" ); mode ='))
+    paths[1].write_text(config.replace("    region: us-east-1\n", ""))
+    before = stage.files()
+    done = stage.setup("--yes")
+    assert done.returncode == 0 and "nothing, all is as it should be" in done.stdout, done.stdout + done.stderr
+    done = stage.setup("--yes", "--vrid", "77")
+    assert done.returncode != 0 and "edit the files by hand" in done.stderr, done.stdout + done.stderr
+    assert stage.files() == before
+    for path, text in zip(paths, originals):
+        path.write_text(text)
+    print("  ok storage settings in the environment are used, and never dropped", flush=True)
+
+
 def hear(terminal, heard, question):
     """Until it is asked; a program that ends or hangs without asking is a failure."""
     while question not in heard:
@@ -236,6 +253,7 @@ def main(programs):
             dry_run(stage, (*words, "--secret-file", stage.folder / "secret"))
             first_pull(stage, words)
             again(stage)
+            storage_in_environment(stage)
             (stage.folder / "wrong").chmod(0o600)
             by_hand(stage)
             configtest(stage)
