@@ -7,7 +7,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   policy/breaker policy/handover policy/run_policy policy/role policy/role_store
   policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment import/import_word
-  setup/setup_answers setup/setup_config gc/gc_key gc/gc_plan)
+  setup/setup_answers setup/setup_config gc/gc_key gc/gc_manifest gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
@@ -56,7 +56,7 @@ regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 
 # The collector of garbage. Before glibc 2.34 its timer is in librt.
-regha_floor(gc gc_message settings s3 PkgConfig::JSON rt)
+regha_floor(gc gc_message settings s3 rt)
 regha_program(regha-gc gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 

@@ -210,8 +210,8 @@ static int run_row(struct command_call *call)
     if (call->count < row->least || call->count > row->most)
         return command_call_end(call, WORLD_USAGE, "usage: %s%s%s", row->words,
                                 row->arguments[0] ? " " : "", row->arguments);
-    if (call->json && row->run)
-        return command_call_end(call, WORLD_USAGE, "-j goes with show only");
+    if (call->json && row->run && row->run != command_gc_run)
+        return command_call_end(call, WORLD_USAGE, "-j goes with show and gc only");
     return row->run ? row->run(call) : command_table_show(call);
 }
 

@@ -48,7 +48,7 @@ static int run_help(struct command_call *call)
 
     for (size_t at = 0; at < command_table_count; at++) {
         const struct command_row *row = &command_table_rows[at];
-        char words[64];
+        char words[128];
 
         if (row->level > call->level || !is_asked_for(row, call))
             continue;
@@ -204,8 +204,8 @@ const struct command_row command_table_rows[] = {
             command_registry_run),
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
-     CHANGE("[NAME] [--dry-run] [--untagged AGE] [--readonly] [--stop]", 0, 5, COMMAND_ADMIN,
-            command_gc_run),
+     CHANGE("[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]", 0,
+            6, COMMAND_ADMIN, command_gc_run),
      "delete from the storage what no image needs"},
     {"switchover", MOVE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run),
      "hand a virtual router over to a node that was made ready"},

@@ -24,6 +24,7 @@ struct gc_lead {
     struct gc_round_asker asker;
     struct monotime heard;
     bool is_stopped;
+    struct gc_lead_offenders offenders;
 };
 
 static void tell(struct world *world, const struct world_registry *registry, struct monotime now)
@@ -82,6 +83,23 @@ static void take_report(struct gc_lead *lead, const struct gc_report *report, st
         tell(world, registry, now);
 }
 
+static void record_offender(struct gc_lead *lead, struct gc_offender *offender)
+{
+    char repository[sizeof(offender->repository)], tag[sizeof(offender->tag)];
+    char problem[sizeof(offender->problem)], remedy[sizeof(offender->remedy)];
+
+    log_warning("gc found a problem in the storage",
+                "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
+                lead->described.registry,
+                log_quote(words_clean(offender->repository), repository, sizeof(repository)),
+                log_quote(words_clean(offender->tag), tag, sizeof(tag)),
+                log_quote(words_clean(offender->problem), problem, sizeof(problem)),
+                log_quote(words_clean(offender->remedy), remedy, sizeof(remedy)));
+    if (lead->offenders.count < GC_LEAD_OFFENDERS_KEPT)
+        lead->offenders.first[lead->offenders.count] = *offender;
+    lead->offenders.count++;
+}
+
 static void answer(void *owner, const char *refusal)
 {
     struct gc_lead *lead = owner;
@@ -110,6 +128,7 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
     struct gc_lead *lead = io->owner;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     struct gc_report report;
+    struct gc_offender offender;
     struct gc_order order;
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
@@ -121,6 +140,9 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
         finish(lead, "the collector ended without a result; see the log of regha-launcher", now);
     else if (wire_decode(&gc_message_report, bytes, (size_t)length, &report, sizeof(report)) == 0)
         take_report(lead, &report, now);
+    else if (wire_decode(&gc_message_offender, bytes, (size_t)length, &offender,
+                         sizeof(offender)) == 0)
+        record_offender(lead, &offender);
     else if (!lead->asker.round &&
              wire_decode(&gc_message_order, bytes, (size_t)length, &order, sizeof(order)) == 0)
         take_order(lead, &order, now);
@@ -166,6 +188,7 @@ int gc_lead_start(struct core *core, struct world_registry *registry, struct gc_
                        lead->described.registry);
     lead->described = order;
     lead->is_stopped = false;
+    lead->offenders.count = 0;
     lead->heard = now;
     job.has_peers = settings->node_count > 1;
     job.restart_ns = registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
@@ -179,6 +202,13 @@ int gc_lead_start(struct core *core, struct world_registry *registry, struct gc_
     registry->gc.is_running = true;
     registry->gc.dry_run = job.dry_run;
     return 0;
+}
+
+const struct gc_lead_offenders *gc_lead_offenders(const struct core *core, const char *registry)
+{
+    const struct gc_lead *lead = core->gc_lead;
+
+    return strcmp(lead->described.registry, registry) == 0 ? &lead->offenders : NULL;
 }
 
 void gc_lead_stop(struct core *core)

@@ -5,71 +5,104 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <sodium.h>
 
-#include "supervisord/gc/gc_http.h"
-#include "supervisord/gc/gc_page.h"
+#include "base/macro.h"
+#include "supervisord/gc/gc_lock.h"
 
-#define LANES        8 /* requests at a time */
-#define POLL_MS      100
-#define RETRY_NS     (20 * NS_PER_MS) /* times the number of the try */
-#define UNLOCK_NS    (2 * NS_PER_S)
-#define HOLDER_BYTES 128
-#define IF_ABSENT    "If-None-Match: *"
+#define LANES      8 /* concurrent requests */
+#define POLL_MS    100
+#define UNLOCK_NS  (2 * NS_PER_S)
+#define OWN_FILES  "regha/gc-"
+#define MARKERS    OWN_FILES "markers/"
+#define PEEK_RANGE "Range: bytes=0-63"
+
+_Static_assert(GC_STORE_PEEK_BYTES == 64, "PEEK_RANGE must match");
+
+struct product {
+    const char *server; /* the Server header, up to a slash or a space */
+    bool is_consistent, may_hide;
+};
+
+/* MinIO is first. The last row stands for all other stores. */
+static const struct product products[] = {
+    {"MinIO", .is_consistent = true, .may_hide = true},
+    {"Silo", .is_consistent = true, .may_hide = true},
+    {"AmazonS3", .is_consistent = true, .may_hide = false},
+    {NULL, .is_consistent = false, .may_hide = true},
+};
 
 struct lane {
     struct bucket *bucket;
     struct gc_http http;
     struct gc_store_request *request; /* NULL: the lane is free */
-    char token[GC_PAGE_TOKEN_BYTES];
+    struct gc_page_cursor cursor;
+    bool has_entries; /* the listing has shown something below its directory */
     int tries;
 };
 
 struct bucket {
-    struct gc_store store; /* first, so that one is the other */
-    const struct s3_config *config;
+    struct gc_store store; /* first, so that the two have the same address */
+    const struct product *product;
     char prefix[GC_KEY_BYTES];
+    bool may_have_versions; /* versioning is enabled, suspended or unknown */
     CURLM *multi;
     const struct gc_store_handlers *handlers;
     struct lane lanes[LANES];
-    struct gc_http single; /* beside the lanes, for the lock is renewed during a run */
-    char holder[HOLDER_BYTES];
-    long life_s;
-    char if_ours[GC_STORE_VERSION_BYTES + 16]; /* the condition to write the lock; "": not held */
+    struct gc_http single,
+        cleaner; /* for blocking requests; the second deletes what the first lists */
+    struct gc_lock lock;
 };
 
-static void finish_request(struct bucket *bucket, struct gc_http *http, CURLcode code)
+/* Makes the key relative to the store's prefix. Returns false if it is outside `requested`. */
+static bool strip_prefix(const struct bucket *bucket, struct gc_store_entry *entry,
+                         const char *requested)
 {
-    int64_t told_ns;
+    if (strncmp(entry->key, bucket->prefix, strlen(bucket->prefix)) != 0)
+        return false;
+    entry->key += strlen(bucket->prefix);
+    return strncmp(entry->key, requested, strlen(requested)) == 0;
+}
 
-    gc_http_finish(http, code);
-    if (!__builtin_mul_overflow(http->date_s, NS_PER_S, &told_ns))
-        gc_store_note_told(&bucket->store, told_ns);
+static int incomplete_listing(const struct bucket *bucket, const char *key)
+{
+    return err_set(bucket->store.err, EBADMSG, "the listing of %.160s is incomplete", key);
 }
 
 /* Queued requests. */
+
+static enum gc_http_listing listing_of(const struct lane *lane)
+{
+    const enum gc_store_verb verb = lane->request->verb;
+
+    if (verb == GC_STORE_LIST_VERSIONS ||
+        (verb == GC_STORE_LIST_LEVEL && lane->bucket->store.lists_versions))
+        return GC_HTTP_VERSIONS;
+    return verb == GC_STORE_LIST || verb == GC_STORE_LIST_LEVEL ? GC_HTTP_OBJECTS
+                                                                : GC_HTTP_NO_LISTING;
+}
 
 static int send_lane(struct lane *lane)
 {
     struct gc_store *store = &lane->bucket->store;
     const enum gc_store_verb verb = lane->request->verb;
-    int failed = gc_store_admit(store);
     const struct gc_http_request request = {
         .method = verb == GC_STORE_DELETE ? "DELETE" : "GET",
         .key = lane->request->key,
-        .is_list = verb == GC_STORE_LIST || verb == GC_STORE_FOLDERS,
-        .is_one_level = verb == GC_STORE_FOLDERS,
-        .token = lane->token,
-        .deadline = store->deadline,
-        .store_time_ns = store->told_ns,
-        .store_deadline_ns = verb == GC_STORE_DELETE ? store->told_deadline_ns : 0,
+        .listing = listing_of(lane),
+        .is_one_level = verb == GC_STORE_LIST_LEVEL,
+        .cursor = &lane->cursor,
+        .header = verb == GC_STORE_PEEK ? PEEK_RANGE : NULL,
+        .must_expire = verb == GC_STORE_DELETE,
     };
+    int r = gc_store_admit(store);
 
-    if (failed == 0)
-        failed = gc_http_prepare(&lane->http, lane->bucket->config, &request, store->err);
-    if (failed < 0)
-        return failed;
+    if (r == 0)
+        r = gc_http_prepare(&lane->http, &request);
+    if (r < 0)
+        return r;
     if (curl_multi_add_handle(lane->bucket->multi, lane->http.easy) != CURLM_OK)
         return err_set(store->err, ENOMEM, "out of memory");
     lane->tries++;
@@ -83,94 +116,102 @@ static void free_lane(struct lane *lane)
         curl_multi_remove_handle(lane->bucket->multi, lane->http.easy);
     free(lane->request);
     lane->request = NULL;
-    lane->token[0] = '\0';
+    lane->cursor.token[0] = '\0';
+    lane->has_entries = false;
     lane->tries = 0;
 }
 
-static int take_entry(void *owner, struct gc_store_entry *entry)
+static int handle_entry(void *owner, struct gc_store_entry *entry)
 {
-    const struct lane *lane = owner;
+    struct lane *lane = owner;
+    const struct gc_store_handlers *handlers = lane->bucket->handlers;
+
+    if (!strip_prefix(lane->bucket, entry, lane->request->key))
+        return -EBADMSG;
+    lane->has_entries |= strcmp(entry->key, lane->request->key) != 0;
+    return handlers->listed(handlers->owner, lane->request, entry);
+}
+
+static int handle_page(struct lane *lane)
+{
+    const struct gc_http_response *response = &lane->http.response;
+    const struct gc_page page = {response->body, response->body_bytes,
+                                 listing_of(lane) == GC_HTTP_VERSIONS};
     const struct bucket *bucket = lane->bucket;
+    struct gc_page_cursor next;
 
-    if (strncmp(entry->key, bucket->prefix, strlen(bucket->prefix)) != 0)
-        return -EBADMSG;
-    entry->key += strlen(bucket->prefix);
-    if (strncmp(entry->key, lane->request->key, strlen(lane->request->key)) != 0)
-        return -EBADMSG;
-    return bucket->handlers->listed(bucket->handlers->owner, lane->request, entry);
-}
-
-static int take_page(struct lane *lane)
-{
-    struct err *err = lane->bucket->store.err;
-    char token[GC_PAGE_TOKEN_BYTES] = "";
-
-    if (lane->http.status != 200)
-        return gc_http_explain(&lane->http, lane->request->key, "listed", err);
-    const int failed =
-        gc_page_read(lane->http.body, lane->http.body_bytes, take_entry, lane, token);
-    if (failed == -EBADMSG || (token[0] && strcmp(token, lane->token) == 0))
-        return err_set(err, EBADMSG, "the list of %.160s is not whole", lane->request->key);
-    memcpy(lane->token, token, sizeof(token));
+    if (response->status != 200)
+        return gc_http_explain(&lane->http, lane->request->key, "listed");
+    const int r = gc_page_parse(&page, handle_entry, lane, &next);
+    if (r < 0)
+        return r == -EBADMSG ? incomplete_listing(bucket, lane->request->key) : r;
+    if (next.token[0] != '\0' && strcmp(next.token, lane->cursor.token) == 0 &&
+        strcmp(next.version_id, lane->cursor.version_id) == 0)
+        return incomplete_listing(bucket, lane->request->key);
+    lane->cursor = next;
     lane->tries = 0;
-    return failed;
+    if (next.token[0] != '\0' || lane->has_entries || !bucket->store.may_hide)
+        return 0;
+    return bucket->handlers->listed_nothing(bucket->handlers->owner, lane->request);
 }
 
-static int take_answer(struct lane *lane)
+static int handle_response(struct lane *lane)
 {
     const struct gc_store_handlers *handlers = lane->bucket->handlers;
     const struct gc_store_request *request = lane->request;
-    const struct gc_http *http = &lane->http;
-    const bool is_missing = gc_http_is_missing(http);
-    struct err *err = lane->bucket->store.err;
+    const struct gc_http_response *response = &lane->http.response;
+    const bool is_missing = gc_http_is_missing(&lane->http),
+               is_peek = request->verb == GC_STORE_PEEK;
 
     if (request->verb == GC_STORE_DELETE)
-        return http->status == 204 || http->status == 200 || is_missing
+        return response->status == 204 || response->status == 200 || is_missing
                    ? 0
-                   : gc_http_explain(http, request->key, "deleted", err);
-    if (request->verb != GC_STORE_READ)
-        return take_page(lane);
-    if (http->status != 200 && !is_missing)
-        return gc_http_explain(http, request->key, "read", err);
-    return handlers->read(handlers->owner, request, is_missing ? NULL : http->body,
-                          http->body_bytes);
+                   : gc_http_explain(&lane->http, request->key, "deleted");
+    if (listing_of(lane) != GC_HTTP_NO_LISTING)
+        return handle_page(lane);
+    if (is_peek && response->status == 416) /* an empty object has no first byte */
+        return handlers->read(handlers->owner, request, "", 0);
+    if (response->status != 200 && !is_missing && !(is_peek && response->status == 206))
+        return gc_http_explain(&lane->http, request->key, "read");
+    return handlers->read(handlers->owner, request, is_missing ? NULL : response->body,
+                          response->body_bytes);
 }
 
-/* The error of a gateway does not say that the store behind it has given the request up. */
-static bool is_last_word(const struct gc_http *http)
+/* After an error from a gateway, the store behind it may still execute the request. */
+static bool is_final(const struct gc_http_response *response)
 {
-    return http->status != 0 && (http->status < 500 || strstr(http->body, "<Code>"));
+    return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
 }
 
 static int finish_lane(struct lane *lane)
 {
-    if (lane->request->verb == GC_STORE_DELETE && !is_last_word(&lane->http))
-        return gc_http_explain(&lane->http, lane->request->key, "deleted", lane->bucket->store.err);
-    if (gc_http_may_pass(&lane->http) && lane->tries < GC_HTTP_TRIES) {
-        gc_store_wait(monotime_add(monotime_now(), lane->tries * RETRY_NS));
+    if (lane->request->verb == GC_STORE_DELETE && !is_final(&lane->http.response))
+        return gc_http_explain(&lane->http, lane->request->key, "deleted");
+    if (gc_http_is_transient(&lane->http) && lane->tries < GC_HTTP_TRIES) {
+        gc_store_sleep(monotime_add(monotime_now(), lane->tries * GC_HTTP_RETRY_NS));
         return send_lane(lane);
     }
-    const int failed = take_answer(lane);
-    if (failed == 0 && lane->token[0])
+    const int r = handle_response(lane);
+    if (r == 0 && lane->cursor.token[0] != '\0')
         return send_lane(lane);
     free_lane(lane);
-    return failed;
+    return r;
 }
 
-/* Returns how many lanes are at work, or a negative errno. */
+/* Returns the number of busy lanes, or a negative errno. */
 static int fill_lanes(struct bucket *bucket)
 {
-    int busy = 0, failed = 0;
+    int busy = 0, r = 0;
 
-    for (struct lane *lane = bucket->lanes; lane < bucket->lanes + LANES && failed == 0; lane++) {
+    for (struct lane *lane = bucket->lanes; lane < bucket->lanes + LANES && r == 0; lane++) {
         if (!lane->request && (lane->request = gc_store_take(&bucket->store)))
-            failed = send_lane(lane);
+            r = send_lane(lane);
         busy += lane->request != NULL;
     }
-    return failed < 0 ? failed : busy;
+    return r < 0 ? r : busy;
 }
 
-/* The next lane whose request has ended; NULL: none. */
+/* Returns the next lane whose transfer has ended, or NULL. */
 static struct lane *next_finished(struct bucket *bucket)
 {
     int count;
@@ -181,13 +222,14 @@ static struct lane *next_finished(struct bucket *bucket)
         return NULL;
     while (lane->http.easy != message->easy_handle)
         lane++;
-    finish_request(bucket, &lane->http, message->data.result);
+    gc_http_finish(&lane->http, message->data.result);
     curl_multi_remove_handle(bucket->multi, lane->http.easy);
-    bucket->store.unanswered -= lane->request->verb == GC_STORE_DELETE && is_last_word(&lane->http);
+    bucket->store.unanswered -=
+        lane->request->verb == GC_STORE_DELETE && is_final(&lane->http.response);
     return lane;
 }
 
-/* Returns how many requests are still under way, or -1. */
+/* Returns the number of transfers still in progress, or -1. */
 static int transfer(struct bucket *bucket)
 {
     int count;
@@ -198,8 +240,8 @@ static int transfer(struct bucket *bucket)
                : -1;
 }
 
-/* After a failure: the nodes stay closed for long if a request to delete is left without an answer. */
-static void await_answers(struct bucket *bucket)
+/* After an error. An unanswered DELETE would keep the nodes paused for gc.settle. */
+static void await_deletes(struct bucket *bucket)
 {
     while (bucket->store.unanswered > 0 && transfer(bucket) > 0)
         continue;
@@ -210,206 +252,334 @@ static void await_answers(struct bucket *bucket)
 static int advance(struct bucket *bucket)
 {
     struct lane *lane;
-    int failed = bucket->store.pulse(bucket->store.owner);
+    int r = bucket->store.heartbeat(bucket->store.owner);
 
-    if (failed == 0 && transfer(bucket) < 0)
-        return err_set(bucket->store.err, EIO, "libcurl cannot go on");
-    while (failed == 0 && (lane = next_finished(bucket)))
-        failed = finish_lane(lane);
-    return failed;
+    if (r == 0 && transfer(bucket) < 0)
+        return err_set(bucket->store.err, EIO, "libcurl cannot continue its transfers");
+    while (r == 0 && (lane = next_finished(bucket)))
+        r = finish_lane(lane);
+    return r;
 }
 
 static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
     struct bucket *bucket = (struct bucket *)store;
-    int result;
+    int r;
 
     bucket->handlers = handlers;
-    while ((result = fill_lanes(bucket)) > 0 && (result = advance(bucket)) == 0)
+    while ((r = fill_lanes(bucket)) > 0 && (r = advance(bucket)) == 0)
         continue;
-    await_answers(bucket);
-    for (size_t at = 0; at < LANES; at++)
-        free_lane(&bucket->lanes[at]);
-    return result;
+    await_deletes(bucket);
+    for (size_t i = 0; i < LANES; i++)
+        free_lane(&bucket->lanes[i]);
+    return r;
 }
 
-/* Single requests. */
+/* Blocking listings of gc's own files. */
 
-/* Returns 0 if there is an answer in `single` that another try would not change. */
-static int ask(struct bucket *bucket, struct gc_http_request request)
+struct own_listing {
+    struct bucket *bucket;
+    const char *prefix;
+    enum gc_http_listing kind;
+    int (*visit)(struct own_listing *listing, const struct gc_store_entry *entry); /* or NULL */
+    const char *wanted_key;
+    unsigned count; /* of the entries that visit() has found or deleted */
+};
+
+static int handle_own_entry(void *owner, struct gc_store_entry *entry)
 {
-    struct gc_http *http = &bucket->single;
+    struct own_listing *listing = owner;
 
-    request.method = request.body ? "PUT" : "GET";
-    request.deadline = bucket->store.deadline;
-    for (int tries = 0; tries == 0 || (tries < GC_HTTP_TRIES && gc_http_may_pass(http)); tries++) {
-        gc_store_wait(monotime_add(monotime_now(), tries * RETRY_NS));
-        const int failed = gc_http_prepare(http, bucket->config, &request, bucket->store.err);
-        if (failed < 0)
-            return failed;
-        bucket->store.requests++;
-        finish_request(bucket, http, curl_easy_perform(http->easy));
+    if (!strip_prefix(listing->bucket, entry, listing->prefix))
+        return -EBADMSG;
+    return listing->visit ? listing->visit(listing, entry) : 0;
+}
+
+/* Lists the first page. Returns 1 if there are more, -EBADMSG if the store sends no valid page. */
+static int list_own(struct own_listing *listing)
+{
+    struct gc_http *http = &listing->bucket->single;
+    struct gc_page_cursor next;
+    int r = gc_http_perform(
+        http, &(struct gc_http_request){.key = listing->prefix, .listing = listing->kind});
+
+    listing->count = 0;
+    if (r < 0)
+        return r;
+    if (http->response.status != 200) {
+        (void)gc_http_explain(http, listing->prefix, "listed");
+        return -EBADMSG;
     }
-    if (http->status != 0 && !gc_http_may_pass(http))
+    const struct gc_page page = {http->response.body, http->response.body_bytes,
+                                 listing->kind == GC_HTTP_VERSIONS};
+    r = gc_page_parse(&page, handle_own_entry, listing, &next);
+    if (r < 0)
+        return r == -EBADMSG ? incomplete_listing(listing->bucket, listing->prefix) : r;
+    return next.token[0] != '\0';
+}
+
+static int delete_entry(struct own_listing *listing, const struct gc_store_entry *entry)
+{
+    struct bucket *bucket = listing->bucket;
+
+    if (!gc_http_try_delete(&bucket->cleaner, entry->key,
+                            entry->version_id[0] != '\0' ? entry->version_id : NULL))
+        return -EBADMSG;
+    listing->count++;
+    return bucket->store.heartbeat(bucket->store.owner);
+}
+
+/* Needs no lock: only deleting the current version could make an older one current again. */
+static int delete_if_noncurrent(struct own_listing *listing, const struct gc_store_entry *entry)
+{
+    return !entry->is_latest && gc_lock_is_unique_version(entry->version_id)
+               ? delete_entry(listing, entry)
+               : 0;
+}
+
+/* Keys that may not list or delete versions leave them in the bucket, which is no error. */
+static int purge(struct own_listing listing)
+{
+    int r;
+
+    do
+        r = list_own(&listing);
+    while (r > 0 && listing.count > 0);
+    return r > 0 || r == -EBADMSG ? 0 : r;
+}
+
+static int purge_noncurrent(struct bucket *bucket, const char *prefix)
+{
+    return bucket->may_have_versions ? purge((struct own_listing){bucket, prefix, GC_HTTP_VERSIONS,
+                                                                  .visit = delete_if_noncurrent})
+                                     : 0;
+}
+
+/* A collector that died may have left markers. */
+static int purge_markers(struct bucket *bucket)
+{
+    struct own_listing listing = {bucket, MARKERS, GC_HTTP_VERSIONS, .visit = delete_entry};
+    const int r = bucket->may_have_versions ? purge(listing) : 0;
+
+    listing.kind = GC_HTTP_OBJECTS;
+    return r < 0 ? r : purge(listing);
+}
+
+/* Properties of the store. */
+
+static int get_bucket_setting(struct bucket *bucket, const char *name)
+{
+    return gc_http_perform(&bucket->single, &(struct gc_http_request){.parameter = {name, ""}});
+}
+
+/* Keys with the registry's minimal policy get 403 here, which leaves the state unknown. */
+static int read_versioning(struct bucket *bucket)
+{
+    const struct gc_http_response *response = &bucket->single.response;
+    const int r = get_bucket_setting(bucket, "versioning");
+
+    if (r < 0)
+        return r;
+    bucket->store.is_versioned = strstr(response->body, "<Status>Enabled<");
+    bucket->may_have_versions = response->status != 200 || strstr(response->body, "<Status>") ||
+                                !strstr(response->body, "<VersioningConfiguration");
+    return 0;
+}
+
+/* A reverse proxy may replace the Server header, but passes on MinIO's header for HEAD errors. */
+static int identify_product(struct bucket *bucket)
+{
+    const struct gc_http_response *response = &bucket->single.response;
+    const size_t length = strcspn(response->server, "/ ");
+    const struct product *product = products;
+    int r = 0;
+
+    while (product->server && (strlen(product->server) != length ||
+                               strncasecmp(product->server, response->server, length) != 0))
+        product++;
+    if (!product->server) {
+        r = gc_http_perform(&bucket->single,
+                            &(struct gc_http_request){"HEAD", .key = OWN_FILES "absent"});
+        product = r == 0 && response->has_minio_error ? products : product;
+    }
+    bucket->product = product;
+    bucket->store.is_consistent = product->is_consistent;
+    bucket->store.may_hide = product->may_hide;
+    return r;
+}
+
+/* MinIO lists versions for every key that may list objects, so a store that refuses is another one. */
+static int enable_version_listings(struct bucket *bucket)
+{
+    if (!bucket->store.may_hide || !bucket->may_have_versions)
         return 0;
-    return gc_http_explain(http, request.key ? request.key : "the bucket",
-                           request.body ? "written" : "read", bucket->store.err);
+    const int r = list_own(&(struct own_listing){bucket, MARKERS, .kind = GC_HTTP_VERSIONS});
+    bucket->store.lists_versions = r >= 0;
+    if (r != -EBADMSG)
+        return MIN(r, 0);
+    if (!bucket->product->server)
+        return 0;
+    return err_set(
+        bucket->store.err, EACCES,
+        "versions cannot be listed (status %ld), so a delete marker could hide images on %s; allow the registry's keys s3:ListBucket and s3:ListBucketVersions",
+        bucket->single.response.status, bucket->product->server);
 }
 
-/* -EBUSY: the condition does not hold. */
-static int put(struct bucket *bucket, const char *key, const char *text, const char *condition)
+static int inspect(struct gc_store *store)
 {
-    const int failed =
-        ask(bucket, (struct gc_http_request){.key = key, .body = text, .condition = condition});
+    struct bucket *bucket = (struct bucket *)store;
+    int r = read_versioning(bucket);
 
-    if (failed < 0 || bucket->single.status == 200)
-        return failed;
-    if (bucket->single.status == 412)
-        return err_set(
-            bucket->store.err, EBUSY,
-            "another collector has taken the lock, or the store failed while it was written");
-    if (gc_http_is_full(&bucket->single))
-        return err_set(
-            bucket->store.err, ENOSPC,
-            "the store is full and refuses even %.40s (status %ld); make a little room or raise its quota, and collect again; see regha-gc(8)",
-            key, bucket->single.status);
-    return gc_http_explain(&bucket->single, key, "written", bucket->store.err);
+    if (r == 0)
+        r = identify_product(bucket);
+    return r < 0 ? r : enable_version_listings(bucket);
 }
 
-static int write_object(struct gc_store *store, const char *key, const char *text)
+/* The check that listings are current. */
+
+static int count_wanted(struct own_listing *listing, const struct gc_store_entry *entry)
 {
-    return put((struct bucket *)store, key, text, NULL);
+    listing->count += strcmp(entry->key, listing->wanted_key) == 0;
+    return 0;
+}
+
+/* There is no retry: a store that shows the marker later may show a manifest later still. */
+static int expect_marker(struct own_listing listing)
+{
+    const int r = list_own(&listing);
+
+    if (r < 0 || listing.count > 0)
+        return MIN(r, 0);
+    return err_set(
+        listing.bucket->store.err, ESTALE,
+        "the store's listings lag behind its writes: a new object in " MARKERS
+        " was not listed; bypass any cache or proxy that delays listings; see regha-gc(8)");
+}
+
+static void delete_marker(struct bucket *bucket, const char *key, const char *version_id)
+{
+    if (!bucket->may_have_versions ||
+        !gc_http_try_delete(&bucket->cleaner, key, version_id[0] != '\0' ? version_id : "null"))
+        (void)gc_http_try_delete(&bucket->cleaner, key, NULL);
+}
+
+/* The listing of objects always has the same URL, so that it also exposes a caching proxy. */
+static int check_listing(struct gc_store *store)
+{
+    struct bucket *bucket = (struct bucket *)store;
+    char key[sizeof(MARKERS) + 16], version_id[GC_STORE_ID_BYTES];
+    int r = 0;
+
+    if (store->may_hide &&
+        !bucket->may_have_versions) { /* versioning may have been enabled since */
+        r = read_versioning(bucket);
+        r = r < 0 ? r : enable_version_listings(bucket);
+    }
+    snprintf(key, sizeof(key), MARKERS "%08x%08x", randombytes_random(), randombytes_random());
+    if (r == 0)
+        r = gc_http_put(&bucket->single, key, "", NULL);
+    if (r < 0)
+        return r;
+    memcpy(version_id, bucket->single.response.version_id, sizeof(version_id));
+    r = expect_marker((struct own_listing){bucket, MARKERS, GC_HTTP_OBJECTS, count_wanted, key, 0});
+    if (r == 0 && store->lists_versions)
+        r = expect_marker(
+            (struct own_listing){bucket, key, GC_HTTP_VERSIONS, count_wanted, key, 0});
+    delete_marker(bucket, key, version_id);
+    return r;
+}
+
+/* The other operations of the driver. */
+
+static int write_object(struct gc_store *store, const char *key, const char *content)
+{
+    struct bucket *bucket = (struct bucket *)store;
+    const int r = gc_http_put(&bucket->single, key, content, NULL);
+
+    return r < 0 ? r : purge_noncurrent(bucket, key);
 }
 
 static int read_clock(struct gc_store *store, int64_t *ret_ns)
 {
-    struct bucket *bucket = (struct bucket *)store;
-    const int failed = ask(bucket, (struct gc_http_request){.key = GC_STORE_LOCK});
+    struct gc_http *http = &((struct bucket *)store)->single;
+    const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK});
 
-    if (failed == 0 && (bucket->single.date_s <= 0 ||
-                        __builtin_mul_overflow(bucket->single.date_s, NS_PER_S, ret_ns)))
-        return err_set(store->err, EPROTO, "the store does not tell its time");
-    return failed;
+    if (r == 0 && (http->response.date_s <= 0 ||
+                   __builtin_mul_overflow(http->response.date_s, NS_PER_S, ret_ns)))
+        return err_set(store->err, EPROTO, "the store's responses contain no valid Date header");
+    return r;
 }
 
-/* The lock. */
-
-static int put_lock(struct bucket *bucket, const char *condition)
+static int lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
-    char line[HOLDER_BYTES + 48];
+    struct bucket *bucket = (struct bucket *)store;
+    const struct gc_http_response *response = &bucket->single.response;
+    int r = get_bucket_setting(bucket, "replication");
 
-    /* The nonce makes each ETag a new one. */
-    snprintf(line, sizeof(line), "%ld %08x%08x %s\n", bucket->life_s, randombytes_random(),
-             randombytes_random(), bucket->holder);
-    const int failed = put(bucket, GC_STORE_LOCK, line, condition);
-    if (failed == 0)
-        snprintf(bucket->if_ours, sizeof(bucket->if_ours), "If-Match: %s", bucket->single.etag);
-    return failed;
+    if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
+        return err_set(store->err, ENOTSUP,
+                       "the bucket is replicated, and writers at the other end cannot be paused");
+    if (r == 0) /* first, because a lock at the store's limit of versions cannot be written */
+        r = purge_noncurrent(bucket, OWN_FILES);
+    if (r == 0)
+        r = gc_lock_acquire(&bucket->lock, holder, lifetime_ns);
+    return r < 0 ? r : purge_markers(bucket);
 }
 
 static int renew(struct gc_store *store)
 {
-    struct bucket *bucket = (struct bucket *)store;
-
-    return put_lock(bucket, bucket->if_ours);
-}
-
-/* A node runs one collector at a time, so a lock with its own name is that of a dead one. */
-static int take_over(struct bucket *bucket)
-{
-    const struct gc_http *http = &bucket->single;
-    char holder[HOLDER_BYTES], condition[sizeof(bucket->if_ours)];
-    int life_s;
-
-    if (http->status != 200)
-        return gc_http_explain(http, GC_STORE_LOCK, "read", bucket->store.err);
-    if (sscanf(http->body, "%6d %*16s %127[ -~]", &life_s, holder) != 2 || http->date_s <= 0 ||
-        http->modified_s <= 0)
-        return err_set(bucket->store.err, EPROTO, GC_STORE_LOCK " in the store is not understood");
-    const int64_t left_s = http->modified_s + life_s + 1 - http->date_s;
-    if (life_s != 0 && left_s > 0 && strcmp(holder, bucket->holder) != 0)
-        return err_set(bucket->store.err, EBUSY,
-                       "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
-                       holder, (long long)left_s);
-    snprintf(condition, sizeof(condition), "If-Match: %s", http->etag);
-    const int failed = put_lock(bucket, condition);
-    /* After a partition MinIO may answer a write of the lock with "no such key", again and again. */
-    return failed < 0 && gc_http_is_missing(http) ? put_lock(bucket, IF_ABSENT) : failed;
-}
-
-static int expect_refusal(struct bucket *bucket, const char *condition)
-{
-    const int failed = put_lock(bucket, condition);
-
-    if (failed == 0)
-        return err_set(bucket->store.err, ENOLCK, "the store has no working lock: it ignores %.*s",
-                       (int)strcspn(condition, ":"), condition);
-    return failed == -EBUSY ? 0 : failed;
-}
-
-/* Keys that may not ask this get 403, which tells nothing. */
-static int inspect(struct bucket *bucket)
-{
-    const struct gc_http *http = &bucket->single;
-    int failed = ask(bucket, (struct gc_http_request){.query = {{"replication", ""}}});
-
-    if (failed == 0 && http->status == 200 && strstr(http->body, "<Rule>"))
-        return err_set(bucket->store.err, ENOTSUP,
-                       "the bucket is replicated, and writers at the other end cannot be closed");
-    if (failed == 0)
-        failed = ask(bucket, (struct gc_http_request){.query = {{"versioning", ""}}});
-    bucket->store.is_versioned = failed == 0 && strstr(http->body, "<Status>Enabled<");
-    return failed;
-}
-
-static int lock(struct gc_store *store, const char *holder, int64_t life_ns)
-{
-    struct bucket *bucket = (struct bucket *)store;
-    int failed = inspect(bucket);
-
-    snprintf(bucket->holder, sizeof(bucket->holder), "%s", holder);
-    bucket->life_s = (long)(life_ns / NS_PER_S) + 1;
-    if (failed == 0)
-        failed = ask(bucket, (struct gc_http_request){.key = GC_STORE_LOCK});
-    if (failed == 0)
-        failed =
-            gc_http_is_missing(&bucket->single) ? put_lock(bucket, IF_ABSENT) : take_over(bucket);
-    if (failed == 0)
-        failed = expect_refusal(bucket, IF_ABSENT);
-    return failed < 0 ? failed
-                      : expect_refusal(bucket, "If-Match: \"00000000000000000000000000000000\"");
+    return gc_lock_renew(&((struct bucket *)store)->lock);
 }
 
 static void close_bucket(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
 
-    bucket->life_s = 0;
     store->deadline = monotime_add(monotime_now(), UNLOCK_NS);
-    if (bucket->if_ours[0] && store->unanswered == 0)
-        (void)renew(store); /* else it ends by itself */
-    for (size_t at = 0; at < LANES; at++)
-        gc_http_fini(&bucket->lanes[at].http);
+    if (store->unanswered == 0)
+        gc_lock_release(&bucket->lock);
+    for (size_t i = 0; i < LANES; i++)
+        gc_http_fini(&bucket->lanes[i].http);
     gc_http_fini(&bucket->single);
+    gc_http_fini(&bucket->cleaner);
+    gc_http_fini(&bucket->lock.http);
     curl_multi_cleanup(bucket->multi);
     free(bucket);
 }
 
+static bool make_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES])
+{
+    const char *root = root_directory + strspn(root_directory, "/");
+    size_t length = strlen(root);
+
+    while (length > 0 && root[length - 1] == '/')
+        length--;
+    return snprintf(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length, root,
+                    length > 0 ? "/" : "") < GC_KEY_BYTES;
+}
+
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {run,   write_object, lock,
-                                                  renew, read_clock,   close_bucket};
+    static const struct gc_store_driver driver = {
+        inspect, run, write_object, lock, renew, check_listing, read_clock, close_bucket};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
-    if (!bucket || !gc_http_prefix(config, bucket->prefix) ||
+    if (!bucket || !make_prefix(config->root_directory, bucket->prefix) ||
         curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !(bucket->multi = curl_multi_init())) {
         free(bucket);
         return err_set(err, ENOMEM, "out of memory, or rootdirectory is too long");
     }
-    bucket->store = (struct gc_store){.driver = &driver, .err = err, .deadline = MONOTIME_NEVER};
-    bucket->config = config;
-    for (size_t at = 0; at < LANES; at++)
-        bucket->lanes[at].bucket = bucket;
+    const struct gc_http http = {.store = &bucket->store, .config = config};
+    bucket->store = (struct gc_store){.driver = &driver,
+                                      .err = err,
+                                      .deadline = MONOTIME_NEVER,
+                                      .bucket = config->bucket,
+                                      .prefix = bucket->prefix};
+    bucket->single = bucket->cleaner = bucket->lock.http = http;
+    for (size_t i = 0; i < LANES; i++) {
+        bucket->lanes[i].bucket = bucket;
+        bucket->lanes[i].http = http;
+    }
     *ret_store = &bucket->store;
     return 0;
 }

@@ -8,98 +8,116 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#define PATIENCE_NS   (30 * NS_PER_S)
+#include "base/macro.h"
+
+#define TIMEOUT_NS    (30 * NS_PER_S)
 #define EXPIRES_MAX_S 604800 /* the limit of SigV4 */
-
-bool gc_http_prefix(const struct s3_config *config, char ret_prefix[GC_KEY_BYTES])
-{
-    const char *root = config->root_directory + strspn(config->root_directory, "/");
-    size_t length = strlen(root);
-
-    while (length > 0 && root[length - 1] == '/')
-        length--;
-    return snprintf(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length, root,
-                    length > 0 ? "/" : "") < GC_KEY_BYTES;
-}
 
 /*
  * Closing a connection discards an unsent DELETE only up to the proxy, which may deliver it minutes
  * later. A presigned request expires, so the store itself rejects a late one.
  */
-static void limit_lifetime(struct s3_request *s3, const struct gc_http_request *request)
+static void limit_lifetime(struct s3_request *s3, const struct gc_store *store)
 {
-    const int64_t left_s = (request->store_deadline_ns - request->store_time_ns) / NS_PER_S;
+    const int64_t left_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
 
-    s3->time_s = request->store_time_ns / NS_PER_S;
-    s3->expires_s = (unsigned)(left_s < 1 ? 1 : left_s < EXPIRES_MAX_S ? left_s : EXPIRES_MAX_S);
+    s3->time_s = store->time_ns / NS_PER_S;
+    s3->expires_s = (unsigned)(left_s < 1 ? 1 : MIN(left_s, EXPIRES_MAX_S));
 }
 
-static int set_request(struct gc_http *http, const struct s3_config *config,
-                       const struct gc_http_request *request, struct err *err)
+static const char *null_if_empty(const char *string)
 {
-    char prefix[GC_KEY_BYTES], key[2 * GC_KEY_BYTES];
-    struct s3_request s3 = {
-        .method = request->method, .body = request->body, .header = request->condition};
-    size_t count = 0;
+    return string[0] != '\0' ? string : NULL;
+}
 
-    if (!gc_http_prefix(config, prefix) ||
-        (size_t)snprintf(key, sizeof(key), "%s%s", prefix, request->key ? request->key : "") >=
-            sizeof(key))
-        return err_set(err, ENAMETOOLONG, "a storage setting or an object key is too long");
-    for (; count < GC_HTTP_QUERY_MAX; count++)
-        s3.query[count] = request->query[count];
-    if (request->is_list) {
-        const bool has_token = request->token && request->token[0];
+static void set_listing(struct s3_request *s3, const struct gc_http_request *request,
+                        const char *prefix)
+{
+    const struct gc_page_cursor *cursor = request->cursor;
+    const char *token = cursor ? null_if_empty(cursor->token) : NULL;
 
-        s3.query[count++] = (struct s3_parameter){"list-type", "2"};
-        s3.query[count++] = (struct s3_parameter){"prefix", key};
-        s3.query[count++] = (struct s3_parameter){"delimiter", request->is_one_level ? "/" : NULL};
-        s3.query[count] =
-            (struct s3_parameter){"continuation-token", has_token ? request->token : NULL};
-    } else if (request->key) {
-        s3.key = key;
+    s3->query[1] = (struct s3_parameter){"prefix", prefix};
+    s3->query[2] = (struct s3_parameter){"delimiter", request->is_one_level ? "/" : NULL};
+    if (request->listing == GC_HTTP_OBJECTS) {
+        s3->query[3] = (struct s3_parameter){"list-type", "2"};
+        s3->query[4] = (struct s3_parameter){"continuation-token", token};
+        return;
     }
-    if (request->store_deadline_ns != 0 && s3_uses_proxy(config))
-        limit_lifetime(&s3, request);
-    return s3_prepare(http->easy, config, &s3, &http->headers, err);
+    s3->query[3] = (struct s3_parameter){"versions", ""};
+    s3->query[4] = (struct s3_parameter){"key-marker", token};
+    s3->query[5] = (struct s3_parameter){"version-id-marker",
+                                         token ? null_if_empty(cursor->version_id) : NULL};
 }
 
-static size_t take_body(const char *bytes, size_t size, size_t count, void *owner)
+static int set_request(struct gc_http *http, const struct gc_http_request *request)
 {
-    struct gc_http *http = owner;
-    const size_t total = http->body_bytes + size * count;
-    char *body = total <= GC_STORE_BODY_BYTES ? realloc(http->body, total + 1) : NULL;
+    const struct gc_store *store = http->store;
+    char key[2 * GC_KEY_BYTES];
+    struct s3_request s3 = {.method = request->method ? request->method : "GET",
+                            .query = {request->parameter},
+                            .body = request->body,
+                            .header = request->header};
+
+    if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
+                         request->key ? request->key : "") >= sizeof(key))
+        return err_set(store->err, ENAMETOOLONG, "an object key is too long");
+    if (request->listing != GC_HTTP_NO_LISTING)
+        set_listing(&s3, request, key);
+    else if (request->key)
+        s3.key = key;
+    if (request->must_expire && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
+        limit_lifetime(&s3, store);
+    const int r = s3_prepare(http->easy, http->config, &s3, &http->headers, store->err);
+    if (strcmp(s3.method, "HEAD") == 0)
+        curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
+    return r;
+}
+
+static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct gc_http_response *response = owner;
+    const size_t total = response->body_bytes + size * count;
+    char *body = total <= GC_STORE_BODY_BYTES ? realloc(response->body, total + 1) : NULL;
 
     if (!body)
         return 0;
-    memcpy(body + http->body_bytes, bytes, size * count);
+    memcpy(body + response->body_bytes, bytes, size * count);
     body[total] = '\0';
-    http->body = body;
-    http->body_bytes = total;
+    response->body = body;
+    response->body_bytes = total;
     return size * count;
 }
 
-static size_t take_header(const char *bytes, size_t size, size_t count, void *owner)
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct gc_http *http = owner;
-    char line[GC_STORE_VERSION_BYTES] = "", *value = line;
+    struct gc_http_response *response = owner;
+    char line[GC_STORE_ID_BYTES] = "", *value = line;
 
     if (size * count < sizeof(line))
         memcpy(line, bytes, size * count);
     line[strcspn(line, "\r\n")] = '\0';
     const char *name = strsep(&value, ":");
-    if (value && strcasecmp(name, "ETag") == 0)
-        snprintf(http->etag, sizeof(http->etag), "%s", value + strspn(value, " "));
-    else if (value && strcasecmp(name, "Date") == 0)
-        http->date_s = curl_getdate(value, NULL);
-    else if (value && strcasecmp(name, "Last-Modified") == 0)
-        http->modified_s = curl_getdate(value, NULL);
+    if (!value)
+        return size * count;
+    value += strspn(value, " ");
+    if (strcasecmp(name, "ETag") == 0)
+        snprintf(response->etag, sizeof(response->etag), "%s", value);
+    else if (strcasecmp(name, "x-amz-version-id") == 0)
+        snprintf(response->version_id, sizeof(response->version_id), "%s", value);
+    else if (strcasecmp(name, "Server") == 0)
+        snprintf(response->server, sizeof(response->server), "%s", value);
+    else if (strcasecmp(name, "x-minio-error-code") == 0)
+        response->has_minio_error = true;
+    else if (strcasecmp(name, "Date") == 0)
+        response->date_s = curl_getdate(value, NULL);
+    else if (strcasecmp(name, "Last-Modified") == 0)
+        response->modified_s = curl_getdate(value, NULL);
     return size * count;
 }
 
 /*
- * The kernel goes on sending for a closed socket, for minutes. A request to delete must not arrive
- * when a partition heals, so closing discards it.
+ * The kernel retransmits for a closed socket for minutes. A DELETE must not arrive when a network
+ * partition heals, so closing the socket discards unsent data.
  */
 static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
 {
@@ -111,85 +129,133 @@ static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purp
                                                                               : CURL_SOCKOPT_OK;
 }
 
-static void set_transport(struct gc_http *http, struct monotime deadline)
+static void set_transport(struct gc_http *http)
 {
-    const int64_t left_ns = monotime_since(monotime_now(), deadline);
-    const long limit_ms = (long)((left_ns < PATIENCE_NS ? left_ns : PATIENCE_NS) / NS_PER_MS);
+    const int64_t left_ns = monotime_since(monotime_now(), http->store->deadline);
+    const long timeout_ms = (long)(MIN(left_ns, TIMEOUT_NS) / NS_PER_MS);
     CURL *easy = http->easy;
 
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, limit_ms > 0 ? limit_ms : 1L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    /* With HTTP/2 the connection of a request that was given up would stay. */
+    /* With HTTP/2, the connection of an abandoned request would stay open. */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, discard_on_close);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, http);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &http->response);
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, &http->response);
 }
 
-int gc_http_prepare(struct gc_http *http, const struct s3_config *config,
-                    const struct gc_http_request *request, struct err *err)
+int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request)
 {
-    CURL *easy = http->easy ? http->easy : curl_easy_init();
-
-    if (!easy)
-        return err_set(err, ENOMEM, "out of memory");
-    curl_easy_reset(easy);
-    curl_slist_free_all(http->headers);
-    free(http->body);
-    *http = (struct gc_http){.easy = easy, .body = calloc(1, 1)};
-    if (!http->body)
-        return err_set(err, ENOMEM, "out of memory");
-    set_transport(http, request->deadline);
-    return set_request(http, config, request, err);
+    free(http->response.body);
+    http->response = (struct gc_http_response){.body = calloc(1, 1)};
+    if (!http->response.body || (!http->easy && !(http->easy = curl_easy_init())))
+        return err_set(http->store->err, ENOMEM, "out of memory");
+    curl_easy_reset(http->easy);
+    set_transport(http);
+    return set_request(http, request);
 }
 
 void gc_http_finish(struct gc_http *http, CURLcode code)
 {
-    http->code = code;
+    int64_t time_ns;
+
+    http->response.code = code;
     if (code == CURLE_OK)
-        curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &http->status);
+        curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &http->response.status);
+    if (!__builtin_mul_overflow(http->response.date_s, NS_PER_S, &time_ns))
+        gc_store_record_time(http->store, time_ns);
+}
+
+int gc_http_perform(struct gc_http *http, const struct gc_http_request *request)
+{
+    for (int i = 0; i == 0 || (i < GC_HTTP_TRIES && gc_http_is_transient(http)); i++) {
+        gc_store_sleep(monotime_add(monotime_now(), i * GC_HTTP_RETRY_NS));
+        const int r = gc_http_prepare(http, request);
+        if (r < 0)
+            return r;
+        http->store->requests++;
+        gc_http_finish(http, curl_easy_perform(http->easy));
+    }
+    if (http->response.status != 0 && !gc_http_is_transient(http))
+        return 0;
+    return gc_http_explain(http, request->key ? request->key : "the bucket",
+                           request->body ? "written" : "read");
+}
+
+/* The drives are full, or a quota is reached. */
+static bool is_full(const struct gc_http_response *response)
+{
+    return response->status == 507 ||
+           (response->status >= 400 && strstr(response->body, "QuotaExceeded</Code>"));
+}
+
+int gc_http_put(struct gc_http *http, const char *key, const char *content, const char *condition)
+{
+    const struct gc_http_response *response = &http->response;
+    const int r = gc_http_perform(
+        http, &(struct gc_http_request){"PUT", key, .body = content, .header = condition});
+
+    if (r < 0 || response->status == 200)
+        return r;
+    if (response->status == 412)
+        return err_set(
+            http->store->err, EBUSY,
+            "another collector has taken the lock, or the store failed while it was written");
+    if (is_full(response))
+        return err_set(
+            http->store->err, ENOSPC,
+            "the store is full and refuses even %.40s (status %ld); make a little room or raise its quota, and run gc again; see regha-gc(8)",
+            key, response->status);
+    return gc_http_explain(http, key, "written");
+}
+
+bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id)
+{
+    const struct gc_http_request request = {"DELETE", key, .parameter = {"versionId", version_id}};
+    const struct err saved = *http->store->err;
+    const int r = gc_http_perform(http, &request);
+
+    *http->store->err = saved;
+    return r == 0 && http->response.status / 100 == 2;
 }
 
 bool gc_http_is_missing(const struct gc_http *http)
 {
-    return http->status == 404 && strstr(http->body, "<Code>NoSuchKey</Code>");
+    return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
 }
 
-bool gc_http_is_full(const struct gc_http *http)
+bool gc_http_is_transient(const struct gc_http *http)
 {
-    return http->status == 507 ||
-           (http->status >= 400 && strstr(http->body, "QuotaExceeded</Code>"));
+    const struct gc_http_response *response = &http->response;
+
+    if (response->status == 0)
+        return response->code != CURLE_OPERATION_TIMEDOUT;
+    return response->status == 409 || response->status == 429 ||
+           (response->status >= 500 && response->status != 501 && !is_full(response));
 }
 
-bool gc_http_may_pass(const struct gc_http *http)
+int gc_http_explain(const struct gc_http *http, const char *key, const char *action)
 {
-    if (http->status == 0)
-        return http->code != CURLE_OPERATION_TIMEDOUT;
-    return http->status == 409 || http->status == 429 ||
-           (http->status >= 500 && http->status != 501 && !gc_http_is_full(http));
-}
-
-int gc_http_explain(const struct gc_http *http, const char *key, const char *done, struct err *err)
-{
-    const char *element = strstr(http->body, "<Code>");
+    const struct gc_http_response *response = &http->response;
+    const char *element = strstr(response->body, "<Code>");
     char code[40] = "";
 
-    if (http->status == 0)
-        return err_set(err, http->code == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
-                       "%.160s cannot be %s: %s", key, done, curl_easy_strerror(http->code));
-    if (element) /* only the code: the message may repeat the access key */
+    if (response->status == 0)
+        return err_set(http->store->err, response->code == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
+                       "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->code));
+    if (element) /* only the code, because the message may contain the access key */
         (void)sscanf(element, "<Code>%39[A-Za-z]", code);
-    return err_set(err, EIO, "%.160s cannot be %s: status %ld%s%s", key, done, http->status,
-                   code[0] ? " " : "", code);
+    return err_set(http->store->err, EIO, "%.160s cannot be %s: status %ld%s%s", key, action,
+                   response->status, code[0] ? " " : "", code);
 }
 
 void gc_http_fini(struct gc_http *http)
 {
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
-    free(http->body);
+    free(http->response.body);
 }

@@ -1,57 +1,73 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_http - one signed request to a bucket, and its answer.
+ * gc_http - one request to the bucket and its response.
+ *
+ * Functions return 0, or a negative errno with a message in the store's `err`.
  */
 #ifndef SUPERVISORD_GC_GC_HTTP_H
 #define SUPERVISORD_GC_GC_HTTP_H
 
 #include "base/curl_options.h"
 #include "base/s3.h"
-#include "supervisord/gc/gc_store.h"
+#include "supervisord/gc/gc_page.h"
 
-#define GC_HTTP_TRIES     4
-#define GC_HTTP_QUERY_MAX (S3_QUERY_MAX - 4) /* a listing adds four parameters */
+#define GC_HTTP_TRIES    4
+#define GC_HTTP_RETRY_NS (20 * NS_PER_MS) /* multiplied by the number of tries so far */
 
-/* Keeps its connection from one request to the next. All zero at first. */
+/* Headers that were not sent are empty or 0. */
+struct gc_http_response {
+    CURLcode code;
+    long status; /* 0: no complete response */
+    char *body;  /* NUL-terminated */
+    size_t body_bytes;
+    char etag[GC_STORE_ID_BYTES];
+    char version_id[GC_STORE_ID_BYTES];
+    char server[GC_STORE_ID_BYTES];
+    bool has_minio_error;
+    int64_t date_s, modified_s;
+};
+
+/* Reuses its connection. Initialise with zeros, `store` and `config`. */
 struct gc_http {
+    struct gc_store *store;
+    const struct s3_config *config;
     CURL *easy;
     struct curl_slist *headers;
-    CURLcode code;
-    long status; /* 0: no whole answer */
-    char *body;  /* ends with NUL */
-    size_t body_bytes;
-    char etag[GC_STORE_VERSION_BYTES];
-    int64_t date_s, modified_s; /* 0 or less: not said */
+    struct gc_http_response response;
 };
 
-/* Texts may be NULL. */
+enum gc_http_listing { GC_HTTP_NO_LISTING, GC_HTTP_OBJECTS, GC_HTTP_VERSIONS };
+
 struct gc_http_request {
-    const char *method;
-    const char *key; /* below the registry's prefix: an object, or what to list; NULL: the bucket */
-    struct s3_parameter query[GC_HTTP_QUERY_MAX];
-    bool is_list, is_one_level;
-    const char *token;     /* of a list's next page */
-    const char *condition; /* a header */
-    const char *body;      /* lives until the answer */
-    struct monotime deadline;
-    /* By the store's clock: its latest known time, and when a DELETE becomes unsafe (0: never). */
-    int64_t store_time_ns, store_deadline_ns;
+    const char *method; /* NULL: GET */
+    const char *key;    /* below the store's prefix: an object, or what to list; NULL: the bucket */
+    struct s3_parameter parameter;
+    enum gc_http_listing listing;
+    bool is_one_level;
+    const struct gc_page_cursor *cursor; /* NULL: the first page */
+    const char *header;
+    const char *body; /* must stay valid until the response */
+    bool must_expire; /* unsafe once the store's `time_limit_ns` has passed */
 };
 
-/* The beginning of all keys of the registry: "ROOT/docker/registry/v2/". False: it is too long. */
-bool gc_http_prefix(const struct s3_config *config, char ret_prefix[GC_KEY_BYTES]);
-
-/* Make `easy` ready to be performed; gc_http_finish() follows that. */
-int gc_http_prepare(struct gc_http *http, const struct s3_config *config,
-                    const struct gc_http_request *request, struct err *err);
+/* Prepares `easy` for a transfer, after which the caller calls gc_http_finish(). */
+int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request);
 void gc_http_finish(struct gc_http *http, CURLcode code);
 
-bool gc_http_is_missing(const struct gc_http *http); /* the store itself says: no such key */
-bool gc_http_is_full(const struct gc_http *http);    /* its drives, or a quota */
-bool gc_http_may_pass(const struct gc_http *http);   /* a failure that is worth another try */
+/* Sends a request, with retries. 0 means a response that another try would not change. */
+int gc_http_perform(struct gc_http *http, const struct gc_http_request *request);
 
-/* Returns a negative errno, and says why `key` could not be `done`: "read". */
-int gc_http_explain(const struct gc_http *http, const char *key, const char *done, struct err *err);
+/* `condition` is a header or NULL. Returns -EBUSY if it does not hold, -ENOSPC if the store is full. */
+int gc_http_put(struct gc_http *http, const char *key, const char *content, const char *condition);
+
+/* Deletes an object or, with `version_id`, one version. For cleanup: leaves the store's `err` alone. */
+bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id);
+
+bool gc_http_is_missing(const struct gc_http *http);   /* the store itself reports NoSuchKey */
+bool gc_http_is_transient(const struct gc_http *http); /* an error that is worth a retry */
+
+/* Returns a negative errno, with the reason why `key` could not be `action`, such as "read". */
+int gc_http_explain(const struct gc_http *http, const char *key, const char *action);
 
 void gc_http_fini(struct gc_http *http);
 

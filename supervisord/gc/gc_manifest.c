@@ -2,104 +2,298 @@
 #include "supervisord/gc/gc_manifest.h"
 
 #include <errno.h>
+#include <stdint.h>
 #include <string.h>
-#include <strings.h>
 
-#include <json-c/json.h>
-
+#include "base/macro.h"
 #include "supervisord/gc/gc_key.h"
 
-#define DEPTH_MAX 16
+#define DEPTH_MAX    10000 /* the limit of encoding/json */
+#define STRING_BYTES GC_KEY_DIGEST_BYTES
+#define NOT_ASCII    '?'
 
-struct walk {
-    gc_manifest_take *take;
-    void *owner;
-    struct json_object *subject;
-    struct err *err;
+enum role { ROLE_OTHER, ROLE_ROOT, ROLE_INDEX, ROLE_CHILD, ROLE_SUBJECT, ROLE_ANNOTATIONS };
+
+/* An open object or array. */
+struct frame {
+    uint32_t digest_offset; /* of the string of the last valid digest member; 0: none */
+    uint8_t role;
+    bool is_object, has_manifest_type;
 };
 
-static struct json_object *member(struct json_object *object, const char *name, enum json_type type)
-{
-    struct json_object *value = NULL;
+struct scanner {
+    const char *start, *cursor, *end;
+    gc_manifest_callback *callback; /* NULL in the pass that only validates */
+    void *owner;
+    char key[STRING_BYTES]; /* of the current member, in lower case; empty in an array */
+    bool is_schema1, is_schema2, has_known_type, has_unknown_type;
+    size_t depth;
+    struct frame frames[DEPTH_MAX];
+};
 
-    return json_object_object_get_ex(object, name, &value) && json_object_is_type(value, type)
-               ? value
-               : NULL;
-}
-
-static bool is_known(struct json_object *root)
+static bool is_manifest_type(const char *media_type)
 {
-    static const char *const types[] = {
+    static const char types[][64] = {
         "application/vnd.oci.image.manifest.v1+json",
         "application/vnd.oci.image.index.v1+json",
         "application/vnd.docker.distribution.manifest.v2+json",
         "application/vnd.docker.distribution.manifest.list.v2+json",
+        "application/vnd.docker.distribution.manifest.v1+json",
+        "application/vnd.docker.distribution.manifest.v1+prettyjws",
     };
-    struct json_object *type = member(root, "mediaType", json_type_string);
 
-    if (json_object_get_int(member(root, "schemaVersion", json_type_int)) != 2)
-        return false;
-    if (!type) /* optional in OCI */
-        return member(root, "config", json_type_object) ||
-               member(root, "manifests", json_type_array);
-    for (size_t at = 0; at < sizeof(types) / sizeof(types[0]); at++)
-        if (strcmp(json_object_get_string(type), types[at]) == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+        if (strcmp(media_type, types[i]) == 0)
             return true;
     return false;
 }
 
-static int take_digest(const struct walk *walk, struct json_object *value, bool is_subject)
-{
-    char digest[DIGEST_TEXT_BYTES];
+/* Tokens. */
 
-    if (!json_object_is_type(value, json_type_string) ||
-        !gc_key_digest(json_object_get_string(value), (size_t)json_object_get_string_len(value),
-                       digest))
-        return err_set(walk->err, EPROTO, "names a digest that is not sha256");
-    const int failed = walk->take(walk->owner, digest, is_subject);
-    return failed < 0 ? err_set(walk->err, -failed, "cannot be noted: %s", strerror(-failed)) : 0;
+static bool is_next(const struct scanner *scanner, const char *set)
+{
+    return scanner->cursor < scanner->end && *scanner->cursor && strchr(set, *scanner->cursor);
 }
 
-static int visit(const struct walk *walk, struct json_object *value)
+static size_t skip_all(struct scanner *scanner, const char *set)
 {
-    int failed = 0;
+    const char *start = scanner->cursor;
 
-    if (json_object_is_type(value, json_type_array))
-        for (size_t at = 0; at < json_object_array_length(value) && failed == 0; at++)
-            failed = visit(walk, json_object_array_get_idx(value, at));
-    if (!json_object_is_type(value, json_type_object))
-        return failed;
-    const struct json_object_iterator end = json_object_iter_end(value);
-    struct json_object_iterator at = json_object_iter_begin(value);
-    for (; failed == 0 && !json_object_iter_equal(&at, &end); json_object_iter_next(&at)) {
-        const char *name = json_object_iter_peek_name(&at);
+    while (is_next(scanner, set))
+        scanner->cursor++;
+    return (size_t)(scanner->cursor - start);
+}
 
-        if (strcasecmp(name, "digest") == 0)
-            failed = take_digest(walk, json_object_iter_peek_value(&at), value == walk->subject);
-        else if (strcmp(name, "annotations") != 0) /* free text under free names */
-            failed = visit(walk, json_object_iter_peek_value(&at));
+static void skip_space(struct scanner *scanner)
+{
+    (void)skip_all(scanner, " \t\r\n");
+}
+
+static bool accept(struct scanner *scanner, const char *token)
+{
+    const size_t length = strlen(token);
+
+    if ((size_t)(scanner->end - scanner->cursor) < length ||
+        memcmp(scanner->cursor, token, length) != 0)
+        return false;
+    scanner->cursor += length;
+    return true;
+}
+
+/* Returns the code unit of the escape sequence after a backslash, or -1. */
+static int read_escape(struct scanner *scanner)
+{
+    static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
+    int code = 0;
+
+    if (is_next(scanner, names))
+        return values[strchr(names, *scanner->cursor++) - names];
+    if (!accept(scanner, "u"))
+        return -1;
+    for (int i = 0; i < 4; i++) {
+        if (!is_next(scanner, "0123456789abcdefABCDEF"))
+            return -1;
+        const int digit = *scanner->cursor++;
+        code = code * 16 + (digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10);
     }
-    return failed;
+    return code;
 }
 
-int gc_manifest_read(const char *bytes, size_t length_bytes, gc_manifest_take *take, void *owner,
-                     struct err *err)
+/* Reads one character of a string. Returns it as ASCII, NOT_ASCII, or -1 for a syntax error. */
+static int read_character(struct scanner *scanner, bool folds_case)
 {
-    struct json_tokener *tokener =
-        length_bytes <= GC_MANIFEST_BYTES ? json_tokener_new_ex(DEPTH_MAX) : NULL;
-    int failed;
+    /* The letters outside ASCII that Unicode case mapping equates with ASCII letters. */
+    static const struct {
+        int code;
+        char utf8[4], ascii;
+    } folds[] = {{0x17f, "\xc5\xbf", 's'},
+                 {0x212a, "\xe2\x84\xaa", 'k'},
+                 {0x130, "\xc4\xb0", 'i'},
+                 {0x131, "\xc4\xb1", 'i'}};
 
-    if (!tokener)
-        return err_set(err, EFBIG, "is too large");
-    struct json_object *root = json_tokener_parse_ex(tokener, bytes, (int)length_bytes);
-    const struct walk walk = {take, owner, member(root, "subject", json_type_object), err};
-    if (!root || json_tokener_get_parse_end(tokener) != length_bytes)
-        failed = err_set(err, EPROTO, "is no JSON");
-    else if (!is_known(root))
-        failed = err_set(err, EPROTO, "is of an unknown format");
-    else
-        failed = visit(&walk, root);
-    json_object_put(root);
-    json_tokener_free(tokener);
-    return failed;
+    if (scanner->cursor == scanner->end || (unsigned char)*scanner->cursor < ' ')
+        return -1;
+    const bool is_escape = accept(scanner, "\\");
+    const int code = is_escape ? read_escape(scanner) : (unsigned char)*scanner->cursor;
+    for (size_t i = 0; folds_case && code >= 0x80 && i < ARRAY_SIZE(folds); i++)
+        if (is_escape ? code == folds[i].code : accept(scanner, folds[i].utf8))
+            return folds[i].ascii;
+    scanner->cursor += !is_escape;
+    if (folds_case && code >= 'A' && code <= 'Z')
+        return code | 0x20;
+    return code == 0 || code >= 0x80 ? NOT_ASCII : code;
+}
+
+/* A string that is too long ends with NOT_ASCII, so that it matches nothing. */
+static bool read_string(struct scanner *scanner, bool folds_case, char ret_string[STRING_BYTES])
+{
+    size_t length = 0;
+
+    if (!accept(scanner, "\""))
+        return false;
+    while (!accept(scanner, "\"")) {
+        const int character = read_character(scanner, folds_case);
+
+        if (character < 0)
+            return false;
+        if (length + 1 < STRING_BYTES)
+            ret_string[length++] = (char)character;
+        else
+            ret_string[length - 1] = NOT_ASCII;
+    }
+    ret_string[length] = '\0';
+    return true;
+}
+
+/* Members. */
+
+static bool is_key(const struct scanner *scanner, const char *key)
+{
+    return strcmp(scanner->key, key) == 0;
+}
+
+static struct frame *innermost(struct scanner *scanner)
+{
+    return &scanner->frames[scanner->depth - 1];
+}
+
+static int read_string_value(struct scanner *scanner)
+{
+    struct frame *frame = innermost(scanner);
+    const uint32_t offset = (uint32_t)(scanner->cursor - scanner->start);
+    char value[STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
+
+    if (!read_string(scanner, false, value))
+        return -EBADMSG;
+    if (is_key(scanner, "mediatype")) {
+        const bool is_known = is_manifest_type(value);
+
+        frame->has_manifest_type |= is_known;
+        scanner->has_known_type |= frame->role == ROLE_ROOT && (is_known || value[0] == '\0');
+        scanner->has_unknown_type |= frame->role == ROLE_ROOT && !is_known;
+    }
+    if (!scanner->callback || frame->role == ROLE_ANNOTATIONS ||
+        !(is_key(scanner, "digest") || is_key(scanner, "blobsum")) ||
+        !gc_key_parse_digest(value, strlen(value), digest))
+        return 0;
+    if (frame->role == ROLE_SUBJECT)
+        return scanner->callback(scanner->owner, digest, GC_REFERENCE_SUBJECT);
+    if (frame->role == ROLE_CHILD)
+        return scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD);
+    frame->digest_offset = offset;
+    return scanner->callback(scanner->owner, digest, GC_REFERENCE_BLOB);
+}
+
+/* Numbers are not converted, so their size does not matter. */
+static int read_scalar(struct scanner *scanner)
+{
+    const char *start = scanner->cursor;
+
+    if (accept(scanner, "true") || accept(scanner, "false") || accept(scanner, "null"))
+        return 0;
+    if (!is_next(scanner, "-0123456789"))
+        return -EBADMSG;
+    if (skip_all(scanner, "+-.eE0123456789") == 1 && scanner->depth == 1 &&
+        is_key(scanner, "schemaversion")) {
+        scanner->is_schema1 |= *start == '1';
+        scanner->is_schema2 |= *start == '2';
+    }
+    return 0;
+}
+
+/* The role of an object or array that starts at the cursor. */
+static enum role role_of_value(struct scanner *scanner)
+{
+    const enum role parent = innermost(scanner)->role;
+
+    if (parent == ROLE_ANNOTATIONS || is_key(scanner, "annotations"))
+        return ROLE_ANNOTATIONS;
+    if (parent == ROLE_INDEX)
+        return ROLE_CHILD;
+    if (parent == ROLE_ROOT && is_key(scanner, "manifests"))
+        return ROLE_INDEX;
+    return parent == ROLE_ROOT && is_key(scanner, "subject") ? ROLE_SUBJECT : ROLE_OTHER;
+}
+
+static int open_frame(struct scanner *scanner, enum role role)
+{
+    if (scanner->depth == DEPTH_MAX)
+        return -EBADMSG;
+    scanner->frames[scanner->depth++] =
+        (struct frame){.role = (uint8_t)role, .is_object = *scanner->cursor++ == '{'};
+    return 0;
+}
+
+/* The media type can follow the digest, so only the end of a descriptor shows what it is. */
+static int close_frame(struct scanner *scanner)
+{
+    const struct frame *frame = &scanner->frames[--scanner->depth];
+    const char *cursor = scanner->cursor;
+    char digest[STRING_BYTES];
+
+    if (!frame->has_manifest_type || frame->digest_offset == 0)
+        return 0;
+    scanner->cursor = scanner->start + frame->digest_offset;
+    const bool is_read = read_string(scanner, false, digest);
+    scanner->cursor = cursor;
+    return is_read ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD) : -EBADMSG;
+}
+
+/* Reads one member or element. If its value is an object or array, only the bracket is read. */
+static int read_member(struct scanner *scanner)
+{
+    scanner->key[0] = '\0';
+    skip_space(scanner);
+    if (innermost(scanner)->is_object) {
+        if (!read_string(scanner, true, scanner->key))
+            return -EBADMSG;
+        skip_space(scanner);
+        if (!accept(scanner, ":"))
+            return -EBADMSG;
+        skip_space(scanner);
+    }
+    /* Distribution 2.8 stores a schema 1 manifest without checking its schemaVersion. */
+    scanner->is_schema1 |= scanner->depth == 1 && is_key(scanner, "fslayers");
+    if (is_next(scanner, "{["))
+        return open_frame(scanner, role_of_value(scanner));
+    return is_next(scanner, "\"") ? read_string_value(scanner) : read_scalar(scanner);
+}
+
+static int scan(struct scanner *scanner)
+{
+    bool is_first = true;
+
+    scanner->cursor = scanner->start;
+    skip_space(scanner);
+    int r = is_next(scanner, "{") ? open_frame(scanner, ROLE_ROOT) : -EBADMSG;
+    while (r == 0 && scanner->depth > 0) {
+        const size_t depth = scanner->depth;
+
+        skip_space(scanner);
+        if (accept(scanner, innermost(scanner)->is_object ? "}" : "]"))
+            r = close_frame(scanner);
+        else
+            r = is_first || accept(scanner, ",") ? read_member(scanner) : -EBADMSG;
+        is_first = scanner->depth > depth;
+    }
+    skip_space(scanner);
+    return r == 0 && scanner->cursor != scanner->end ? -EBADMSG : r;
+}
+
+int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *callback, void *owner)
+{
+    struct scanner scanner;
+
+    memset(&scanner, 0, offsetof(struct scanner, frames));
+    scanner.start = bytes;
+    scanner.end = bytes + length;
+    const int r = length <= UINT32_MAX ? scan(&scanner) : -EBADMSG;
+    if (r < 0)
+        return r;
+    if (!scanner.is_schema1 &&
+        (!scanner.is_schema2 || (scanner.has_unknown_type && !scanner.has_known_type)))
+        return -ENOTSUP;
+    scanner.callback = callback;
+    scanner.owner = owner;
+    return scan(&scanner);
 }

@@ -1,24 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_manifest - the blobs that a manifest names.
+ * gc_manifest - extracts the digests that a manifest references.
  *
- * Knows images and indexes of OCI and of Docker's schema 2, and refuses all else. Every member
- * called "digest" counts, wherever it stands and in any case of letters, as Go reads JSON: a blob
- * too many is only kept.
+ * Pure. Reads OCI images and indexes and Docker's schemas 1 and 2. The registry stores whatever Go's
+ * encoding/json accepts: duplicate keys, keys in any letter case, invalid UTF-8, numbers of any size
+ * and deep nesting. JSON libraries reject or merge some of these, so this file has its own scanner.
+ * Every `digest` or `blobSum` member outside `annotations` counts, because a superfluous reference
+ * only keeps a blob.
  */
 #ifndef SUPERVISORD_GC_GC_MANIFEST_H
 #define SUPERVISORD_GC_GC_MANIFEST_H
 
-#include "base/digest.h"
-#include "base/err.h"
+#include <stddef.h>
 
-#define GC_MANIFEST_BYTES ((size_t)4 * 1024 * 1024) /* as much as a registry accepts */
+enum gc_reference_kind {
+    GC_REFERENCE_BLOB,
+    GC_REFERENCE_CHILD,   /* an index entry, or a descriptor with a manifest media type */
+    GC_REFERENCE_SUBJECT, /* the manifest is a signature or another referrer of this digest */
+    GC_REFERENCE_ALIAS,   /* not in manifests: a link whose content differs from its name */
+};
 
-/* `is_subject`: the manifest is a signature or the like of that one. Returns 0 or a negative errno. */
-typedef int gc_manifest_take(void *owner, const char *digest, bool is_subject);
+/* `digest` is ALGORITHM:HEX and can be reported more than once. Returns 0 or a negative errno. */
+typedef int gc_manifest_callback(void *owner, const char *digest, enum gc_reference_kind kind);
 
-/* Returns 0, or a negative errno and the rest of a sentence: "is no JSON". */
-int gc_manifest_read(const char *bytes, size_t length_bytes, gc_manifest_take *take, void *owner,
-                     struct err *err);
+/*
+ * Returns 0, -EBADMSG if the bytes are not a JSON object, -ENOTSUP if the format is unknown, or the
+ * callback's error. The callback is only called for a valid manifest.
+ */
+int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *callback,
+                      void *owner);
 
 #endif

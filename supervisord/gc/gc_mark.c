@@ -4,24 +4,38 @@
 #include <errno.h>
 #include <search.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
 #include "base/integer.h"
-#include "supervisord/gc/gc_manifest.h"
+#include "base/macro.h"
 
-/* Some gigabytes: a list without an end must not take all memory of the node. */
+/* Several gigabytes. An endless listing must not exhaust the node's memory. */
 #define KEYS_MAX 20000000
 
-static int compare_texts(const void *a, const void *b)
+/* A larger blob that may be a layer is only read if it starts like JSON. */
+#define READ_UNSEEN_BYTES (16 * 1024)
+
+/* One request costs about as much as this number of keys in a listing. */
+#define KEYS_PER_REQUEST 16
+
+#define UNTAGGED_KEY        "regha/gc-untagged"
+#define UNTAGGED_DIGITS     19
+#define UNTAGGED_LINE_BYTES (DIGEST_TEXT_BYTES + 2 * (UNTAGGED_DIGITS + 1))
+
+/* The graph. */
+
+static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
-static int compare_links(const void *a, const void *b)
+/* Links and repositories have their key as the first member. */
+static int compare_first_members(const void *a, const void *b)
 {
-    return strcmp(((const struct gc_link *)a)->key, ((const struct gc_link *)b)->key);
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
 static void leave_to_arena(void *node)
@@ -36,68 +50,168 @@ static int no_memory(const struct gc_mark *mark)
 
 static void *allocate(const struct gc_mark *mark, size_t size_bytes)
 {
-    return mark->blob_count + mark->link_count < KEYS_MAX
+    return mark->blob_count + mark->link_count + mark->bad_key_count < KEYS_MAX
                ? arena_allocate(mark->arena, 1, size_bytes)
                : NULL;
 }
 
-struct gc_blob *gc_mark_find(const struct gc_mark *mark, const char *digest)
+static struct gc_blob *find_blob(const struct gc_mark *mark, const char *digest)
 {
-    void *const *found = tfind(digest, &mark->blob_tree, compare_texts);
+    char *const *found = tfind(digest, &mark->blob_tree, compare_strings);
+
+    return found ? (void *)(*found - offsetof(struct gc_blob, digest)) : NULL;
+}
+
+static void *find_by_key(void *const *tree, const char *key)
+{
+    void *const *found = tfind(&key, tree, compare_first_members);
 
     return found ? *found : NULL;
 }
 
-/* Finds or makes it. NULL: no memory. */
-static struct gc_blob *blob_of(struct gc_mark *mark, const char *digest)
+/* The ensure_ functions find or create an object. They return NULL if there is no memory. */
+static struct gc_blob *ensure_blob(struct gc_mark *mark, const char *digest)
 {
-    struct gc_blob *blob = gc_mark_find(mark, digest);
+    struct gc_blob *blob = find_blob(mark, digest);
+    const size_t size_bytes = strlen(digest) + 1;
 
-    if (blob || !(blob = allocate(mark, sizeof(*blob))))
+    if (blob || !(blob = allocate(mark, sizeof(*blob) + size_bytes)))
         return blob;
-    memcpy(blob->digest, digest, sizeof(blob->digest));
-    blob->next = mark->blobs;
-    mark->blobs = blob;
+    memcpy(blob->digest, digest, size_bytes);
+    blob->next = mark->graph.blobs;
+    mark->graph.blobs = blob;
     mark->blob_count++;
-    return tsearch(blob, &mark->blob_tree, compare_texts) ? blob : NULL;
+    return tsearch(blob->digest, &mark->blob_tree, compare_strings) ? blob : NULL;
 }
 
-static struct gc_link *find_link(const struct gc_mark *mark, const char *key)
+static struct gc_repository *ensure_repository(struct gc_mark *mark, const char *key, size_t length)
 {
-    void *const *found = tfind(&(struct gc_link){.key = key}, &mark->link_tree, compare_links);
+    char prefix[GC_KEY_BYTES];
 
-    return found ? *found : NULL;
+    snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
+    struct gc_repository *repository = find_by_key(&mark->repository_tree, prefix);
+    if (repository)
+        return repository;
+    repository = allocate(mark, sizeof(*repository));
+    return repository && (repository->prefix = arena_text(mark->arena, prefix)) &&
+                   tsearch(repository, &mark->repository_tree, compare_first_members)
+               ? repository
+               : NULL;
 }
 
-/* Finds or makes it; that of a tag belongs to no blob. NULL: no memory. */
-static struct gc_link *link_of(struct gc_mark *mark, const char *key, struct gc_blob *blob)
+static struct gc_link *create_link(struct gc_mark *mark, const char *key,
+                                   const struct gc_key *parsed, enum gc_key_kind kind)
 {
-    struct gc_link *link = find_link(mark, key);
+    struct gc_link *link =
+        allocate(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
+
+    if (!link || !(link->key = arena_text(mark->arena, key)) ||
+        !(link->repository = ensure_repository(mark, key, parsed->repository_length)))
+        return NULL;
+    link->kind = (uint8_t)kind;
+    link->repository->revision_count += kind == GC_KEY_REVISION;
+    mark->link_count++;
+    return tsearch(link, &mark->link_tree, compare_first_members) ? link : NULL;
+}
+
+/* `key` is any key inside the tag's directory. */
+static struct gc_tag *ensure_tag(struct gc_mark *mark, const char *key, const struct gc_key *parsed)
+{
+    char current[GC_KEY_BYTES], subject[GC_KEY_DIGEST_BYTES];
+
+    snprintf(current, sizeof(current), "%.*s/current/link",
+             (int)(parsed->tag_offset + parsed->tag_length), key);
+    struct gc_tag *tag = find_by_key(&mark->link_tree, current);
+    if (tag || !(tag = (struct gc_tag *)create_link(mark, current, parsed, GC_KEY_TAG)))
+        return tag;
+    tag->next = mark->graph.tags;
+    mark->graph.tags = tag;
+    if (!gc_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, subject))
+        return tag;
+    tag->subject = ensure_blob(mark, subject);
+    if (!tag->subject)
+        return NULL;
+    tag->next_signature = tag->subject->signatures;
+    tag->subject->signatures = tag;
+    return tag;
+}
+
+/* Moves a link to `blob`, so that the link is deleted together with that blob. */
+static void attach_link(struct gc_link *link, struct gc_blob *blob)
+{
+    if (link->blob) {
+        struct gc_link **slot = &link->blob->links;
+
+        while (*slot != link)
+            slot = &(*slot)->next;
+        *slot = link->next;
+    }
+    link->blob = blob;
+    link->next = blob->links;
+    blob->links = link;
+}
+
+/* A new link belongs to the digest in its name until its content is read. */
+static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
+                                   const struct gc_key *parsed)
+{
+    struct gc_link *link = find_by_key(&mark->link_tree, key);
 
     if (link)
         return link;
-    link = allocate(mark, sizeof(*link));
-    if (!link || !(link->key = arena_text(mark->arena, key)))
+    struct gc_blob *blob = ensure_blob(mark, parsed->digest);
+    if (!blob || !(link = create_link(mark, key, parsed, parsed->kind)))
         return NULL;
-    if (blob) {
-        link->blob = blob;
-        link->next = blob->links;
-        blob->links = link;
-    }
-    mark->link_count++;
-    return tsearch(link, &mark->link_tree, compare_links) ? link : NULL;
+    attach_link(link, blob);
+    if (parsed->kind != GC_KEY_HISTORY)
+        return link;
+    struct gc_tag *tag = ensure_tag(mark, key, parsed);
+    struct gc_history *history = allocate(mark, sizeof(*history));
+    if (!tag || !history)
+        return NULL;
+    *history = (struct gc_history){link, tag->history};
+    tag->history = history;
+    return link;
 }
 
-/* Lists. */
+static int add_reference(struct gc_mark *mark, struct gc_blob *from, struct gc_blob *to,
+                         enum gc_reference_kind kind)
+{
+    struct gc_reference *ref = allocate(mark, sizeof(*ref));
 
-/* Returns whether the link is new, or was written again. */
+    if (!ref || !to)
+        return no_memory(mark);
+    *ref = (struct gc_reference){from->references, to, kind};
+    from->references = ref;
+    return 0;
+}
+
+static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, const char *key,
+                       const char *version_id)
+{
+    struct gc_bad_key *bad = allocate(mark, sizeof(*bad));
+
+    if (!bad || !(bad->key = arena_text(mark->arena, key)) ||
+        !(bad->version_id = arena_text(mark->arena, version_id)))
+        return no_memory(mark);
+    bad->reason = reason;
+    bad->next = mark->bad_keys;
+    mark->bad_keys = bad;
+    mark->bad_key_count++;
+    return 0;
+}
+
+/* Listed objects. */
+
+/* Returns true if the link was written during this gc run. */
 static bool restamp(struct gc_mark *mark, struct gc_link *link, const struct gc_store_entry *entry)
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
     integer_put(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
-    crypto_shorthash(hash, (const uint8_t *)entry->version, strlen(entry->version), key);
+    crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
     const uint64_t stamp = integer_get(hash, sizeof(hash)) | 1;
+    link->update = mark->update;
     if (stamp == link->stamp)
         return false;
     link->stamp = stamp;
@@ -106,104 +220,266 @@ static bool restamp(struct gc_mark *mark, struct gc_link *link, const struct gc_
         mark->newest = link->key;
         mark->newest_ns = entry->written_ns;
     }
-    return true;
+    return mark->update > 0;
 }
 
-static int take_tag(struct gc_mark *mark, const struct gc_store_entry *entry)
+static int queue_link(const struct gc_mark *mark, struct gc_link *link)
 {
-    struct gc_link *link = link_of(mark, entry->key, NULL);
+    return link->is_read || link->kind == GC_KEY_HISTORY
+               ? 0
+               : gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key);
+}
 
-    if (!link)
+static int record_tag(struct gc_mark *mark, const struct gc_store_entry *entry,
+                      const struct gc_key *parsed)
+{
+    struct gc_tag *tag = ensure_tag(mark, entry->key, parsed);
+
+    if (!tag)
         return no_memory(mark);
-    (void)restamp(mark, link, entry);
-    return link->is_read ? 0 : gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key);
+    tag->is_fresh |= restamp(mark, &tag->current, entry);
+    tag->written_ns = MAX(tag->written_ns, entry->written_ns);
+    return queue_link(mark, &tag->current);
 }
 
-static int take_object(struct gc_mark *mark, const struct gc_store_entry *entry)
+static int record_data(struct gc_mark *mark, const struct gc_store_entry *entry,
+                       const struct gc_key *parsed)
 {
-    const struct gc_key key = gc_key_parse(entry->key);
+    struct gc_blob *blob = ensure_blob(mark, parsed->digest);
 
-    if (key.kind == GC_KEY_OTHER)
-        return 0;
-    if (key.kind == GC_KEY_UNKNOWN)
-        return err_set(mark->store->err, EPROTO, "a key in the store is not understood: %.200s",
-                       entry->key);
-    if (key.kind == GC_KEY_TAG)
-        return take_tag(mark, entry);
-    struct gc_blob *blob = blob_of(mark, key.digest);
     if (!blob)
         return no_memory(mark);
-    if (entry->written_ns > blob->written_ns)
-        blob->written_ns = entry->written_ns;
-    if (key.kind == GC_KEY_DATA) {
-        blob->is_stored = true;
-        blob->size_bytes = entry->size_bytes;
-        return 0;
-    }
-    struct gc_link *link = link_of(mark, entry->key, blob);
-    if (!link)
-        return no_memory(mark);
-    blob->is_fresh |= restamp(mark, link, entry) && mark->update > 0;
-    link->is_revision = key.kind == GC_KEY_REVISION;
-    link->update = mark->update;
-    blob->is_manifest |= link->is_revision;
+    blob->written_ns = MAX(blob->written_ns, entry->written_ns);
+    blob->size_bytes = entry->size_bytes;
+    blob->is_stored = true;
     return 0;
 }
 
 /*
- * An update walks down to the folders of the manifests and looks into new ones only: that is several
- * times faster than a list of their links, and passes by the links of layers.
+ * The content of a link names the data. Reading all links would take ten times the requests, so a
+ * link is trusted if its name is the sha256 digest of stored data: clients reject any other content.
  */
-static int take_folder(struct gc_mark *mark, const char *above, const char *key)
+static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
+                       const struct gc_key *parsed)
 {
-    const char *name = key + strlen(above);
-    char link_key[GC_KEY_BYTES + sizeof("link")];
+    struct gc_link *link = ensure_link(mark, entry->key, parsed);
 
-    if (name[0] == '\0' || name[strlen(name) - 1] != '/')
-        return 0;
-    if (strstr(above, "/" GC_KEY_REVISIONS)) {
-        snprintf(link_key, sizeof(link_key), "%slink", key);
-        struct gc_link *link = find_link(mark, link_key);
-        if (!link || link->stamp == 0 || (mark->is_closed && link->blob->is_chosen))
-            return gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", key);
+    if (!link)
+        return no_memory(mark);
+    struct gc_blob *blob = link->blob;
+    const bool is_fresh = restamp(mark, link, entry), is_sha256 = gc_key_is_sha256(parsed->digest);
+    blob->written_ns = MAX(blob->written_ns, entry->written_ns);
+    blob->is_fresh |= is_fresh;
+    if (link->kind == GC_KEY_REVISION) {
+        blob->is_manifest = true;
+        mark->lists_aliases |= !is_sha256;
+        if (is_fresh)
+            link->repository->changed_update = mark->update;
+    }
+    return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link(mark, link);
+}
+
+/* The directory walk of an update. It skips the layer links, which are most of the keys. */
+
+/*
+ * Known revisions need no request. On a versioned bucket the directories of deleted manifests are
+ * listed for ever, so beyond a few lookups one listing of the live links replaces them all.
+ */
+static int visit_revision(struct gc_mark *mark, const char *parent, const char *directory)
+{
+    char key[GC_KEY_BYTES + sizeof("link")];
+
+    snprintf(key, sizeof(key), "%slink", directory);
+    struct gc_link *link = find_by_key(&mark->link_tree, key);
+    if (link && link->stamp != 0 && !(mark->is_paused && link->blob->is_chosen)) {
         link->update = mark->update;
         return 0;
     }
-    if (strcmp(name, GC_KEY_MANIFESTS) == 0)
-        return gc_store_add(mark->store, GC_STORE_FOLDERS, NULL, "%s" GC_KEY_REVISIONS, above);
-    return name[0] == '_' ? 0 : gc_store_add(mark->store, GC_STORE_FOLDERS, NULL, "%s", key);
+    struct gc_repository *repository =
+        ensure_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
+    if (!repository)
+        return no_memory(mark);
+    if (repository->lookup_update != mark->update)
+        repository->lookup_count = 0;
+    repository->lookup_update = mark->update;
+    if (repository->listed_update == mark->update)
+        return 0;
+    if (++repository->lookup_count <= 2 + repository->revision_count / KEYS_PER_REQUEST)
+        return gc_store_add(mark->store, GC_STORE_LIST, mark, "%s", directory);
+    repository->listed_update = mark->update;
+    return gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", parent);
 }
 
+static int visit_directory(struct gc_mark *mark, const char *parent, const char *directory)
+{
+    struct gc_store *store = mark->store;
+    const char *name = directory + strlen(parent), *inside = strstr(parent, "/_");
+
+    if (inside && strcmp(inside, "/" GC_KEY_REVISIONS "sha256/") == 0)
+        return visit_revision(mark, parent, directory);
+    if (inside) /* `name` is an algorithm in _layers or revisions */
+        return strcmp(name, "sha256/") == 0
+                   ? 0
+                   : gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+    if (name[0] != '_')
+        return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
+    if (strcmp(name, GC_KEY_LAYERS) == 0 && mark->lists_aliases)
+        return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
+    if (strcmp(name, GC_KEY_MANIFESTS) != 0)
+        return 0;
+    const int r = gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
+    return r < 0 || !mark->lists_aliases
+               ? r
+               : gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
+}
+
+static bool is_subdirectory(const char *parent, const char *key)
+{
+    const char *name = key + strlen(parent);
+
+    return name[0] != '\0' && name[strlen(name) - 1] == '/' && name[0] != '/' &&
+           strcmp(name, "./") != 0 && strcmp(name, "../") != 0;
+}
+
+/*
+ * A listing has a context if it is a spot check: a LIST of a directory that may well be empty, or a
+ * LIST_LEVEL that only looks for an object that hides a directory.
+ */
 static int handle_listed(void *owner, const struct gc_store_request *request,
                          const struct gc_store_entry *entry)
 {
-    return request->verb == GC_STORE_FOLDERS ? take_folder(owner, request->key, entry->key)
-                                             : take_object(owner, entry);
+    struct gc_mark *mark = owner;
+
+    if (entry->is_special)
+        return add_bad_key(mark, GC_BAD_KEY_SPECIAL, entry->key, "");
+    if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
+        return request->context ? 0 : visit_directory(mark, request->key, entry->key);
+    const struct gc_key parsed = gc_key_parse(entry->key);
+    if (parsed.kind == GC_KEY_DIRECTORY)
+        return mark->store->may_hide
+                   ? add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id)
+                   : 0;
+    if (parsed.kind == GC_KEY_OTHER || request->verb != GC_STORE_LIST)
+        return 0;
+    if (parsed.kind == GC_KEY_TAG)
+        return record_tag(mark, entry, &parsed);
+    return parsed.kind == GC_KEY_DATA ? record_data(mark, entry, &parsed)
+                                      : record_link(mark, entry, &parsed);
 }
 
-/* A tag makes its blob a manifest by itself, so a list must lack two keys to lose a tagged image. */
-static int handle_tag(void *owner, const struct gc_store_request *request, const char *bytes,
-                      size_t length_bytes)
+/*
+ * MinIO lists a directory as empty if an object has the same name. Only the listing of the parent
+ * shows that object. Objects further up do not affect a listing that starts below them.
+ */
+static int handle_listed_nothing(void *owner, const struct gc_store_request *request)
 {
     struct gc_mark *mark = owner;
-    struct gc_link *link = request->about;
-    char digest[DIGEST_TEXT_BYTES];
+    size_t length = strlen(request->key);
 
-    if ((!bytes || length_bytes == 0) && !mark->is_closed)
-        return 0; /* a client deletes or writes it just now */
-    if (!bytes || !gc_key_digest(bytes, length_bytes, digest))
-        return err_set(mark->store->err, EPROTO, "%.180s is listed, but holds no sha256 digest",
-                       link->key);
-    struct gc_blob *blob = blob_of(mark, digest);
-    if (!blob)
+    if (request->verb == GC_STORE_LIST_VERSIONS ||
+        (request->verb == GC_STORE_LIST && request->context))
+        return 0;
+    if (length == 0) {
+        mark->is_root_unlisted = true;
+        return 0;
+    }
+    for (length--; length > 0 && request->key[length - 1] != '/';)
+        length--;
+    return gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, request->key);
+}
+
+/* The content of links. */
+
+static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_blob *target)
+{
+    struct gc_blob *alias = find_blob(mark, gc_key_parse(link->key).digest);
+
+    target->written_ns = MAX(target->written_ns, link->blob->written_ns);
+    target->is_fresh |= link->blob->is_fresh;
+    target->is_manifest |= link->kind == GC_KEY_REVISION;
+    attach_link(link, target);
+    if (alias == target || alias->canonical == target)
+        return 0;
+    if (!alias->canonical)
+        alias->canonical = target;
+    return add_reference(mark, alias, target, GC_REFERENCE_ALIAS);
+}
+
+/* A tag alone makes its target a manifest, so a listing must lack two keys to lose a tagged image. */
+static void record_target(struct gc_tag *tag, struct gc_blob *target)
+{
+    if (tag->target && tag->target != target)
+        tag->target->was_tagged = true;
+    tag->target = target;
+    target->is_manifest = true;
+}
+
+static int handle_link(void *owner, const struct gc_store_request *request, const char *bytes,
+                       size_t length)
+{
+    struct gc_mark *mark = owner;
+    struct gc_link *link = request->context;
+    char digest[GC_KEY_DIGEST_BYTES];
+
+    if (!bytes && !mark->is_paused)
+        link->stamp = 0; /* a client has deleted the link */
+    if ((!bytes || length == 0) && (!mark->is_paused || link->kind != GC_KEY_TAG))
+        return 0; /* being written, or useless to the registry */
+    link->is_read = true;
+    if (!bytes || !gc_key_parse_digest(bytes, length, digest))
+        return add_bad_key(mark, GC_BAD_KEY_NO_DIGEST, link->key, "");
+    struct gc_blob *target = ensure_blob(mark, digest);
+    if (!target)
         return no_memory(mark);
-    link->is_read = blob->is_tagged = blob->is_manifest = true;
+    if (link->kind != GC_KEY_TAG)
+        return record_alias(mark, link, target);
+    record_target((struct gc_tag *)link, target);
     return 0;
 }
 
-static int run_lists(struct gc_mark *mark)
+static int run_listings(struct gc_mark *mark)
 {
-    return gc_store_run(mark->store, &(struct gc_store_handlers){mark, handle_listed, handle_tag});
+    return gc_store_run(mark->store, &(struct gc_store_handlers){mark, handle_listed, handle_link,
+                                                                 handle_listed_nothing});
+}
+
+/* Passes the roles of an alias on to the blobs behind it. */
+static void propagate_alias(struct gc_blob *alias)
+{
+    struct gc_blob *canonical = alias->canonical;
+
+    for (const struct gc_reference *ref = alias->references; ref; ref = ref->next) {
+        ref->blob->is_manifest |= ref->kind == GC_REFERENCE_ALIAS && alias->is_manifest;
+        ref->blob->is_child |= ref->kind == GC_REFERENCE_ALIAS && alias->is_child;
+    }
+    alias->is_manifest &= alias->content != GC_CONTENT_ABSENT;
+    if (gc_key_is_sha256(alias->digest))
+        return;
+    /* Mounting a blob by its alias writes a link that contains the alias. */
+    canonical->written_ns = MAX(canonical->written_ns, alias->written_ns);
+    canonical->is_fresh |= alias->is_fresh;
+    while (alias->links)
+        attach_link(alias->links, canonical);
+}
+
+/* Reads the links of digests that are in use but have no data, because they may be aliases. */
+static int resolve_aliases(struct gc_mark *mark)
+{
+    int r = 0;
+
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
+        if (blob->is_stored || blob->content == GC_CONTENT_MANIFEST ||
+            !(blob->is_referenced || blob->is_manifest))
+            continue;
+        for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
+            r = link->stamp != 0 ? queue_link(mark, link) : 0;
+    }
+    if (r == 0)
+        r = run_listings(mark);
+    for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        if (blob->canonical)
+            propagate_alias(blob);
+    return r;
 }
 
 /* Manifests. */
@@ -213,191 +489,377 @@ struct reading {
     struct gc_blob *manifest;
 };
 
-static int take_name(void *owner, const char *digest, bool is_subject)
+static int record_reference(void *owner, const char *digest, enum gc_reference_kind kind)
 {
     const struct reading *reading = owner;
-    struct gc_name *name = allocate(reading->mark, sizeof(*name));
-    struct gc_blob *blob = blob_of(reading->mark, digest);
+    struct gc_blob *blob = ensure_blob(reading->mark, digest);
+    const int r = add_reference(reading->mark, reading->manifest, blob, kind);
 
-    if (!name || !blob)
-        return -ENOMEM;
-    *name = (struct gc_name){reading->manifest->names, blob, is_subject};
-    reading->manifest->names = name;
+    if (r < 0)
+        return r;
+    blob->is_referenced = true;
+    blob->is_child |= kind == GC_REFERENCE_CHILD;
+    /* The child of a new index may have been uploaded since it was found absent. */
+    if (kind == GC_REFERENCE_CHILD && blob->content == GC_CONTENT_ABSENT && !blob->is_manifest &&
+        reading->mark->update > 0)
+        blob->content = GC_CONTENT_UNREAD;
     return 0;
 }
 
-/* Names it as a client would, so that an operator can look at it or delete it. */
-static int refuse_manifest(const struct gc_mark *mark, const struct gc_blob *manifest,
-                           const char *why)
+static bool starts_like_json(const char *bytes, size_t length)
 {
-    const size_t skipped = strlen(GC_KEY_REPOSITORIES);
-    const char *key = manifest->links ? manifest->links->key : GC_KEY_REPOSITORIES;
-    const size_t end = gc_key_parse(key).repository_bytes;
+    size_t i = 0;
 
-    return err_set(mark->store->err, EPROTO, "manifest %.*s@sha256:%s %s",
-                   end > skipped ? (int)(end - skipped - 1) : 0, key + skipped, manifest->digest,
-                   why);
+    while (i < length && bytes[i] != '\0' && strchr(" \t\r\n", bytes[i]))
+        i++;
+    return i < length ? bytes[i] == '{' : length > 0;
+}
+
+static bool matches_digest(const struct gc_blob *blob, const char *bytes, size_t length)
+{
+    char hex[DIGEST_TEXT_BYTES];
+
+    digest_of(bytes, length, hex);
+    return !gc_key_is_sha256(blob->digest) ||
+           strcmp(hex, blob->digest + strlen(GC_KEY_SHA256)) == 0;
+}
+
+static int parse_manifest(struct reading *reading, const char *bytes, size_t length)
+{
+    const int r = gc_manifest_parse(bytes, length, record_reference, reading);
+
+    if (r == -ENOMEM)
+        return r;
+    reading->manifest->content = r == 0          ? GC_CONTENT_MANIFEST
+                                 : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
+                                                 : GC_CONTENT_NOT_JSON;
+    reading->mark->manifest_count += r == 0;
+    return 0;
 }
 
 static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length_bytes)
+                           size_t length)
 {
-    struct reading reading = {owner, request->about};
-    struct gc_blob *manifest = reading.manifest;
-    char digest[DIGEST_TEXT_BYTES];
-    struct err why;
+    struct reading reading = {owner, request->context};
+    struct gc_blob *blob = reading.manifest;
 
-    /*
-     * An old link without data, as list and read agree, is no image, unless gc_mark_check_tagged() finds
-     * a tag. Each update asks for it again.
-     */
-    if (!bytes && !manifest->is_stored && !manifest->is_fresh)
-        return 0;
     if (!bytes)
-        return refuse_manifest(owner, manifest, "is listed, but cannot be found");
-    digest_of(bytes, length_bytes, digest);
-    if (strcmp(digest, manifest->digest) != 0)
-        return refuse_manifest(owner, manifest,
-                               "does not match its digest: it is damaged, or of schema 1");
-    if (gc_manifest_read(bytes, length_bytes, take_name, &reading, &why) < 0)
-        return refuse_manifest(owner, manifest, why.text);
-    manifest->is_read = true;
-    reading.mark->manifest_count++;
+        blob->content = GC_CONTENT_ABSENT;
+    else if (!blob->is_manifest && !starts_like_json(bytes, length))
+        blob->content = GC_CONTENT_NOT_JSON;
+    else if (request->verb == GC_STORE_PEEK)
+        return gc_store_add_data(reading.mark->store, GC_STORE_READ, blob, blob->digest);
+    else if (!matches_digest(blob, bytes, length))
+        blob->content = GC_CONTENT_DAMAGED;
+    else
+        return parse_manifest(&reading, bytes, length);
     return 0;
 }
 
+/* Returns the number of queued reads, or a negative errno. */
+static int queue_manifests(struct gc_mark *mark)
+{
+    int count = 0;
+
+    for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
+        if (blob->content != GC_CONTENT_UNREAD ||
+            !(blob->is_manifest || blob->is_child || (blob->signatures && blob->is_stored)))
+            continue;
+        if (blob->size_bytes > GC_STORE_BODY_BYTES) {
+            blob->content = GC_CONTENT_TOO_LARGE;
+            continue;
+        }
+        const bool reads_all =
+            blob->is_manifest || (blob->is_stored && blob->size_bytes <= READ_UNSEEN_BYTES);
+        const int r = gc_store_add_data(mark->store, reads_all ? GC_STORE_READ : GC_STORE_PEEK,
+                                        blob, blob->digest);
+        if (r < 0)
+            return r;
+        count++;
+    }
+    return count;
+}
+
+/* Each round reads one more level of children and aliases. */
 static int read_manifests(struct gc_mark *mark)
 {
-    int failed = 0;
+    /* Pushing a manifest again restores its data without adding a revision directory. */
+    for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        if (blob->is_manifest && blob->content == GC_CONTENT_ABSENT)
+            blob->content = GC_CONTENT_UNREAD;
+    int r = queue_manifests(mark);
+    do {
+        if (r >= 0)
+            r = gc_store_run(mark->store,
+                             &(struct gc_store_handlers){.owner = mark, .read = handle_manifest});
+        if (r == 0)
+            r = resolve_aliases(mark);
+        if (r == 0)
+            r = queue_manifests(mark);
+    } while (r > 0);
+    return r;
+}
 
-    for (struct gc_blob *blob = mark->blobs; blob && failed == 0; blob = blob->next)
-        if (blob->is_manifest && !blob->is_read)
-            failed = gc_store_add(mark->store, GC_STORE_READ, blob,
-                                  GC_KEY_BLOBS "sha256/%.2s/%s/data", blob->digest, blob->digest);
-    return failed < 0 ? failed
-                      : gc_store_run(mark->store,
-                                     &(struct gc_store_handlers){mark, NULL, handle_manifest});
+/* Whole passes. */
+
+static int check_root(struct gc_mark *mark)
+{
+    return mark->is_root_unlisted && mark->blob_count > 0
+               ? add_bad_key(mark, GC_BAD_KEY_HIDES, "", "")
+               : 0;
+}
+
+static int queue_tree(struct gc_store *store, const char *directory)
+{
+    const int r = gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+
+    return r < 0 || !store->lists_versions
+               ? r
+               : gc_store_add(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
 }
 
 int gc_mark_all(struct gc_mark *mark)
 {
     mark->arena = arena_new();
-    if (!mark->arena)
-        return no_memory(mark);
-    int failed = gc_store_add(mark->store, GC_STORE_LIST, NULL, GC_KEY_REPOSITORIES);
-    if (failed == 0)
-        failed = gc_store_add(mark->store, GC_STORE_LIST, NULL, GC_KEY_BLOBS);
-    if (failed == 0)
-        failed = run_lists(mark);
-    if (failed == 0 && mark->blob_count > 0 && mark->link_count == 0)
+    int r = mark->arena ? queue_tree(mark->store, GC_KEY_REPOSITORIES) : no_memory(mark);
+    if (r == 0)
+        r = queue_tree(mark->store, GC_KEY_BLOBS);
+    if (r == 0)
+        r = run_listings(mark);
+    if (r == 0)
+        r = check_root(mark);
+    if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->bad_keys)
         return err_set(mark->store->err, EPROTO,
                        "the store lists blobs but no repository, as if a part of it were missing");
-    return failed < 0 ? failed : read_manifests(mark);
+    return r < 0 ? r : read_manifests(mark);
 }
 
-/* Queue a list of the manifests and tags of each repository that has this one, unless it is queued. */
-static int list_homes(struct gc_mark *mark, const struct gc_blob *manifest, void **queued)
+/* Queues a listing of the manifests and tags of each repository that contains this manifest. */
+static int queue_repositories(struct gc_mark *mark, const struct gc_blob *manifest)
 {
-    char home[GC_KEY_BYTES];
+    int r = 0;
+
+    for (const struct gc_link *link = manifest->links; link && r == 0; link = link->next) {
+        if (link->repository->listed_update == mark->update)
+            continue;
+        link->repository->listed_update = mark->update;
+        r = gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS,
+                         link->repository->prefix);
+    }
+    return r;
+}
+
+static bool may_be_removed(const struct gc_tag *tag)
+{
+    return tag->target && (tag->is_chosen || (tag->subject && tag->subject->is_chosen));
+}
+
+/* A new signature is a new manifest, so only repositories that have changed can have a new one. */
+static int queue_new_signatures(struct gc_mark *mark, const struct gc_blob *manifest)
+{
+    int r = 0;
 
     for (const struct gc_link *link = manifest->links; link; link = link->next) {
-        snprintf(home, sizeof(home), "%.*s" GC_KEY_MANIFESTS,
-                 (int)gc_key_parse(link->key).repository_bytes, link->key);
-        if (tfind(home, queued, compare_texts))
+        if (link->kind != GC_KEY_REVISION || link->repository->changed_update != mark->update)
             continue;
-        const char *kept = arena_text(mark->arena, home);
-        if (!kept || !tsearch(kept, queued, compare_texts) ||
-            gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", home) < 0)
-            return no_memory(mark);
+        for (size_t i = 0; gc_key_signature_suffix(i) && r == 0; i++)
+            r = gc_store_add(mark->store, GC_STORE_LIST, mark, "%s" GC_KEY_TAGS "sha256-%s%s/",
+                             link->repository->prefix, manifest->digest + strlen(GC_KEY_SHA256),
+                             gc_key_signature_suffix(i));
     }
-    return 0;
+    return r;
+}
+
+static int list_chosen_tags(struct gc_mark *mark)
+{
+    int r = 0;
+
+    for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
+        if (may_be_removed(tag))
+            r = gc_store_add(mark->store, GC_STORE_LIST, mark, "%.*s",
+                             (int)(strlen(tag->current.key) - strlen("current/link")),
+                             tag->current.key);
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
+        if (blob->is_chosen)
+            r = queue_new_signatures(mark, blob);
+    return r < 0 ? r : run_listings(mark);
 }
 
 static int handle_unlisted(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length_bytes)
+                           size_t length)
 {
     const struct gc_mark *mark = owner;
-    struct gc_link *link = request->about;
+    struct gc_link *link = request->context;
 
-    (void)length_bytes;
-    if (bytes && mark->is_closed)
-        return err_set(mark->store->err, EBADMSG, "the store's list is not whole: it lacks %.200s",
-                       link->key);
+    (void)length;
+    if (bytes && mark->is_paused)
+        return err_set(mark->store->err, EBADMSG,
+                       "the store's listing is incomplete: it lacks %.200s", link->key);
     if (!bytes)
         link->stamp = 0;
     return 0;
 }
 
-/* A list that lacks a known manifest may lack a new one, too, unless a client has deleted that. */
+static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
+{
+    return link->stamp != 0 && link->update != mark->update
+               ? gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key)
+               : 0;
+}
+
+/* A listing that lacks a known link, which no client has deleted, may lack a new one too. */
 static int check_unlisted(struct gc_mark *mark)
 {
-    int failed = 0;
+    int r = 0;
 
-    for (const struct gc_blob *blob = mark->blobs; blob; blob = blob->next)
-        for (struct gc_link *link = blob->links; link && failed == 0; link = link->next)
-            if (link->is_revision && link->stamp != 0 && link->update != mark->update)
-                failed = gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key);
-    return failed < 0 ? failed
-                      : gc_store_run(mark->store,
-                                     &(struct gc_store_handlers){mark, NULL, handle_unlisted});
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
+            r = link->kind == GC_KEY_REVISION ? queue_if_unlisted(mark, link) : 0;
+    for (struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
+        r = mark->is_paused && may_be_removed(tag) ? queue_if_unlisted(mark, &tag->current) : 0;
+    return r < 0 ? r
+                 : gc_store_run(mark->store, &(struct gc_store_handlers){.owner = mark,
+                                                                         .read = handle_unlisted});
 }
 
-int gc_mark_update(struct gc_mark *mark, bool is_closed)
+static bool has_unresolved_alias(const struct gc_mark *mark)
 {
-    void *queued = NULL;
-    int failed = gc_store_add(mark->store, GC_STORE_FOLDERS, NULL, GC_KEY_REPOSITORIES);
+    for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
+        if (blob->is_referenced && !blob->canonical && !gc_key_is_sha256(blob->digest) &&
+            gc_key_is_supported(blob->digest))
+            return true;
+    return false;
+}
+
+static int walk(struct gc_mark *mark)
+{
+    int r = gc_store_add(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
+
+    if (r == 0)
+        r = run_listings(mark);
+    if (r == 0 && mark->is_paused)
+        r = list_chosen_tags(mark);
+    if (r == 0)
+        r = check_root(mark);
+    if (r == 0 && !mark->bad_keys) /* a bad key explains missing links better */
+        r = check_unlisted(mark);
+    return r < 0 ? r : read_manifests(mark);
+}
+
+int gc_mark_update(struct gc_mark *mark, bool is_paused)
+{
+    int r = 0;
 
     mark->update++;
-    mark->is_closed = is_closed;
+    mark->is_paused = is_paused;
     mark->newest = NULL;
     mark->newest_ns = 0;
-    for (const struct gc_blob *blob = mark->blobs; blob && failed == 0; blob = blob->next)
-        if (!is_closed && blob->is_manifest && blob->is_garbage)
-            failed = list_homes(mark, blob, &queued);
-    tdestroy(queued, leave_to_arena);
-    if (failed == 0)
-        failed = run_lists(mark);
-    if (failed == 0)
-        failed = check_unlisted(mark);
-    return failed < 0 ? failed : read_manifests(mark);
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
+        if (!is_paused && blob->is_manifest && blob->is_garbage)
+            r = queue_repositories(mark, blob);
+    if (r == 0)
+        r = walk(mark);
+    if (r < 0 || mark->lists_aliases || !has_unresolved_alias(mark))
+        return r;
+    /* The alias may be a new name for an old blob that the plan considers garbage. */
+    mark->lists_aliases = true;
+    return walk(mark);
 }
 
-int gc_mark_check_tagged(const struct gc_mark *mark)
+int gc_mark_relist_deleted(struct gc_mark *mark)
 {
-    for (const struct gc_blob *blob = mark->blobs; blob; blob = blob->next)
-        if (blob->is_manifest && !blob->is_read && !blob->is_untagged)
-            return refuse_manifest(
-                mark, blob, "has no data, but a tag leads to it; push it again, or move that tag");
+    int r = 0;
+
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next) {
+        const char *hex = strchr(blob->digest, ':') + 1;
+
+        if (blob->is_deleted && blob->is_needed && !blob->is_stored)
+            r = gc_store_add(mark->store, GC_STORE_LIST, mark, GC_KEY_BLOBS "sha256/%.2s/%s/", hex,
+                             hex);
+    }
+    return r < 0 ? r : run_listings(mark);
+}
+
+/* The file of untagged manifests. */
+
+void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_t length)
+{
+    for (size_t i = 0; i + UNTAGGED_LINE_BYTES <= length; i += UNTAGGED_LINE_BYTES) {
+        char line[UNTAGGED_LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256;
+        char written[UNTAGGED_DIGITS + 1], since[UNTAGGED_DIGITS + 1];
+
+        memcpy(line, bytes + i, UNTAGGED_LINE_BYTES);
+        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256), written,
+                   since) != 3)
+            return;
+        struct gc_blob *blob = find_blob(mark, digest);
+        const int64_t since_ns = strtoll(since, NULL, 10);
+        if (blob && blob->written_ns == strtoll(written, NULL, 10) && since_ns >= blob->written_ns)
+            blob->untagged_ns = since_ns;
+    }
+}
+
+static int handle_untagged(void *owner, const struct gc_store_request *request, const char *bytes,
+                           size_t length)
+{
+    (void)request;
+    if (bytes)
+        gc_mark_parse_untagged(owner, bytes, length);
     return 0;
 }
 
-static bool is_missed(const struct gc_blob *blob)
+int gc_mark_load_untagged(struct gc_mark *mark)
 {
-    return blob->is_deleted && blob->is_needed && !blob->is_stored;
+    const struct gc_store_handlers handlers = {.owner = mark, .read = handle_untagged};
+    const int r = gc_store_add(mark->store, GC_STORE_READ, NULL, UNTAGGED_KEY);
+
+    return r < 0 ? r : gc_store_run(mark->store, &handlers);
 }
 
-int gc_mark_audit(struct gc_mark *mark)
+static void write_untagged(const struct gc_mark *mark, int64_t now_ns, FILE *out)
 {
-    int failed = 0;
+    size_t lines_left = GC_STORE_BODY_BYTES / UNTAGGED_LINE_BYTES;
 
-    for (const struct gc_blob *blob = mark->blobs; blob && failed == 0; blob = blob->next)
-        if (is_missed(blob))
-            failed = gc_store_add(mark->store, GC_STORE_LIST, NULL, GC_KEY_BLOBS "sha256/%.2s/%s/",
-                                  blob->digest, blob->digest);
-    if (failed == 0)
-        failed = run_lists(mark);
-    for (const struct gc_blob *blob = mark->blobs; blob && failed == 0; blob = blob->next)
-        for (const struct gc_name *name = blob->names; name && failed == 0; name = name->next)
-            if (is_missed(name->blob))
-                failed = refuse_manifest(
-                    mark, blob,
-                    "is new and names a deleted blob: a writer was not closed; push that image again");
-    return failed;
+    for (const struct gc_blob *blob = mark->graph.blobs; blob && lines_left > 0;
+         blob = blob->next) {
+        const int64_t since_ns = blob->untagged_ns > 0 ? blob->untagged_ns : now_ns;
+
+        if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
+            continue;
+        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(GC_KEY_SHA256),
+                (long long)blob->written_ns, (long long)MAX(since_ns, blob->written_ns));
+        lines_left--;
+    }
+}
+
+int gc_mark_save_untagged(const struct gc_mark *mark)
+{
+    struct gc_store *store = mark->store;
+    char *content = NULL;
+    size_t length;
+    int64_t now_ns;
+    int r = store->driver->clock(store, &now_ns);
+
+    if (r < 0)
+        return r;
+    FILE *out = open_memstream(&content, &length);
+    if (out)
+        write_untagged(mark, now_ns, out);
+    if (!out || fclose(out) != 0)
+        r = err_set(store->err, ENOMEM, "out of memory");
+    else
+        r = store->driver->write(store, UNTAGGED_KEY, content);
+    free(content);
+    /* A full store needs gc most. The old lines must go, because a tag may have outdated some. */
+    if (r == -ENOSPC || r == -EDQUOT)
+        r = store->driver->write(store, UNTAGGED_KEY, "");
+    return r;
 }
 
 void gc_mark_fini(struct gc_mark *mark)
 {
     tdestroy(mark->blob_tree, leave_to_arena);
     tdestroy(mark->link_tree, leave_to_arena);
+    tdestroy(mark->repository_tree, leave_to_arena);
     arena_free(mark->arena);
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_mark - finds the blobs, manifests and tags of a store, and keeps them in memory.
+ * gc_mark - builds the graph of a store's blobs, manifests and tags in memory.
  *
- * Knowledge only grows: a manifest or tag that was seen once counts until the collection ends, even
- * if a client deletes it or a later list lacks it. A manifest is named by its content, so it is read
- * once. Functions return 0, or a negative errno with a sentence in the store's `err`.
+ * The graph only grows: a manifest or tag that was seen once counts until the gc run ends, even if a
+ * client deletes it or a later listing lacks it. Manifests are content-addressed, so each is read
+ * once. Objects that block garbage collection are recorded for gc_offender and are no error here.
+ * Functions return 0, or a negative errno with a message in the store's `err`.
  */
 #ifndef SUPERVISORD_GC_GC_MARK_H
 #define SUPERVISORD_GC_GC_MARK_H
@@ -13,49 +14,61 @@
 #include "supervisord/gc/gc_plan.h"
 #include "supervisord/gc/gc_store.h"
 
-struct gc_link {
-    const char *key;
-    const struct gc_blob *blob; /* NULL: of a tag */
-    struct gc_link *next;       /* of the same blob */
-    uint64_t stamp;             /* of its time and version, as listed last; 0: deleted */
-    uint32_t update;            /* that listed it last */
-    bool is_revision;
-    bool is_read; /* of a tag: since it has that stamp */
+enum gc_bad_key_reason {
+    GC_BAD_KEY_HIDES,     /* named like a directory, whose content listings may therefore omit */
+    GC_BAD_KEY_NO_DIGEST, /* a link with invalid content */
+    GC_BAD_KEY_SPECIAL,   /* a symbolic link or another special file */
 };
 
-/* All zero but `store` to begin with. */
+struct gc_bad_key {
+    struct gc_bad_key *next;
+    enum gc_bad_key_reason reason;
+    const char *key;        /* empty: docker/registry/v2 itself */
+    const char *version_id; /* empty: unknown */
+};
+
+/* Initialise with zeros and `store`. */
 struct gc_mark {
     struct gc_store *store;
     struct arena *arena;
-    struct gc_blob *blobs;
-    void *blob_tree, *link_tree; /* tsearch(3) */
-    uint64_t blob_count, link_count, manifest_count;
-    uint32_t update; /* their number so far */
-    bool is_closed;
-    /* The link of a manifest or tag that was written last, of those that the last update found new. */
+    struct gc_graph graph;
+    struct gc_bad_key *bad_keys;                   /* may contain duplicates */
+    void *blob_tree, *link_tree, *repository_tree; /* tsearch(3) */
+    uint64_t blob_count, link_count, manifest_count, bad_key_count;
+    uint32_t update; /* the number of the current update; 0 during gc_mark_all() */
+    bool is_paused;
+    bool lists_aliases;    /* updates also list the links that are not named by sha256 */
+    bool is_root_unlisted; /* the listing of docker/registry/v2/ was empty */
+    /* The most recently written of the links that the last update found to be new. */
     const char *newest;
     int64_t newest_ns;
 };
 
-/* List everything, and read all tags and manifests. Clients may write meanwhile. */
+/* Lists everything, and reads all tags and manifests. Clients may write meanwhile. */
 int gc_mark_all(struct gc_mark *mark);
 
 /*
- * Find and read the manifests that have come since, and the tags of repositories in which the plan
- * has a manifest as garbage.
+ * Finds and reads the manifests that were pushed since the last call, and the tags of repositories
+ * in which the plan has garbage manifests.
  *
- * `is_closed`: nobody writes, so all that is listed must be readable. Tags take too long then. A
- * registry writes a manifest's link anew before each tag, so the links of the chosen ones are listed.
+ * `is_paused`: no registry writes, so everything that is listed must be readable. Listing all tags
+ * would take too long then. The registry rewrites a manifest's revision link whenever it tags that
+ * manifest, so only the revision links of chosen manifests and the tags to be removed are listed.
  */
-int gc_mark_update(struct gc_mark *mark, bool is_closed);
+int gc_mark_update(struct gc_mark *mark, bool is_paused);
 
-/* After a plan. Fails if a tag leads to a manifest whose data is missing: its layers are not known. */
-int gc_mark_check_tagged(const struct gc_mark *mark);
+/* Lists the deleted blobs that the plan needs, because a client may have pushed them again. */
+int gc_mark_relist_deleted(struct gc_mark *mark);
 
-/* Fails if a blob that was deleted is needed by the plan, and has not been pushed again. */
-int gc_mark_audit(struct gc_mark *mark);
-
-struct gc_blob *gc_mark_find(const struct gc_mark *mark, const char *digest); /* or NULL */
+/*
+ * The file regha/gc-untagged records since when manifests are untagged, because the registry does
+ * not. Each line is "HEX WRITTEN SINCE", with both times as 19 digits of nanoseconds in store time.
+ * Tagging rewrites the revision link, after which WRITTEN no longer matches. A lost line only keeps
+ * a manifest longer. Loading sets `untagged_ns`; saving uses the plan.
+ */
+void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_t length);
+int gc_mark_load_untagged(struct gc_mark *mark);
+int gc_mark_save_untagged(const struct gc_mark *mark);
 
 void gc_mark_fini(struct gc_mark *mark);
 

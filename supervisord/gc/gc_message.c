@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/socket.h>
 
-enum { TYPE_JOB = 64, TYPE_ORDER, TYPE_ANSWER, TYPE_REPORT };
+enum { TYPE_JOB = 64, TYPE_ORDER, TYPE_ANSWER, TYPE_REPORT, TYPE_OFFENDER };
 
 static const struct wire_field job_fields[] = {
     WIRE_UPTO(gc_job, settings.untagged_ns, INT64_MAX),
@@ -18,7 +18,9 @@ static const struct wire_field job_fields[] = {
     WIRE_UPTO(gc_job, restart_ns, GC_MESSAGE_SPAN_MAX_NS),
     WIRE_TEXT(gc_job, node),
     WIRE_TEXT(gc_job, cluster),
-    WIRE_END,
+    WIRE_BOOL(gc_job, settings.consistent_listing),
+    WIRE_BOOL(gc_job, remove_dangling_tags),
+    WIRE_GROWS,
 };
 
 static const struct wire_field order_fields[] = {
@@ -54,6 +56,14 @@ static const struct wire_field report_fields[] = {
     WIRE_END,
 };
 
+static const struct wire_field offender_fields[] = {
+    WIRE_TEXT(gc_offender, repository),
+    WIRE_TEXT(gc_offender, tag),
+    WIRE_TEXT(gc_offender, problem),
+    WIRE_TEXT(gc_offender, remedy),
+    WIRE_END,
+};
+
 const struct wire_layout gc_message_job = {TYPE_JOB, 1, sizeof(struct gc_job), job_fields,
                                            "gc job"};
 const struct wire_layout gc_message_order = {TYPE_ORDER, 1, sizeof(struct gc_order), order_fields,
@@ -62,6 +72,8 @@ const struct wire_layout gc_message_answer = {TYPE_ANSWER, 1, sizeof(struct gc_a
                                               answer_fields, "gc answer"};
 const struct wire_layout gc_message_report = {TYPE_REPORT, 1, sizeof(struct gc_report),
                                               report_fields, "gc report"};
+const struct wire_layout gc_message_offender = {TYPE_OFFENDER, 1, sizeof(struct gc_offender),
+                                                offender_fields, "gc offender"};
 
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value)
 {

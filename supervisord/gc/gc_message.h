@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_message - what the collector and reghad tell each other, and reghad the other nodes.
+ * gc_message - the messages between the collector, reghad and the other nodes.
  *
- * reghad sends one gc_job. The collector sends gc_report whenever it likes, and gc_order, which
- * reghad passes to every node and answers with one gc_answer. Orders travel between versions.
+ * reghad sends one gc_job. The collector sends gc_report and gc_offender at any time, and gc_order,
+ * which reghad forwards to every node and answers with one gc_answer. Orders travel between versions.
  */
 #ifndef SUPERVISORD_GC_GC_MESSAGE_H
 #define SUPERVISORD_GC_GC_MESSAGE_H
@@ -28,6 +28,7 @@ struct gc_job {
     int64_t restart_ns; /* the longest that a restart of the registry takes */
     char node[GC_MESSAGE_NODE_BYTES];
     char cluster[DIGEST_TEXT_BYTES]; /* as in an order */
+    bool remove_dangling_tags;
 };
 
 enum gc_order_kind {
@@ -79,8 +80,16 @@ struct gc_report {
     char reason[ERR_TEXT_BYTES]; /* of FAILED */
 };
 
+/* An object in the storage that blocks gc, or a dangling tag that gc removes. Strings may be empty. */
+struct gc_offender {
+    char repository[256];
+    char tag[129];
+    char problem[1280];
+    char remedy[1536];
+};
+
 extern const struct wire_layout gc_message_job, gc_message_order, gc_message_answer,
-    gc_message_report;
+    gc_message_report, gc_message_offender;
 
 /* Never waits. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);

@@ -7,20 +7,22 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/macro.h"
+
 #define DIGITS      "0123456789"
 #define SECONDS_MAX (INT64_MAX / NS_PER_S - 1)
 
-struct span {
+struct slice {
     const char *begin, *end;
 };
 
-static const char *find(struct span span, const char *text)
+static const char *find(struct slice slice, const char *string)
 {
-    return memmem(span.begin, (size_t)(span.end - span.begin), text, strlen(text));
+    return memmem(slice.begin, (size_t)(slice.end - slice.begin), string, strlen(string));
 }
 
-/* The content of the next such element; `rest` then begins behind it. */
-static bool next_element(struct span *rest, const char *name, struct span *ret_content)
+/* Finds the next element with this name, and advances `rest` past it. */
+static bool next_element(struct slice *rest, const char *name, struct slice *ret_content)
 {
     char tag[32];
 
@@ -30,120 +32,165 @@ static bool next_element(struct span *rest, const char *name, struct span *ret_c
         return false;
     begin += strlen(tag);
     snprintf(tag, sizeof(tag), "</%s>", name);
-    const char *end = find((struct span){begin, rest->end}, tag);
+    const char *end = find((struct slice){begin, rest->end}, tag);
     if (!end)
         return false;
-    *ret_content = (struct span){begin, end};
+    *ret_content = (struct slice){begin, end};
     rest->begin = end + strlen(tag);
     return true;
 }
 
-/* NUL: markup, or an entity that is not known. */
-static char next_character(struct span *rest)
+/* A reference such as "&#xA;" or "&#34;". Stores use them only for ASCII. */
+static char next_reference(struct slice *rest)
+{
+    char reference[8] = "", *end;
+
+    memcpy(reference, rest->begin, MIN(sizeof(reference) - 1, (size_t)(rest->end - rest->begin)));
+    if (strncmp(reference, "&#", 2) != 0)
+        return '\0';
+    const bool is_hex = reference[2] == 'x';
+    const long code = strtol(reference + 2 + is_hex, &end, is_hex ? 16 : 10);
+    if (*end != ';' || code <= 0 || code > 0x7f)
+        return '\0';
+    rest->begin += end + 1 - reference;
+    return (char)code;
+}
+
+/* Returns NUL for markup and for unknown entities. */
+static char next_character(struct slice *rest)
 {
     static const struct {
-        const char *text;
+        const char *name;
         char character;
-    } entities[] = {{"&amp;", '&'}, {"&lt;", '<'},    {"&gt;", '>'},  {"&quot;", '"'},
-                    {"&#34;", '"'}, {"&apos;", '\''}, {"&#39;", '\''}};
+    } entities[] = {
+        {"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}};
 
     if (*rest->begin != '&' && *rest->begin != '<')
         return *rest->begin++;
-    for (size_t at = 0; at < sizeof(entities) / sizeof(entities[0]); at++) {
-        const size_t length = strlen(entities[at].text);
+    for (size_t i = 0; i < ARRAY_SIZE(entities); i++) {
+        const size_t length = strlen(entities[i].name);
 
         if (length <= (size_t)(rest->end - rest->begin) &&
-            memcmp(rest->begin, entities[at].text, length) == 0) {
+            memcmp(rest->begin, entities[i].name, length) == 0) {
             rest->begin += length;
-            return entities[at].character;
+            return entities[i].character;
         }
     }
-    return '\0';
+    return next_reference(rest);
 }
 
-/* False: it is missing, empty, too long or no text. */
-static bool read_text(struct span span, const char *name, char *ret_text, size_t size_bytes)
+/* Returns false if the element is missing, empty, too long or not plain text. */
+static bool read_string(struct slice slice, const char *name, char *ret_string, size_t size_bytes)
 {
-    struct span content;
+    struct slice content;
     size_t used = 0;
 
-    if (!next_element(&span, name, &content))
+    if (!next_element(&slice, name, &content))
         return false;
     while (content.begin < content.end && used + 1 < size_bytes)
-        if ((ret_text[used++] = next_character(&content)) == '\0')
+        if ((ret_string[used++] = next_character(&content)) == '\0')
             return false;
-    ret_text[used] = '\0';
+    ret_string[used] = '\0';
     return used > 0 && content.begin == content.end;
 }
 
-static bool read_number(struct span span, const char *name, uint64_t *ret_number)
+static bool read_number(struct slice slice, const char *name, uint64_t *ret_number)
 {
-    char text[19];
+    char string[19];
 
-    if (!read_text(span, name, text, sizeof(text)) || text[strspn(text, DIGITS)] != '\0')
+    if (!read_string(slice, name, string, sizeof(string)) || string[strspn(string, DIGITS)] != '\0')
         return false;
-    *ret_number = strtoull(text, NULL, 10);
+    *ret_number = strtoull(string, NULL, 10);
     return true;
 }
 
 /* "2026-11-22T14:20:01.123Z" */
-static bool read_time(struct span span, int64_t *ret_ns)
+static bool read_time(struct slice slice, int64_t *ret_ns)
 {
-    char text[40];
+    char string[40];
     struct tm parts = {0};
 
-    if (!read_text(span, "LastModified", text, sizeof(text)))
+    if (!read_string(slice, "LastModified", string, sizeof(string)))
         return false;
-    const char *at = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
-    const int64_t seconds = at ? timegm(&parts) : 0;
+    const char *cursor = strptime(string, "%Y-%m-%dT%H:%M:%S", &parts);
+    const int64_t seconds = cursor ? timegm(&parts) : 0;
     if (seconds <= 0 || seconds > SECONDS_MAX)
         return false;
     *ret_ns = seconds * NS_PER_S;
-    at += *at == '.';
-    for (int64_t unit_ns = NS_PER_S / 10; *at >= '0' && *at <= '9'; unit_ns /= 10)
-        *ret_ns += (*at++ - '0') * unit_ns;
-    return strcmp(at, "Z") == 0;
+    cursor += *cursor == '.';
+    for (int64_t unit_ns = NS_PER_S / 10; *cursor >= '0' && *cursor <= '9'; unit_ns /= 10)
+        *ret_ns += (*cursor++ - '0') * unit_ns;
+    return strcmp(cursor, "Z") == 0;
 }
 
-static int take_entry(struct span span, bool is_folder, gc_page_take *take, void *owner)
+enum entry_kind { ENTRY_DIRECTORY, ENTRY_OBJECT, ENTRY_VERSION };
+
+/* A version only counts as noncurrent if the page states that, because it may then be deleted. */
+static void read_version(struct slice element, struct gc_store_entry *entry)
+{
+    entry->is_latest = !find(element, "<IsLatest>false</IsLatest>");
+    if (!read_string(element, "VersionId", entry->version_id, sizeof(entry->version_id)))
+        entry->version_id[0] = '\0';
+}
+
+static int parse_entry(struct slice element, enum entry_kind kind, gc_page_callback *callback,
+                       void *owner)
 {
     char key[GC_KEY_BYTES];
-    struct gc_store_entry entry = {.key = key};
+    struct gc_store_entry entry = {.key = key, .is_latest = true};
 
-    if (!read_text(span, is_folder ? "Prefix" : "Key", key, sizeof(key)))
+    if (!read_string(element, kind == ENTRY_DIRECTORY ? "Prefix" : "Key", key, sizeof(key)))
         return -EBADMSG;
-    if (!is_folder &&
-        !(read_number(span, "Size", &entry.size_bytes) && read_time(span, &entry.written_ns) &&
-          read_text(span, "ETag", entry.version, sizeof(entry.version))))
+    if (kind == ENTRY_VERSION)
+        read_version(element, &entry);
+    if (kind == ENTRY_OBJECT && !(read_number(element, "Size", &entry.size_bytes) &&
+                                  read_time(element, &entry.written_ns) &&
+                                  read_string(element, "ETag", entry.etag, sizeof(entry.etag))))
         return -EBADMSG;
-    return take(owner, &entry);
+    return callback(owner, &entry);
 }
 
-static bool read_end(struct span page, char ret_token[GC_PAGE_TOKEN_BYTES])
+static bool read_cursor(struct slice page, bool has_versions, struct gc_page_cursor *ret_next)
 {
     char truncated[8];
-    const bool has_token = read_text(page, "NextContinuationToken", ret_token, GC_PAGE_TOKEN_BYTES);
+    const bool has_token =
+        read_string(page, has_versions ? "NextKeyMarker" : "NextContinuationToken", ret_next->token,
+                    sizeof(ret_next->token));
 
     if (!has_token)
-        ret_token[0] = '\0';
-    return find(page, "</ListBucketResult>") &&
-           read_text(page, "IsTruncated", truncated, sizeof(truncated)) &&
+        ret_next->token[0] = '\0';
+    if (!has_versions || !read_string(page, "NextVersionIdMarker", ret_next->version_id,
+                                      sizeof(ret_next->version_id)))
+        ret_next->version_id[0] = '\0';
+    return find(page, has_versions ? "</ListVersionsResult>" : "</ListBucketResult>") &&
+           read_string(page, "IsTruncated", truncated, sizeof(truncated)) &&
            strcmp(truncated, has_token ? "true" : "false") == 0;
 }
 
-int gc_page_read(const char *bytes, size_t length_bytes, gc_page_take *take, void *owner,
-                 char ret_token[GC_PAGE_TOKEN_BYTES])
+int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *owner,
+                  struct gc_page_cursor *ret_next)
 {
-    const struct span page = {bytes, bytes + length_bytes};
-    struct span objects = page, folders = page, content;
-    uint64_t promised, count = 0;
-    int failed = 0;
+    static const struct {
+        const char *name;
+        enum entry_kind kind;
+    } elements[] = {{"Contents", ENTRY_OBJECT},
+                    {"Version", ENTRY_VERSION},
+                    {"DeleteMarker", ENTRY_VERSION},
+                    {"CommonPrefixes", ENTRY_DIRECTORY}};
+    const struct slice whole = {page->bytes, page->bytes + page->length};
+    uint64_t announced = 0, count = 0;
+    int r = 0;
 
-    if (!read_end(page, ret_token) || !read_number(page, "KeyCount", &promised))
+    if (!read_cursor(whole, page->has_versions, ret_next) ||
+        (!page->has_versions && !read_number(whole, "KeyCount", &announced)))
         return -EBADMSG;
-    for (; failed == 0 && next_element(&objects, "Contents", &content); count++)
-        failed = take_entry(content, false, take, owner);
-    for (; failed == 0 && next_element(&folders, "CommonPrefixes", &content); count++)
-        failed = take_entry(content, true, take, owner);
-    return failed == 0 && count != promised ? -EBADMSG : failed;
+    for (size_t i = 0; i < ARRAY_SIZE(elements); i++) {
+        struct slice rest = whole, element;
+
+        if (elements[i].kind == (page->has_versions ? ENTRY_OBJECT : ENTRY_VERSION))
+            continue;
+        for (; r == 0 && next_element(&rest, elements[i].name, &element); count++)
+            r = parse_entry(element, elements[i].kind, callback, owner);
+    }
+    return r == 0 && !page->has_versions && count != announced ? -EBADMSG : r;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_page - one page of a bucket's list, the answer to ListObjectsV2.
+ * gc_page - parses one page of ListObjectsV2 or ListObjectVersions.
  *
- * A key that is overlooked may cost an image, so a page must be whole, say whether another one
- * follows, and have as many entries as it says.
+ * A missed key can cost an image. A page must therefore be complete, state whether another page
+ * follows, and contain as many entries as it announces.
  */
 #ifndef SUPERVISORD_GC_GC_PAGE_H
 #define SUPERVISORD_GC_GC_PAGE_H
@@ -12,13 +12,22 @@
 
 #define GC_PAGE_TOKEN_BYTES 4096
 
-typedef int gc_page_take(void *owner, struct gc_store_entry *entry);
+/* Where the next page starts. An empty token means that there is none. */
+struct gc_page_cursor {
+    char token[GC_PAGE_TOKEN_BYTES]; /* the continuation token, or the key marker */
+    char version_id[GC_STORE_ID_BYTES];
+};
 
-/*
- * `ret_token` asks for the next page; "": this was the last. Returns 0, -EBADMSG, or the failure of
- * take(), which may have been called in any case.
- */
-int gc_page_read(const char *bytes, size_t length_bytes, gc_page_take *take, void *owner,
-                 char ret_token[GC_PAGE_TOKEN_BYTES]);
+struct gc_page {
+    const char *bytes;
+    size_t length;
+    bool has_versions; /* the response to ListObjectVersions */
+};
+
+typedef int gc_page_callback(void *owner, struct gc_store_entry *entry);
+
+/* Returns 0, -EBADMSG or the callback's error. The callback may have been called in each case. */
+int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *owner,
+                  struct gc_page_cursor *ret_next);
 
 #endif

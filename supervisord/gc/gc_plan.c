@@ -1,36 +1,103 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/gc/gc_plan.h"
 
-static void count(struct gc_amount *amount, const struct gc_blob *blob)
+static bool is_parsed(const struct gc_blob *blob)
 {
-    amount->blobs++;
-    amount->bytes += blob->size_bytes;
-    amount->manifests += blob->is_manifest;
+    return blob->content == GC_CONTENT_MANIFEST;
 }
 
-/* Returns whether another manifest is needed now. A referrer and its subject keep each other. */
-static bool spread_from(struct gc_blob *manifest)
+struct gc_blob *gc_plan_resolve(struct gc_blob *blob)
 {
-    bool has_grown = false;
+    return blob->canonical && !is_parsed(blob) ? blob->canonical : blob;
+}
 
-    for (const struct gc_name *name = manifest->names; name; name = name->next) {
-        struct gc_blob *named = name->blob;
+static void append_reached(struct gc_blob **last, struct gc_blob *blob)
+{
+    if (!blob || blob->is_reached)
+        return;
+    blob->is_reached = true;
+    blob->next_reached = NULL;
+    (*last)->next_reached = blob;
+    *last = blob;
+}
 
-        if (named->is_needed == manifest->is_needed ||
-            (name->is_subject ? !named->is_manifest : !manifest->is_needed))
-            continue;
-        named->is_needed = manifest->is_needed = true;
-        has_grown |= named->is_manifest;
+struct gc_blob *gc_plan_reach(struct gc_blob *root, bool follows_signatures)
+{
+    struct gc_blob *last = root;
+
+    root->is_reached = true;
+    root->next_reached = NULL;
+    for (const struct gc_blob *blob = root; blob; blob = blob->next_reached) {
+        for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
+            append_reached(&last, ref->kind == GC_REFERENCE_SUBJECT ? NULL : ref->blob);
+        for (const struct gc_tag *tag = blob->signatures; tag; tag = tag->next_signature)
+            append_reached(&last, follows_signatures ? tag->target : NULL);
     }
-    return has_grown;
+    for (struct gc_blob *blob = root; blob; blob = blob->next_reached)
+        blob->is_reached = false;
+    return root;
 }
 
-static void spread(struct gc_blob *blobs)
+bool gc_plan_is_dangling(const struct gc_tag *tag)
 {
-    for (bool has_grown = true; has_grown;) {
-        has_grown = false;
+    const struct gc_blob *manifest = tag->target ? gc_plan_resolve(tag->target) : NULL;
+
+    return manifest && manifest->content == GC_CONTENT_ABSENT && !manifest->is_stored &&
+           !manifest->is_fresh && !tag->is_fresh;
+}
+
+/* A tag that leads to the digest in its own name is a user's name for that image. */
+static bool is_signature(const struct gc_tag *tag)
+{
+    if (!tag->subject || !tag->subject->is_stored || !is_parsed(tag->subject) || !tag->target ||
+        !is_parsed(tag->target))
+        return false;
+    for (const struct gc_blob *blob = gc_plan_reach(tag->target, true); blob;
+         blob = blob->next_reached)
+        if (blob == tag->subject)
+            return false;
+    return true;
+}
+
+/* Returns true if the blob was not needed before and can make other blobs needed. */
+static bool keep(struct gc_blob *blob)
+{
+    const bool was_needed = blob->is_needed;
+
+    blob->is_needed = true;
+    return !was_needed && (blob->references || blob->signatures || blob->is_manifest);
+}
+
+/* A referrer and its subject keep each other, but a subject that was deleted stays deleted. */
+static bool propagate_subject(struct gc_blob *referrer, struct gc_blob *subject)
+{
+    if (referrer->is_needed && subject->is_manifest)
+        return keep(subject);
+    return referrer->is_manifest && subject->is_needed &&
+           (subject->is_manifest || is_parsed(subject)) && keep(referrer);
+}
+
+static bool propagate_from(struct gc_blob *blob)
+{
+    bool has_changed = false;
+
+    for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_SUBJECT)
+            has_changed |= propagate_subject(blob, gc_plan_resolve(ref->blob));
+        else if (blob->is_needed)
+            has_changed |= keep(ref->blob);
+    }
+    for (const struct gc_tag *tag = blob->signatures; tag; tag = tag->next_signature)
+        has_changed |= blob->is_needed && tag->is_signature && keep(tag->target);
+    return has_changed;
+}
+
+static void propagate(struct gc_blob *blobs)
+{
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
         for (struct gc_blob *blob = blobs; blob; blob = blob->next)
-            has_grown |= blob->is_manifest && spread_from(blob);
+            has_changed |= propagate_from(blob);
     }
 }
 
@@ -39,85 +106,143 @@ static bool is_young(const struct gc_blob *blob, const struct settings_gc *setti
     return blob->is_fresh || now_ns - blob->written_ns < settings->grace_ns;
 }
 
-static bool has_expired(const struct gc_blob *manifest, const struct settings_gc *settings,
-                        int64_t now_ns)
+/* Returns true if a blob without a tag must stay together with everything that it references. */
+static bool is_root(const struct gc_blob *blob, const struct settings_gc *settings, int64_t now_ns)
 {
-    return settings->untagged_ns > 0 && manifest->is_read && manifest->is_stored &&
-           manifest->untagged_ns > 0 && now_ns - manifest->untagged_ns >= settings->untagged_ns &&
-           !is_young(manifest, settings, now_ns);
+    if (!blob->is_manifest && !is_parsed(blob))
+        return false;
+    if (!is_parsed(blob) || !blob->is_stored || is_young(blob, settings, now_ns))
+        return true;
+    return blob->is_manifest && (settings->untagged_ns == 0 || blob->untagged_ns == 0 ||
+                                 now_ns - blob->untagged_ns < settings->untagged_ns);
 }
 
-void gc_plan_make(struct gc_blob *blobs, const struct settings_gc *settings, int64_t now_ns,
-                  struct gc_report *report)
+/* An alias is never deleted by itself, so its users count for the canonical blob. */
+static void count_users(const struct gc_blob *manifest, int delta)
 {
-    for (struct gc_blob *blob = blobs; blob; blob = blob->next) {
-        blob->is_needed = blob->is_tagged;
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next) {
+        if (ref->kind == GC_REFERENCE_SUBJECT || ref->kind == GC_REFERENCE_ALIAS)
+            continue;
+        ref->blob->users += (uint32_t)delta;
+        if (ref->blob->canonical)
+            ref->blob->canonical->users += (uint32_t)delta;
+    }
+}
+
+static void add_amount(struct gc_amount *amount, const struct gc_blob *blob)
+{
+    amount->blobs++;
+    amount->bytes += blob->size_bytes;
+    amount->manifests += blob->is_manifest;
+}
+
+static void mark_tagged(const struct gc_graph *graph)
+{
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_needed = blob->was_tagged;
         blob->users = 0;
     }
-    spread(blobs);
-    for (struct gc_blob *blob = blobs; blob; blob = blob->next) {
-        blob->is_untagged = blob->is_manifest && !blob->is_needed;
-        blob->is_needed |= blob->is_manifest && !has_expired(blob, settings, now_ns);
-        for (const struct gc_name *name = blob->names; name; name = name->next)
-            name->blob->users += !name->is_subject;
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        tag->is_signature = is_signature(tag);
+        if (tag->is_signature)
+            tag->target->users++;
+        else if (tag->target)
+            tag->target->is_needed = true;
     }
-    spread(blobs);
+    propagate(graph->blobs);
+}
+
+void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settings, int64_t now_ns,
+                  struct gc_report *report)
+{
+    mark_tagged(graph);
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_untagged = blob->is_manifest && !blob->is_needed;
+        blob->is_needed |= is_root(blob, settings, now_ns);
+        count_users(blob, 1);
+    }
+    for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
+        if (tag->is_signature && (tag->is_fresh || now_ns - tag->written_ns < settings->grace_ns))
+            tag->subject->is_needed = true;
+    propagate(graph->blobs);
     report->stored = report->garbage = report->deleted;
     report->spared = report->untagged = 0;
-    for (struct gc_blob *blob = blobs; blob; blob = blob->next) {
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         const bool is_unused = blob->is_stored && !blob->is_needed;
 
         blob->is_garbage = is_unused && !is_young(blob, settings, now_ns);
         if (blob->is_stored)
-            count(&report->stored, blob);
+            add_amount(&report->stored, blob);
         if (blob->is_garbage)
-            count(&report->garbage, blob);
+            add_amount(&report->garbage, blob);
         report->spared += is_unused && !blob->is_garbage;
-        /* The tag of a manifest that came during the collection may not have been listed. */
+        /* The tag of a manifest that was pushed during the gc run may not have been listed. */
         report->untagged += blob->is_untagged && blob->is_needed && !blob->is_fresh;
     }
 }
 
 static bool is_candidate(const struct gc_blob *blob)
 {
-    return blob->is_manifest && blob->is_garbage;
+    return blob->is_garbage && is_parsed(blob);
 }
 
-/* Returns whether another manifest is chosen now. */
+/* Returns true if one of the two manifests was chosen and the other one is chosen now too. */
+static bool choose_together(struct gc_blob *manifest, struct gc_blob *relative)
+{
+    if (!is_candidate(relative) || relative->is_chosen == manifest->is_chosen)
+        return false;
+    relative->is_chosen = manifest->is_chosen = true;
+    return true;
+}
+
 static bool choose_relatives(struct gc_blob *manifest)
 {
-    bool has_grown = false;
+    bool has_changed = false;
 
-    for (const struct gc_name *name = manifest->names; name; name = name->next)
-        if (is_candidate(name->blob) && name->blob->is_chosen != manifest->is_chosen)
-            has_grown = name->blob->is_chosen = manifest->is_chosen = true;
-    return has_grown;
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
+        has_changed |= choose_together(manifest, gc_plan_resolve(ref->blob));
+    for (const struct gc_tag *tag = manifest->signatures; tag; tag = tag->next_signature)
+        has_changed |= tag->is_signature && choose_together(manifest, tag->target);
+    return has_changed;
 }
 
-void gc_plan_choose(struct gc_blob *blobs, uint64_t count)
+void gc_plan_choose(const struct gc_graph *graph, uint64_t count)
 {
-    for (struct gc_blob *blob = blobs; blob; blob = blob->next) {
-        blob->is_chosen = count > 0 && is_candidate(blob);
-        count -= blob->is_chosen;
+    uint64_t manifests_left = count, tags_left = count;
+
+    for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
+        tag->is_chosen = tags_left > 0 && gc_plan_is_dangling(tag);
+        tags_left -= tag->is_chosen;
     }
-    for (bool has_grown = true; has_grown;) {
-        has_grown = false;
-        for (struct gc_blob *blob = blobs; blob; blob = blob->next)
-            has_grown |= is_candidate(blob) && choose_relatives(blob);
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_chosen = manifests_left > 0 && is_candidate(blob);
+        manifests_left -= blob->is_chosen;
+    }
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+            has_changed |= is_candidate(blob) && choose_relatives(blob);
     }
 }
 
 bool gc_plan_may_delete(const struct gc_blob *blob)
 {
-    return blob->is_garbage && blob->users == 0 && (!blob->is_manifest || blob->is_chosen);
+    return blob->is_garbage && blob->users == 0 && (!is_parsed(blob) || blob->is_chosen);
 }
 
-void gc_plan_note_deleted(struct gc_blob *blob, struct gc_amount *deleted)
+void gc_plan_record_deleted(struct gc_blob *blob, struct gc_amount *deleted)
 {
-    count(deleted, blob);
-    for (const struct gc_name *name = blob->names; name; name = name->next)
-        name->blob->users -= !name->is_subject;
-    blob->names = NULL;
-    blob->is_stored = blob->is_manifest = blob->is_read = blob->is_garbage = false;
+    add_amount(deleted, blob);
+    count_users(blob, -1);
+    blob->references = NULL;
+    blob->content = GC_CONTENT_UNREAD;
+    blob->is_stored = blob->is_manifest = blob->is_child = blob->is_garbage = false;
     blob->is_deleted = true;
+}
+
+void gc_plan_record_removed(struct gc_tag *tag)
+{
+    tag->target->users -= tag->is_signature;
+    tag->target = NULL;
+    tag->is_signature = tag->is_chosen = false;
 }

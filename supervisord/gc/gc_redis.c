@@ -11,11 +11,11 @@
 #include "base/cleanup.h"
 #include "supervisord/settings/registry_place.h"
 
-#define PATIENCE_S 1
+#define TIMEOUT_S  1
 #define LINE_BYTES 256
 
-/* Each command that is used here is answered by one line: a status, a number or an error. */
-static int read_answer(int fd, const char *command, struct err *err)
+/* The reply to each command used here is one line: a status, a number or an error. */
+static int read_reply(int fd, const char *command, struct err *err)
 {
     char line[LINE_BYTES] = "";
 
@@ -29,36 +29,37 @@ static int read_answer(int fd, const char *command, struct err *err)
     }
     if (line[0] == '+' || line[0] == ':')
         return 0;
-    /* Only the kind of error: its text may repeat the password. */
+    /* Only the error code, because the message may contain the password. */
     return err_set(err, EIO, "Redis refuses %s: %.*s", command,
                    (int)strspn(line + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), line + 1);
 }
 
 /* `second` may be NULL. */
-static int ask(int fd, const char *command, const char *first, const char *second, struct err *err)
+static int execute(int fd, const char *command, const char *first, const char *second,
+                   struct err *err)
 {
-    const char *const words[] = {command, first, second};
+    const char *const arguments[] = {command, first, second};
     const int count = second ? 3 : 2;
-    char *text = NULL;
+    char *request = NULL;
     size_t length = 0;
-    FILE *out = open_memstream(&text, &length);
+    FILE *out = open_memstream(&request, &length);
 
     if (!out)
         return err_set(err, ENOMEM, "out of memory");
     fprintf(out, "*%d\r\n", count);
-    for (int at = 0; at < count; at++)
-        fprintf(out, "$%zu\r\n%s\r\n", strlen(words[at]), words[at]);
+    for (int i = 0; i < count; i++)
+        fprintf(out, "$%zu\r\n%s\r\n", strlen(arguments[i]), arguments[i]);
     const bool is_sent =
-        fclose(out) == 0 && send(fd, text, length, MSG_NOSIGNAL) == (ssize_t)length;
-    free(text);
-    return is_sent ? read_answer(fd, command, err)
-                   : err_set(err, EIO, "Redis does not take %s", command);
+        fclose(out) == 0 && send(fd, request, length, MSG_NOSIGNAL) == (ssize_t)length;
+    free(request);
+    return is_sent ? read_reply(fd, command, err)
+                   : err_set(err, EIO, "Redis does not accept %s", command);
 }
 
 /* Returns a descriptor or a negative errno. */
 static int connect_to(const struct addrinfo *address, const struct gc_job *job, struct err *err)
 {
-    const struct timeval patience = {.tv_sec = PATIENCE_S};
+    const struct timeval timeout = {.tv_sec = TIMEOUT_S};
     char host[NI_MAXHOST] = "";
     CLEANUP(cleanup_close)
     int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -69,8 +70,8 @@ static int connect_to(const struct addrinfo *address, const struct gc_job *job, 
         return err_set(
             err, ENOTSUP,
             "each node has a Redis of its own, and those of the others cannot be cleared");
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) < 0 ||
-        setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
+        setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
         connect(fd, address->ai_addr, address->ai_addrlen) < 0)
         return err_errno(err, "Redis at %.64s cannot be reached", host);
     return cleanup_take_fd(&fd);
@@ -88,30 +89,48 @@ static int open_redis(const char *address, const struct gc_job *job, struct err 
     snprintf(port, sizeof(port), "%u", place.port);
     if (!is_place || getaddrinfo(place.host, port, &hints, &found) != 0)
         return err_set(err, ENOENT, "the address of Redis cannot be found");
-    for (const struct addrinfo *at = found; at && fd < 0; at = at->ai_next)
-        fd = connect_to(at, job, err);
+    for (const struct addrinfo *entry = found; entry && fd < 0; entry = entry->ai_next)
+        fd = connect_to(entry, job, err);
     freeaddrinfo(found);
     return fd;
 }
 
+static int forget_digest(int fd, const char *digest, struct err *err)
+{
+    char key[GC_KEY_DIGEST_BYTES + 8];
+
+    snprintf(key, sizeof(key), "blobs::%s", digest);
+    return execute(fd, "DEL", key, NULL, err);
+}
+
+static int forget_in_repository(int fd, const struct gc_repository *repository, const char *digest,
+                                struct err *err)
+{
+    const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES);
+    char set[GC_KEY_BYTES + 32], key[sizeof(set) + GC_KEY_DIGEST_BYTES + 2];
+
+    snprintf(set, sizeof(set), "repository::%.*s::blobs", (int)strlen(name) - 1, name);
+    snprintf(key, sizeof(key), "%s::%s", set, digest);
+    const int r = execute(fd, "SREM", set, digest, err);
+    return r < 0 ? r : execute(fd, "DEL", key, NULL, err);
+}
+
+/* A blob is cached under its own digest and under the digest in the name of each link. */
 static int forget(int fd, const struct gc_blob *blob, struct err *err)
 {
-    const int skipped = (int)strlen(GC_KEY_REPOSITORIES);
-    char digest[DIGEST_TEXT_BYTES + 8], set[GC_KEY_BYTES + 32],
-        key[sizeof(set) + sizeof(digest) + 2];
+    int r = forget_digest(fd, blob->digest, err);
 
-    snprintf(digest, sizeof(digest), "sha256:%s", blob->digest);
-    snprintf(key, sizeof(key), "blobs::%s", digest);
-    int failed = ask(fd, "DEL", key, NULL, err);
-    for (const struct gc_link *link = blob->links; link && failed == 0; link = link->next) {
-        snprintf(set, sizeof(set), "repository::%.*s::blobs",
-                 (int)gc_key_parse(link->key).repository_bytes - skipped - 1, link->key + skipped);
-        snprintf(key, sizeof(key), "%s::%s", set, digest);
-        failed = ask(fd, "SREM", set, digest, err);
-        if (failed == 0)
-            failed = ask(fd, "DEL", key, NULL, err);
+    for (const struct gc_link *link = blob->links; link && r == 0; link = link->next) {
+        const struct gc_key key = gc_key_parse(link->key);
+
+        r = forget_in_repository(fd, link->repository, blob->digest, err);
+        if (r < 0 || strcmp(key.digest, blob->digest) == 0)
+            continue;
+        r = forget_digest(fd, key.digest, err);
+        if (r == 0)
+            r = forget_in_repository(fd, link->repository, key.digest, err);
     }
-    return failed;
+    return r;
 }
 
 int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_job *job,
@@ -125,13 +144,13 @@ int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_
             "read-only registries would fill their cache in Redis again; collect without --readonly");
     CLEANUP(cleanup_close)
     int fd = open_redis(redis->address, job, err);
-    int failed = fd < 0 ? fd : 0;
-    if (failed == 0 && redis->password[0])
-        failed = redis->user[0] ? ask(fd, "AUTH", redis->user, redis->password, err)
-                                : ask(fd, "AUTH", redis->password, NULL, err);
-    if (failed == 0)
-        failed = ask(fd, "SELECT", redis->database, NULL, err);
-    for (size_t at = 0; at < count && failed == 0; at++)
-        failed = forget(fd, blobs[at], err);
-    return failed;
+    int r = fd < 0 ? fd : 0;
+    if (r == 0 && redis->password[0])
+        r = redis->user[0] ? execute(fd, "AUTH", redis->user, redis->password, err)
+                           : execute(fd, "AUTH", redis->password, NULL, err);
+    if (r == 0)
+        r = execute(fd, "SELECT", redis->database, NULL, err);
+    for (size_t i = 0; i < count && r == 0; i++)
+        r = forget(fd, blobs[i], err);
+    return r;
 }

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_redis - makes a registry's cache in Redis forget a blob.
+ * gc_redis - removes blobs from a registry's descriptor cache in Redis.
  *
- * That cache outlives the registry, which would accept a manifest for a blob that is gone. A blob is
- * forgotten before it is deleted, so the collector may die at any moment. Source:
- * registry/storage/cache/redis of Distribution.
+ * That cache survives a restart of the registry, which would then accept a manifest for a deleted
+ * blob. Entries are removed before their blob is deleted, so the collector may die at any moment.
+ * The key layout is that of registry/storage/cache/redis in Distribution.
  */
 #ifndef SUPERVISORD_GC_GC_REDIS_H
 #define SUPERVISORD_GC_GC_REDIS_H
 
-#include "supervisord/gc/gc_mark.h"
+#include "supervisord/gc/gc_plan.h"
 #include "supervisord/settings/registry_storage.h"
 
 /*
- * Connects and logs in, also for no blobs. Does nothing for a registry without such a cache. Returns 0,
- * or a negative errno with a sentence.
+ * Connects and authenticates even if `count` is 0. Does nothing if the registry has no such cache.
+ * Returns 0, or a negative errno with a message.
  */
 int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_job *job,
                     struct gc_blob *const *blobs, size_t count, struct err *err);

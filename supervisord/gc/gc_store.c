@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *about, const char *format,
+int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *context, const char *format,
                  ...)
 {
     char key[GC_KEY_BYTES];
@@ -22,10 +22,20 @@ int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *about, c
     struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
     if (!request)
         return err_set(store->err, ENOMEM, "out of memory");
-    *request = (struct gc_store_request){store->queue, verb, about};
+    *request = (struct gc_store_request){store->queue, verb, context};
     memcpy(request->key, key, length + 1);
     store->queue = request;
     return 0;
+}
+
+int gc_store_add_data(struct gc_store *store, enum gc_store_verb verb, void *context,
+                      const char *digest)
+{
+    const int algorithm_length = (int)strcspn(digest, ":");
+    const char *hex = digest + algorithm_length + 1;
+
+    return gc_store_add(store, verb, context, GC_KEY_BLOBS "%.*s/%.2s/%s/data", algorithm_length,
+                        digest, hex, hex);
 }
 
 struct gc_store_request *gc_store_take(struct gc_store *store)
@@ -45,10 +55,10 @@ static void drop_queue(struct gc_store *store)
 
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
-    const int failed = store->driver->run(store, handlers);
+    const int r = store->driver->run(store, handlers);
 
     drop_queue(store);
-    return failed;
+    return r;
 }
 
 void gc_store_close(struct gc_store *store)
@@ -59,7 +69,7 @@ void gc_store_close(struct gc_store *store)
     store->driver->close(store);
 }
 
-void gc_store_wait(struct monotime until)
+void gc_store_sleep(struct monotime until)
 {
     const struct timespec end = {until.ns / NS_PER_S, until.ns % NS_PER_S};
 
@@ -67,32 +77,32 @@ void gc_store_wait(struct monotime until)
         continue;
 }
 
-void gc_store_note_told(struct gc_store *store, int64_t told_ns)
+void gc_store_record_time(struct gc_store *store, int64_t time_ns)
 {
-    if (told_ns > store->told_ns)
-        store->told_ns = told_ns;
+    if (time_ns > store->time_ns)
+        store->time_ns = time_ns;
 }
 
-int gc_store_check_told(const struct gc_store *store)
+int gc_store_check_time(const struct gc_store *store)
 {
-    if (store->told_deadline_ns == 0 || store->told_ns <= store->told_deadline_ns)
+    if (store->time_limit_ns == 0 || store->time_ns <= store->time_limit_ns)
         return 0;
     return err_set(
         store->err, ESTALE,
-        "by the storage's clock the close is over: this machine was paused, or that clock has jumped; see CAVEATS in regha-gc(8)");
+        "by the storage's clock the pause is over: this machine was paused, or that clock has jumped; see CAVEATS in regha-gc(8)");
 }
 
 int gc_store_admit(struct gc_store *store)
 {
     if (store->rate > 0) {
-        gc_store_wait(store->next_request);
+        gc_store_sleep(store->next_request);
         store->next_request = monotime_add(monotime_now(), NS_PER_S / store->rate);
     }
-    int failed = store->pulse(store->owner);
-    if (failed == 0)
-        failed = gc_store_check_told(store);
-    if (failed < 0)
-        return failed;
+    int r = store->heartbeat(store->owner);
+    if (r == 0)
+        r = gc_store_check_time(store);
+    if (r < 0)
+        return r;
     if (monotime_reached(store->deadline, monotime_now()))
         return err_set(store->err, ETIME, "the storage did not answer in time");
     store->requests++;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_store - a registry's storage, bucket or folder, as the collector uses it.
+ * gc_store - the interface to a registry's storage, which is a bucket or a directory.
  *
- * Keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() does them in
- * any order; its handlers may queue more. The first failure ends the run, so a run that returns 0
- * has seen every list to its end. Functions wait, and return 0 or a negative errno with a sentence
- * in `err`.
+ * Keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() executes them in
+ * any order. Its handlers may queue more. The first error ends the call, so a result of 0 means that
+ * every listing was read to its end. Functions block, and return 0 or a negative errno with a
+ * message in `err`.
  */
 #ifndef SUPERVISORD_GC_GC_STORE_H
 #define SUPERVISORD_GC_GC_STORE_H
@@ -14,49 +14,62 @@
 #include "base/monotime.h"
 #include "supervisord/gc/gc_key.h"
 
-#define GC_STORE_LOCK          "regha/gc-lock"
-#define GC_STORE_BODY_BYTES    ((size_t)64 * 1024 * 1024)
-#define GC_STORE_VERSION_BYTES 128
+#define GC_STORE_LOCK       "regha/gc-lock"
+#define GC_STORE_BODY_BYTES ((size_t)64 * 1024 * 1024)
+#define GC_STORE_PEEK_BYTES 64
+#define GC_STORE_ID_BYTES   128 /* an ETag or a version ID */
 
 enum gc_store_verb {
-    GC_STORE_LIST,    /* all objects whose key begins so */
-    GC_STORE_FOLDERS, /* only the next level; keys of folders end with a slash */
+    GC_STORE_LIST,          /* all current objects below a directory */
+    GC_STORE_LIST_VERSIONS, /* also old versions and delete markers; only with `lists_versions` */
+    GC_STORE_LIST_LEVEL, /* one level, with versions if `lists_versions`; directories end in "/" */
     GC_STORE_READ,
+    GC_STORE_PEEK, /* read at least the first GC_STORE_PEEK_BYTES of an object */
     GC_STORE_DELETE,
 };
 
 struct gc_store_request {
     struct gc_store_request *next;
     enum gc_store_verb verb;
-    void *about; /* the caller's */
+    void *context; /* for the handlers */
     char key[];
 };
 
+/* Listings of versions fill in only `key`, `version_id` and `is_latest`. */
 struct gc_store_entry {
     const char *key;
     uint64_t size_bytes;
-    int64_t written_ns;                   /* by the store's clock */
-    char version[GC_STORE_VERSION_BYTES]; /* with the time it tells one content from another */
+    int64_t written_ns;           /* in store time */
+    char etag[GC_STORE_ID_BYTES]; /* together with the time, it identifies one write */
+    char version_id[GC_STORE_ID_BYTES];
+    bool is_latest;
+    bool is_special; /* neither a regular file nor a directory */
 };
 
 struct gc_store_handlers {
     void *owner;
     int (*listed)(void *owner, const struct gc_store_request *request,
                   const struct gc_store_entry *entry);
-    /* `bytes` NULL: the store says that there is no such object. */
+    /* `bytes` is NULL if the store reports that the object does not exist. */
     int (*read)(void *owner, const struct gc_store_request *request, const char *bytes,
-                size_t length_bytes);
+                size_t length);
+    /* Called after a listing that showed nothing below its directory, if the store `may_hide`. */
+    int (*listed_nothing)(void *owner, const struct gc_store_request *request);
 };
 
 struct gc_store;
 
 struct gc_store_driver {
+    /* Determines the properties in struct gc_store, and writes nothing. */
+    int (*inspect)(struct gc_store *store);
     int (*run)(struct gc_store *store, const struct gc_store_handlers *handlers);
-    int (*write)(struct gc_store *store, const char *key, const char *text);
-    /* Take the lock for `life_ns`, and prove that it would keep another collector out. */
-    int (*lock)(struct gc_store *store, const char *holder, int64_t life_ns);
-    int (*renew)(struct gc_store *store); /* notes the time that the store tells */
-    /* The store's clock, rather too early than too late; notes it, too. */
+    int (*write)(struct gc_store *store, const char *key, const char *content);
+    /* Takes the lock for `lifetime_ns`, and verifies that it would exclude another collector. */
+    int (*lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
+    int (*renew)(struct gc_store *store); /* updates `time_ns` */
+    /* Fails unless listings show a write that has just completed. */
+    int (*check_listing)(struct gc_store *store);
+    /* Reads the store's clock, rounded down, and updates `time_ns`. */
     int (*clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* unlocks and frees */
 };
@@ -65,38 +78,48 @@ struct gc_store {
     const struct gc_store_driver *driver;
     struct err *err;
     struct gc_store_request *queue;
-    struct monotime deadline; /* no request begins or goes on after it: -ETIME */
-    int64_t told_ns;          /* the latest time that an answer of the store had */
-    int64_t told_deadline_ns; /* no request begins once it has told a later one: -ESTALE; 0: none */
-    uint32_t rate;            /* requests a second; 0: no limit */
+    struct monotime deadline; /* requests fail with -ETIME after it */
+    int64_t time_ns;          /* store time: the latest timestamp in a response */
+    int64_t time_limit_ns;    /* requests fail with -ESTALE once `time_ns` is later; 0: no limit */
+    uint32_t rate;            /* requests per second; 0: no limit */
     struct monotime next_request;
     uint64_t requests;
-    unsigned unanswered; /* requests to delete that the store may still carry out */
-    bool is_versioned;
-    int (*pulse)(void *owner); /* called often during a run, which it may end */
+    unsigned unanswered;           /* delete requests that the store may still execute */
+    int (*heartbeat)(void *owner); /* called often during long operations; an error ends them */
     void *owner;
+
+    const char *bucket, *prefix; /* of an S3 store, for messages */
+    bool is_consistent;          /* listings are known to show every completed write */
+    bool may_hide; /* an object named like a directory may hide that directory from listings */
+    bool lists_versions; /* so may a delete marker, which only listings of versions show */
+    bool is_versioned;
 };
 
-__attribute__((format(printf, 4, 5))) int
-gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *about, const char *format, ...);
+__attribute__((format(printf, 4, 5))) int gc_store_add(struct gc_store *store,
+                                                       enum gc_store_verb verb, void *context,
+                                                       const char *format, ...);
 
-/* The queue is empty afterwards. Requests to delete need no handlers. */
+/* Queues a request for the data of the blob with this ALGORITHM:HEX. */
+int gc_store_add_data(struct gc_store *store, enum gc_store_verb verb, void *context,
+                      const char *digest);
+
+/* Leaves the queue empty. Delete requests need no handlers. */
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
 
-void gc_store_close(struct gc_store *store); /* NULL is fine */
+void gc_store_close(struct gc_store *store); /* accepts NULL */
 
-/* Fails if `told_deadline_ns` has passed. */
-int gc_store_check_told(const struct gc_store *store);
+/* Fails if the store time has passed `time_limit_ns`. */
+int gc_store_check_time(const struct gc_store *store);
 
-/* For drivers: the time of an answer, by the store's clock. */
-void gc_store_note_told(struct gc_store *store, int64_t told_ns);
+/* For drivers: records the timestamp of a response. */
+void gc_store_record_time(struct gc_store *store, int64_t time_ns);
 
-/* For drivers: the next request, to be freed; NULL: none. */
+/* For drivers: dequeues a request, which the caller frees. NULL: the queue is empty. */
 struct gc_store_request *gc_store_take(struct gc_store *store);
 
-/* For drivers, before each request of a run: waits as the rate demands, and says if it may begin. */
+/* For drivers, before each queued request: applies the rate limit and checks the deadlines. */
 int gc_store_admit(struct gc_store *store);
 
-void gc_store_wait(struct monotime until);
+void gc_store_sleep(struct monotime until);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-gc - deletes from a registry's storage the blobs that no manifest names.
+ * regha-gc - deletes the blobs that no manifest references from a registry's storage.
  *
- * regha-launcher starts it with the user, the environment and the arguments of the registry, and with
- * a socket to reghad as its standard input. It has no loop and waits for each step.
+ * regha-launcher starts it with the registry's user, environment and arguments, and with a socket to
+ * reghad as standard input. It has no event loop and blocks in each step.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -19,9 +19,8 @@
 #include "base/options.h"
 #include "base/registry_environment.h"
 #include "supervisord/gc/gc_bucket.h"
-#include "supervisord/gc/gc_collect.h"
-#include "supervisord/gc/gc_folder.h"
-#include "supervisord/gc/gc_nodes.h"
+#include "supervisord/gc/gc_directory.h"
+#include "supervisord/gc/gc_run.h"
 #include "supervisord/settings/registry_release.h"
 #include "supervisord/settings/registry_yaml.h"
 
@@ -46,7 +45,7 @@ static int check_storage(const struct registry_storage *storage, struct err *err
     return 0;
 }
 
-/* Any other command, as that of a container, may give the registry another storage than its file names. */
+/* Any other command, such as a container's, may give the registry a storage that is not in its file. */
 static int read_config(int argc, char **argv, struct registry_storage *ret_storage, struct err *err)
 {
     const char *program = getenv(REGISTRY_ENVIRONMENT_PROGRAM);
@@ -77,20 +76,20 @@ static int run(int argc, char **argv)
     struct gc_store *store = NULL;
     struct gc_job job;
     struct err err;
-    int failed = gc_nodes_read_job(STDIN_FILENO, &job, &err);
+    int r = gc_run_receive_job(STDIN_FILENO, &job, &err);
 
-    if (failed == 0)
-        failed = read_config(argc, argv, &config, &err);
-    if (failed == 0)
-        failed = config.driver == REGISTRY_STORAGE_FILESYSTEM
-                     ? gc_folder_open(config.directory, &store, &err)
-                     : gc_bucket_open(&config.s3, &store, &err);
-    if (failed == 0)
-        failed = gc_collect_run(STDIN_FILENO, &job, store, &config.redis, &report);
-    report.phase = failed < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
-    snprintf(report.reason, sizeof(report.reason), "%s", failed < 0 ? err.text : "");
+    if (r == 0)
+        r = read_config(argc, argv, &config, &err);
+    if (r == 0)
+        r = config.driver == REGISTRY_STORAGE_FILESYSTEM
+                ? gc_directory_open(config.directory, &store, &err)
+                : gc_bucket_open(&config.s3, &store, &err);
+    if (r == 0)
+        r = gc_run_execute(STDIN_FILENO, &job, store, &config.redis, &report);
+    report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
+    snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
     gc_store_close(store);
-    if (gc_nodes_report(STDIN_FILENO, &report, &err) == 0)
+    if (gc_run_send_report(STDIN_FILENO, &report, &err) == 0)
         return EXIT_SUCCESS;
     fprintf(stderr, "%s; %llu blobs were deleted\n", err.text,
             (unsigned long long)report.deleted.blobs);
@@ -110,6 +109,6 @@ int main(int argc, char **argv)
         fputs(PROGRAM ": is started by reghactl gc, see regha-gc(8)\n", stderr);
         return OPTIONS_USAGE;
     }
-    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* it holds the keys of the store */
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* the process holds the store's credentials */
     return sodium_init() < 0 ? EXIT_FAILURE : run(argc, argv);
 }

@@ -5,6 +5,7 @@
 #ifndef SUPERVISORD_SETTINGS_SETTINGS_GC_H
 #define SUPERVISORD_SETTINGS_SETTINGS_GC_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct settings_gc {
@@ -14,7 +15,8 @@ struct settings_gc {
     int64_t grace_ns;
     int64_t closed_ns;
     int64_t settle_ns;
-    uint32_t rate; /* requests a second; 0: no limit */
+    uint32_t rate;           /* requests a second; 0: no limit */
+    bool consistent_listing; /* declared by the operator, for a store that gc does not know */
 };
 
 #endif

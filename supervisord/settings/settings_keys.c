@@ -195,6 +195,8 @@ static const struct key gc_keys[] = {
     {"settle", KEY_DURATION(settings_gc, settle_ns), KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE),
      KEY_DEFAULT("30s"),
      KEY_HELP("how long the storage may take to carry out a request that it did not answer")},
+    {"consistent_listing", KEY_BOOL(settings_gc, consistent_listing), KEY_DEFAULT("false"),
+     KEY_HELP("declares that the bucket lists strongly consistently across all endpoints")},
     {.name = NULL},
 };
 

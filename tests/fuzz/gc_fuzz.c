@@ -4,51 +4,76 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/gc/gc_manifest.h"
+#include "supervisord/gc/gc_mark.h"
 #include "supervisord/gc/gc_page.h"
-#include "supervisord/gc/gc_untagged.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 
-static void check_key(const char *text)
+static void check_digest(const char *digest)
 {
-    const struct gc_key key = gc_key_parse(text);
+    char copy[GC_KEY_DIGEST_BYTES];
 
-    assert(key.repository_bytes <= strlen(text));
-    if (key.kind != GC_KEY_OTHER && key.kind != GC_KEY_UNKNOWN && key.kind != GC_KEY_TAG)
-        assert(digest_is_text(key.digest) && strstr(text, key.digest) && !strstr(text, "/../"));
+    assert(gc_key_parse_digest(digest, strlen(digest), copy) && strcmp(copy, digest) == 0);
 }
 
-static int take_entry(void *owner, struct gc_store_entry *entry)
+static void check_key(const char *string)
+{
+    const struct gc_key key = gc_key_parse(string);
+    char subject[GC_KEY_DIGEST_BYTES];
+
+    assert(key.repository_length <= strlen(string));
+    assert(key.tag_offset + key.tag_length <= strlen(string));
+    if (gc_key_parse_signature_tag(string + key.tag_offset, key.tag_length, subject))
+        check_digest(subject);
+    if (key.kind == GC_KEY_OTHER)
+        return;
+    assert(!strstr(string, "/../"));
+    if (key.kind == GC_KEY_DIRECTORY) { /* printed inside a shell command */
+        assert(!strpbrk(string, "'\"\\ \n"));
+    } else if (key.kind != GC_KEY_TAG) {
+        check_digest(key.digest);
+        assert(strstr(string, strchr(key.digest, ':') + 1));
+    }
+}
+
+static int check_entry(void *owner, struct gc_store_entry *entry)
 {
     (void)owner;
-    assert(entry->written_ns >= 0);
+    assert(entry->written_ns >= 0 && strlen(entry->version_id) < sizeof(entry->version_id));
     check_key(entry->key);
     return 0;
 }
 
-static int take_name(void *owner, const char *digest, bool is_subject)
+static int check_reference(void *owner, const char *digest, enum gc_reference_kind kind)
 {
-    (void)owner;
-    (void)is_subject;
-    assert(digest_is_text(digest));
+    bool *has_references = owner;
+
+    assert(kind != GC_REFERENCE_ALIAS);
+    check_digest(digest);
+    *has_references = true;
     return 0;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
-    char token[GC_PAGE_TOKEN_BYTES], digest[DIGEST_TEXT_BYTES], *text = strndup(raw, length);
+    char digest[GC_KEY_DIGEST_BYTES], *text = strndup(raw, length);
     struct arena *arena = arena_new();
+    struct gc_page_cursor next;
+    struct gc_offender offender;
     struct gc_order order;
-    struct err err;
+    bool has_references = false;
 
     assert(text && arena);
     check_key(text);
-    (void)gc_key_digest(raw, length, digest);
-    (void)gc_page_read(raw, length, take_entry, NULL, token);
-    (void)gc_manifest_read(raw, length, take_name, NULL, &err);
-    gc_untagged_parse(&(struct gc_mark){.arena = arena}, raw, length);
+    if (gc_key_parse_digest(raw, length, digest))
+        check_digest(digest);
+    (void)gc_page_parse(&(struct gc_page){raw, length, false}, check_entry, NULL, &next);
+    (void)gc_page_parse(&(struct gc_page){raw, length, true}, check_entry, NULL, &next);
+    const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
+    assert(r == 0 || !has_references);
+    gc_mark_parse_untagged(&(struct gc_mark){.arena = arena}, raw, length);
+    (void)wire_decode(&gc_message_offender, bytes, length, &offender, sizeof(offender));
     (void)wire_decode(&gc_message_order, bytes, length, &order, sizeof(order));
     arena_free(arena);
     free(text);

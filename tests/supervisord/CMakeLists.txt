@@ -57,6 +57,9 @@ set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
+add_test(NAME supervisord/gc/real COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/real_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/gc/real PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 40)
 add_test(NAME supervisord/gc/s3 COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/s3_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;sanitized")

@@ -107,7 +107,7 @@ static void test_words(void **state)
     expect("show info more", WORLD_USAGE, "usage: show info\n");
     expect("registry registry", WORLD_USAGE,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
-    expect("-j reload", WORLD_USAGE, "-j goes with show only\n");
+    expect("-j reload", WORLD_USAGE, "-j goes with show and gc only\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_USAGE,
            "there is no probe \"minio-reed\", the nearest name is minio-read\n");
@@ -698,8 +698,8 @@ static const char *in_manual(const char *arguments)
         {"VROUTER [to NODE] --force REASON", " Ar VROUTER Oo Cm to Ar NODE Oc Fl -force Ar REASON"},
         {"[NODE] [--force]", " Op Ar NODE Op Fl -force"},
         {"[NODE] [FOR]", " Op Ar NODE Op Ar FOR"},
-        {"[NAME] [--dry-run] [--untagged AGE] [--readonly] [--stop]",
-         " Oo Ar NAME Oc Oo Fl -dry-run Oc Oo Fl -untagged Ar AGE Oc Oo Fl -readonly Oc Op Fl -stop"},
+        {"[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]",
+         " Oo Ar NAME Oc Oo Fl -dry-run Oc Oo Fl -untagged Ar AGE Oc Oo Fl -readonly Oc Oo Fl -remove-dangling-tags Oc Op Fl -stop"},
         {"on|off", " Cm on | off"},
         {"NAME GENERATION", " Ar NAME GENERATION"},
     };

@@ -95,6 +95,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
+    def version_string(self):
+        return self.server.product
+
     def date_time_string(self, timestamp=None):
         return super().date_time_string(time.time() + self.server.ahead)
 
@@ -103,7 +106,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         verb = "LIST" if "prefix" in query else self.command
-        key = query.get("prefix", url.query or url.path).removeprefix("/bucket/").removeprefix(bucket.prefix)
+        key = query.get("prefix", url.query or urllib.parse.unquote(url.path)).removeprefix("/bucket/").removeprefix(bucket.prefix)
         with bucket.lock:
             bucket.asked.append((verb, key))
             status, text = bucket.fault(verb, key) or bucket.answer(verb, key, query, self.headers, body)
@@ -111,11 +114,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("ETag", etag(content))
         self.send_header("Last-Modified", email.utils.formatdate(written, usegmt=True))
-        self.send_header("Content-Length", str(len(text)))
+        self.send_header("Content-Length", str(len(text.encode())))
         self.end_headers()
-        self.wfile.write(text.encode())
+        self.wfile.write(b"" if verb == "HEAD" else text.encode())
 
-    do_GET = do_PUT = do_DELETE = handle_any
+    do_GET = do_HEAD = do_PUT = do_DELETE = handle_any
 
 
 def etag(content):
@@ -131,6 +134,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
 
     Its clock is `ahead` by seconds, as a machine that was paused finds it."""
     prefix, page, ignored, ahead, request_queue_size = "some/root/" + TREE, 5, None, 0, 32
+    product = "AmazonS3"  # the Server header
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -170,9 +174,11 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
 
     def answer(self, verb, key, query, headers, body):
         there = self.objects.get(key)
+        if "versioning" in query or "versions" in query:  # as with the registry's minimal policy on Amazon S3
+            return error(403, "AccessDenied")
         if verb == "LIST":
             return 200, self.garble(self.list(key, query))
-        if verb == "GET":
+        if verb in ("GET", "HEAD"):
             return (200, there[0]) if there else error(404, "NoSuchKey")
         if verb == "DELETE":
             self.remove(key)

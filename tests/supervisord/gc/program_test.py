@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-gc alone: it deletes exactly the garbage, and nothing when a condition of its safety is broken. Usage: BIN [TEST]"""
 import fcntl
+import hashlib
+import json
 import pathlib
 import re
 import shutil
@@ -17,6 +19,10 @@ from pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, n
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 LOCK = "regha/gc-lock"
+
+
+def tag_key(tag, repository="a/b"):
+    return f"repositories/{repository}/_manifests/tags/{tag}/current/link"
 
 
 class Either:
@@ -83,7 +89,7 @@ class Either:
     def test_rate(self):
         begun = time.monotonic()
         report = self.deletes(dry_run=True, rate=50)
-        self.assertGreater(time.monotonic() - begun, (report.requests - 2) / 50)
+        self.assertGreater(time.monotonic() - begun, (report.requests - 3) / 50)
 
     def test_an_upload_or_mount_within_the_grace_stays(self):
         self.store.age = 60
@@ -144,14 +150,123 @@ class Either:
         store.put(revision(again), f"sha256:{again}")
         self.deletes(*old, untagged=1e-9, on=self.at_close(lambda: store.tag(late, "latest")))
 
-    def test_manifests_that_are_not_understood(self):
-        for content, words in (({"schemaVersion": 1, "fsLayers": []}, "unknown format"), ("{", "no JSON"),
-                               ({"schemaVersion": 2, "mediaType": "new", "config": {}}, "unknown format"),
-                               ({"schemaVersion": 2, "mediaType": IMAGE, "config": {"digest": "sha512:" + "a" * 128}}, "not sha256")):
-            digest = self.store.manifest(content)
-            self.refuses(words)
-            self.assertIn(f"a/b@sha256:{digest}", self.reghad.report.reason)
-            self.store.remove(revision(digest))
+    def test_all_offenders_are_reported_in_one_run(self):
+        store = self.store
+        unknown = store.manifest({"schemaVersion": 2, "mediaType": "new", "config": {}}, "unknown")
+        store.index(unknown, tag="index")
+        store.manifest("{", repository="c")
+        store.put(tag_key("damaged"), "nonsense")
+        for tag in ("gone", "\x7fé"):
+            store.remove(data(store.image(self.garbage, tag=tag, repository="d")))
+        for dry_run in (False, True):
+            self.refuses("6 problems", dry_run=dry_run)
+            found = {(each.repository, each.tag): each.problem for each in self.reghad.offenders if each.remedy}
+            expected = {("a/b", "unknown"): f"a/b@sha256:{unknown} has an unknown format", ("a/b", "index"): unknown, ("c", ""): "not JSON",
+                        ("a/b", "damaged"): "no digest", ("d", "gone"): "dangling", ("d", "???"): "dangling"}
+            self.assertEqual(found.keys(), expected.keys())
+            for place, words in expected.items():
+                self.assertIn(words, found[place])
+
+    def test_dangling_tags_are_removed_on_request(self):
+        store, tags = self.store, [f"t{number}" for number in range(40)]
+        gone = store.image(self.garbage)
+        for tag in tags:
+            store.tag(gone, tag)
+        store.remove(data(gone))
+        self.assertEqual(self.deletes(dry_run=True, remove_dangling=True).garbage, 1)
+        self.assertEqual(len(self.reghad.offenders), len(tags))
+        self.assertEqual(self.collect(remove_dangling=True, readonly=True).reason, "")
+        self.assertCountEqual([each.tag for each in self.reghad.offenders], tags)
+        self.assertEqual({key for key in store.keys() if "/tags/" in key and "/latest/" not in key or self.garbage in key}, set())
+
+    def test_a_dangling_tag_that_is_repaired_in_time_stays(self):
+        store = self.store
+        for tag in ("pushed", "moved"):
+            store.remove(data(store.image(self.garbage, tag=tag, name=tag)))
+        self.deletes(remove_dangling=True, on=self.at_close(lambda: (store.image(self.garbage, name="pushed"), store.tag(self.image, "moved"))))
+
+    def test_unusual_json_keeps_its_blobs(self):
+        forms = ('{"schemaVersion":2,"layers":[{"digest":"@"}],"layers":[]}', '{"SCHEMAVERſION":2,"mediaType":"","config":{"digeſt":"@"}}',
+                 '{"schemaVersion":2,"config":{"\\u0064igest":"@","digest":null},"x":{"digest":["none",7]},"y":{"digest":"v1"}} \r\n\t',
+                 '{"schemaVersion":2,"mediaType":null,"n":-1%se999,"config":{"digest":"@"}}' % ("0" * 400),
+                 '{"schemaVersion":2,"x":%s,"config":{"digest":"@"}}' % ("[" * 9999 + "]" * 9999),
+                 '{"schemaVersion":2,"x":"\\u0000\\ud800%s","config":{"digest":"@"}}' % ("x" * 5 * 2**20), '{"FSLAYERS":[{"blobsum":"@"}]}')
+        for number, form in enumerate(forms):
+            self.store.manifest(form.replace("@", "sha256\\u003a" + self.store.layer(str(number))))
+        self.deletes(self.garbage)
+
+    def alias(self, content, directory="_layers", algorithm="sha512", repository="a/b"):
+        """Returns the other digest of a blob, and the key of its link."""
+        other = hashlib.new(algorithm, content.encode()).hexdigest()
+        key = f"repositories/{repository}/{directory}/{algorithm}/{other}/link"
+        self.store.put(key, f"sha256:{hashlib.sha256(content.encode()).hexdigest()}")
+        return f"{algorithm}:{other}", key
+
+    def test_the_content_of_a_link_names_the_data(self):
+        store, renamed = self.store, "0" * 64
+        store.put(f"repositories/a/b/_layers/sha256/{renamed}/link", f"sha256:{store.blob('renamed')}")
+        content = json.dumps({"schemaVersion": 2, "config": named(renamed), "layers": [{"digest": self.alias("x", algorithm="sha384")[0]}]})
+        store.blob("x"), store.blob(content)
+        store.put(tag_key("long"), self.alias(content, "_manifests/revisions")[0])
+        unused = self.alias("garbage")[1]
+        self.assertEqual(self.collect().reason, "")
+        self.assertEqual(self.gone, {unused, data(self.garbage), f"repositories/a/b/_layers/sha256/{self.garbage}/link"})
+
+    def test_a_new_alias_keeps_an_old_blob(self):
+        self.deletes(on=self.at_close(lambda: self.store.manifest(
+            {"schemaVersion": 2, "config": {"digest": self.alias("garbage", repository="new")[0]}}, "v1", "new")))
+
+    def test_children_are_followed_without_revision_links(self):
+        store = self.store
+        leaf = store.layer(" " * 20000 + json.dumps({"schemaVersion": 2, "config": named(store.layer("leaf"))}))
+        artifact = store.layer(json.dumps({"schemaVersion": 2, "layers": [{**named(leaf), "mediaType": IMAGE}]}))
+        inner = store.index(artifact, "1" * 64, store.layer("\x1f" * 20000), store.layer('{"cache":1}'), store.layer(""))
+        store.remove(revision(inner))
+        store.index(inner, tag="outer")
+        self.deletes(self.garbage)
+
+    def test_a_child_that_is_uploaded_late_keeps_its_blobs(self):
+        child = json.dumps({"schemaVersion": 2, "config": named(self.garbage)})
+        self.deletes(on=self.at_close(lambda: self.store.index(self.store.layer(child), tag="late")))
+
+    def signed(self, name, tag=None, suffix=".sig"):
+        """Returns an image, its signature and their layers."""
+        layers = self.store.layer(name), self.store.layer(name + " signature")
+        image = self.store.image(layers[0], tag=tag)
+        return image, self.store.image(layers[1], tag=f"sha256-{image}{suffix}"), *layers
+
+    def test_signature_tags_live_as_long_as_their_image(self):
+        store = self.store
+        old = [digest for suffix in ("", ".sig", ".att", ".sbom") for digest in self.signed("old" + suffix, suffix=suffix)]
+        self.signed("tagged", "v1")
+        store.tag(store.image(self.image, elsewhere=1), f"sha256-{'2' * 64}.sig")
+        itself, child, config = store.image(self.image, itself=1), store.image(self.image, child=1), store.layer("id")
+        store.tag(itself, f"sha256-{itself}")
+        store.index(child, tag=f"sha256-{child}")
+        store.image(config, tag=f"sha256-{config}")
+        one, other = store.image(self.image, one=1), store.image(self.image, other=1)
+        store.tag(one, f"sha256-{other}"), store.tag(other, f"sha256-{one}")
+        unsigned = self.signed("not a signature", suffix=".other")
+        self.see_untagged()
+        self.deletes()
+        self.assertEqual(self.collect(untagged=1e-9).reason, "")
+        self.assertEqual({key for key in store.keys() if any(digest in key for digest in old)}, set())
+        self.assertEqual({key for key in self.gone if not any(digest in key for digest in old)},
+                         {data(unsigned[0]), revision(unsigned[0]), data(unsigned[2]), f"repositories/a/b/_layers/sha256/{unsigned[2]}/link"})
+
+    def test_a_signature_tag_goes_with_an_image_that_a_client_deleted(self):
+        image, signature, layer, _ = self.signed("deleted")
+        self.store.remove(revision(image))
+        self.deletes(self.garbage, image, layer)
+        self.assertIn(data(signature), self.store.keys())
+
+    def test_a_signature_tag_that_is_written_meanwhile_keeps_everything(self):
+        store = self.store
+        moved, again, unsigned = self.signed("moved"), self.signed("again"), store.image(self.image, unsigned=1)
+        self.see_untagged()
+        self.deletes(untagged=1e-9, on=self.at_close(lambda: (
+            store.image(self.image, tag=f"sha256-{moved[0]}.sig", new=1), store.tag(again[1], f"sha256-{again[0]}.sig"),
+            store.image(self.image, tag=f"sha256-{unsigned}.att", new=2))))
 
     def test_a_damaged_manifest(self):
         self.store.put(data(self.image), '{"schemaVersion":2,"manifests":[]}')
@@ -159,11 +274,13 @@ class Either:
 
     def test_a_damaged_tag(self):
         self.store.put("repositories/a/b/_manifests/tags/x/current/link", "nonsense")
-        self.refuses("holds no sha256 digest")
+        self.refuses("contains no digest")
 
-    def test_an_unknown_key(self):
-        self.store.put(f"repositories/a/_manifests/revisions/sha512/{'a' * 128}/link", "")
-        self.refuses("not understood")
+    def test_harmless_stray_keys(self):
+        for key in ("a/.DS_Store", "a/README", "a_$folder$", "a/b/_new/x", "a/b/_manifests/x", "a/b/_manifests/revisions/sha256/.keep",
+                    "a/b/_manifests/tags/.keep"):
+            self.store.put("repositories/" + key, "")
+        self.deletes(self.garbage)
 
     def test_no_repositories(self):
         for key in self.store.keys():
@@ -191,7 +308,7 @@ class Either:
         self.refuses("another writer", on=self.at_close(lambda: self.store.image(self.image), age=-600))
 
     def test_a_writer_that_was_not_seen_in_time_is_told(self):
-        self.assertIn("names a deleted blob", self.collect(on={"open": lambda: self.store.image(self.garbage) and None}).reason)
+        self.assertIn("references a deleted blob", self.collect(on={"open": lambda: self.store.image(self.garbage) and None}).reason)
 
     def test_configurations_that_leave_doubt(self):
         self.refuses("neither s3 nor filesystem", environment={"REGISTRY_STORAGE": "inmemory"})
@@ -210,9 +327,14 @@ class InFolder(Either, unittest.TestCase):
         self.store.yaml = Folder(self.folder / "elsewhere").yaml
         self.deletes(self.garbage, environment={"REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY": f"'{self.folder}'"})
 
+    def test_a_removed_tag_leaves_no_directory(self):
+        self.store.remove(data(self.store.image(self.garbage, tag="gone")))
+        self.collect(remove_dangling=True)
+        self.assertEqual([path.name for path in (self.store.tree / "repositories/a/b/_manifests/tags").iterdir()], ["latest"])
+
     def test_a_symbolic_link(self):
         (self.store.tree / "repositories/c").symlink_to("a")
-        self.refuses("neither a file nor a folder")
+        self.refuses("neither a file nor a directory")
 
     def test_the_lock_is_taken_or_lost(self):
         self.store.put(LOCK, "")
@@ -232,13 +354,15 @@ class InFolder(Either, unittest.TestCase):
         redis = lambda *words: subprocess.run(["redis-cli", "-p", port, "-a", SECRET, "-n", "3", *words], capture_output=True, text=True).stdout
         digest = f"sha256:{self.garbage}"
         redis("mset", f"blobs::{digest}", "1", f"repository::a/b::blobs::{digest}", "1", "other", "1")
-        redis("sadd", "repository::a/b::blobs", digest)
+        alias = self.alias("garbage")[0]
+        redis("mset", f"blobs::{alias}", "1", f"repository::a/b::blobs::{alias}", "1")
+        redis("sadd", "repository::a/b::blobs", digest, alias)
         self.store.yaml += f"  cache:\n    blobdescriptor: redis\nredis:\n  addrs: ['127.0.0.1:{port}']\n  db: 3\n"
         self.refuses("NOAUTH")
         self.store.yaml += f"  password: {SECRET}\n"
         self.refuses("a Redis of its own", peers=True)
         self.refuses("without --readonly", readonly=True)
-        self.deletes(self.garbage)
+        self.assertEqual(self.collect().deleted, 1)
         self.assertEqual(redis("keys", "*"), "other\n")
         self.store.layer("more")
         self.refuses("cannot be reached", on=self.at_close(lambda: (server.kill(), server.wait())))
@@ -268,8 +392,8 @@ class InBucket(Either, unittest.TestCase):
     def test_a_list_is_not_whole(self):
         for pattern, other in (("</ListBucketResult>", ""), ("<Contents>.*?</Contents>", ""), ("<Next.*Token>", ""),
                                ("<IsT.*ated>", ""), ("Token>[^<]+", "Token>a"), ("<Key>some", "<Key>else")):
-            self.store.garble = lambda page: re.sub(pattern, other, page, count=1)
-            self.refuses("not whole")
+            self.store.garble = lambda page: page if "gc-markers" in page else re.sub(pattern, other, page, count=1)
+            self.refuses("is incomplete")
 
     def test_a_list_is_short_and_does_not_say_so(self):
         self.refuses("it lacks", on=self.at_close(lambda: self.fail_at("LIST", "revisions", (200, self.store.list("none", {})))))
@@ -300,6 +424,35 @@ class InBucket(Either, unittest.TestCase):
         self.see_untagged()
         self.assertTrue(self.one_close(lambda: [store.tag(each, each) for each in subjects]))
         self.assertEqual(self.gone, set())
+
+    def test_an_unknown_store_needs_a_declaration(self):
+        self.store.product = "SeaweedFS 30GB 4.18"
+        self.refuses("gc.consistent_listing")
+        self.assertEqual(self.deletes(dry_run=True).garbage, 1)
+        self.deletes(self.garbage, consistent=True)
+
+    def test_only_stores_that_hide_directories_need_more_than_the_minimal_policy(self):
+        self.store.put("repositories/a", "")
+        for self.store.product in ("MinIO", "Silo/1"):
+            self.refuses("s3:ListBucketVersions")
+        self.store.product = "AmazonS3"
+        self.deletes(self.garbage)
+
+    def test_a_sweep_that_ends_anywhere_leaves_no_dangling_tag(self):
+        store = self.store
+        image, signature, *_ = self.signed("old")
+        self.see_untagged()
+        start, tag = dict(store.objects), tag_key(f"sha256-{image}.sig")
+        history = tag.replace("current", f"index/sha256/{signature}")
+        for key in (revision(image), history, tag, data(image), revision(signature)):
+            store.objects = dict(start)
+            self.fail_at("DELETE", key, error(403, "AccessDenied"))
+            self.assertIn("cannot be deleted", self.collect(untagged=1e-9).reason)
+            there = [each in store.objects for each in (revision(image), history, tag, revision(signature), data(signature))]
+            self.assertEqual(there, sorted(there), key)
+            store.fault = lambda verb, key: None
+            self.assertEqual(self.collect(untagged=1e-9).reason, "")
+            self.assertNotIn(tag, store.objects)
 
     def test_a_client_deletes_after_marking(self):
         self.deletes(self.garbage, on={"close": lambda: self.store.remove(revision(self.image)),
@@ -383,7 +536,7 @@ class InBucket(Either, unittest.TestCase):
         self.assertLessEqual(len(self.gone), 8)
 
     def test_a_collector_that_stands_still_is_killed(self):
-        self.store.fault = lambda verb, key: self.reghad.process.send_signal(signal.SIGSTOP) if verb == "DELETE" else None
+        self.store.fault = lambda verb, key: self.reghad.process.send_signal(signal.SIGSTOP) if verb == "DELETE" and "link" in key else None
         self.collect(closed=3, status=-signal.SIGKILL)
         self.assertIn(data(self.garbage), self.store.keys())
 

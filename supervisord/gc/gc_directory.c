@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/gc/gc_directory.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/wall_clock.h"
+
+#define TEMPORARY "regha/gc-new"
+
+struct directory {
+    struct gc_store store; /* first, so that the two have the same address */
+    int lock;
+};
+
+static int64_t written_ns(const struct stat *status)
+{
+    const int64_t seconds = status->st_mtim.tv_sec;
+
+    if (seconds < 0 || seconds >= INT64_MAX / NS_PER_S)
+        return INT64_MAX; /* never old */
+    return seconds * NS_PER_S + status->st_mtim.tv_nsec;
+}
+
+/*
+ * Opens each directory on the path, because only that makes NFS revalidate its entries (nfs(5),
+ * close-to-open). Returns a descriptor or a negative errno.
+ */
+static int open_fresh(const char *key)
+{
+    char path[GC_KEY_BYTES + 2], *rest = path;
+    int fd = AT_FDCWD;
+
+    snprintf(path, sizeof(path), "./%s", key);
+    for (const char *name = strsep(&rest, "/"); rest; name = strsep(&rest, "/")) {
+        CLEANUP(cleanup_close)
+        int parent = fd;
+
+        fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0)
+            return -errno;
+    }
+    return fd;
+}
+
+static int list_name(struct gc_store *store, const struct gc_store_request *request,
+                     const struct gc_store_handlers *handlers, int fd, const char *name)
+{
+    char key[GC_KEY_BYTES];
+    struct stat status;
+
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+        return 0;
+    if (fstatat(fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
+        return errno == ENOENT ? 0 : err_errno(store->err, "%.160s cannot be listed", request->key);
+    const bool is_directory = S_ISDIR(status.st_mode);
+    if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
+        GC_KEY_BYTES)
+        return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
+    if (is_directory && request->verb == GC_STORE_LIST)
+        return gc_store_add(store, GC_STORE_LIST, request->context, "%s", key);
+    struct gc_store_entry entry = {.key = key,
+                                   .size_bytes = (uint64_t)status.st_size,
+                                   .written_ns = written_ns(&status),
+                                   .is_special = !is_directory && !S_ISREG(status.st_mode)};
+    snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)status.st_ino);
+    return handlers->listed(handlers->owner, request, &entry);
+}
+
+static int list(struct gc_store *store, const struct gc_store_request *request,
+                const struct gc_store_handlers *handlers)
+{
+    const int fd = open_fresh(request->key);
+    DIR *names = fd < 0 ? NULL : fdopendir(fd);
+    int r = 0;
+
+    if (!names) {
+        const int code = fd < 0 ? -fd : errno;
+
+        cleanup_close(&fd);
+        return code == ENOENT ? 0
+                              : err_set(store->err, code, "%.160s cannot be listed: %s",
+                                        request->key, strerror(code));
+    }
+    while (r == 0) {
+        errno = 0;
+        const struct dirent *name = readdir(names);
+        if (!name && errno == 0)
+            break;
+        r = name ? list_name(store, request, handlers, fd, name->d_name)
+                 : err_errno(store->err, "%.160s cannot be listed", request->key);
+    }
+    closedir(names);
+    return r;
+}
+
+static int read_file(struct gc_store *store, const struct gc_store_request *request,
+                     const struct gc_store_handlers *handlers)
+{
+    const int parent = open_fresh(request->key);
+    struct file file;
+    struct err why;
+    int r = file_read(request->key, GC_STORE_BODY_BYTES, &file, &why);
+
+    cleanup_close(&parent);
+    if (r == -ENOENT)
+        return handlers->read(handlers->owner, request, NULL, 0);
+    if (r < 0)
+        return err_set(store->err, -r, "%.160s %.80s", request->key, why.text);
+    r = handlers->read(handlers->owner, request, file.bytes, file.length_bytes);
+    file_free(&file);
+    return r;
+}
+
+static int peek_file(struct gc_store *store, const struct gc_store_request *request,
+                     const struct gc_store_handlers *handlers)
+{
+    const int parent = open_fresh(request->key);
+    char bytes[GC_STORE_PEEK_BYTES];
+
+    cleanup_close(&parent);
+    CLEANUP(cleanup_close)
+    int fd = open(request->key, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return handlers->read(handlers->owner, request, NULL, 0);
+    const ssize_t length = fd < 0 ? -1 : read(fd, bytes, sizeof(bytes));
+    if (length < 0)
+        return err_errno(store->err, "%.160s cannot be read", request->key);
+    return handlers->read(handlers->owner, request, bytes, (size_t)length);
+}
+
+static int read_clock(struct gc_store *store, int64_t *ret_ns)
+{
+    const struct directory *directory = (struct directory *)store;
+    struct stat status;
+
+    if (directory->lock < 0) { /* a dry run writes nothing */
+        *ret_ns = wall_clock_ns();
+        return 0;
+    }
+    if (futimens(directory->lock, NULL) < 0 || fstat(directory->lock, &status) < 0)
+        return err_errno(store->err, "the time of the registry's directory cannot be read");
+    *ret_ns = written_ns(&status);
+    gc_store_record_time(store, *ret_ns);
+    return 0;
+}
+
+/* Removes the file's own directory, and all of a tag's: the registry lists even an empty one as a tag. */
+static void remove_empty_directories(char *key)
+{
+    const size_t tag_offset = gc_key_parse(key).tag_offset;
+
+    for (char *slash = strrchr(key, '/'); slash && slash > key + tag_offset;
+         slash = strrchr(key, '/')) {
+        *slash = '\0';
+        if (rmdir(key) < 0 || tag_offset == 0)
+            return;
+    }
+}
+
+static int delete_file(struct gc_store *store, char *key)
+{
+    int64_t unused_ns;
+    int r = read_clock(store, &unused_ns); /* unlink() returns no timestamp */
+
+    if (r == 0)
+        r = gc_store_check_time(store);
+    if (r < 0)
+        return r;
+    if (unlink(key) < 0 && errno != ENOENT) {
+        store->unanswered += errno == EIO || errno == ETIMEDOUT; /* a soft mount timed out */
+        return err_errno(store->err, "%.160s cannot be deleted", key);
+    }
+    remove_empty_directories(key);
+    return 0;
+}
+
+static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
+{
+    int r = 0;
+
+    while (r == 0 && store->queue && (r = gc_store_admit(store)) == 0) {
+        struct gc_store_request *request = gc_store_take(store);
+
+        if (request->verb == GC_STORE_DELETE)
+            r = delete_file(store, request->key);
+        else if (request->verb == GC_STORE_READ)
+            r = read_file(store, request, handlers);
+        else if (request->verb == GC_STORE_PEEK)
+            r = peek_file(store, request, handlers);
+        else
+            r = list(store, request, handlers);
+        free(request);
+    }
+    return r;
+}
+
+static int write_file(struct gc_store *store, const char *key, const char *content)
+{
+    CLEANUP(cleanup_close)
+    int fd = open(TEMPORARY, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+
+    if (fd < 0 || dprintf(fd, "%s", content) < 0 || fsync(fd) < 0 || rename(TEMPORARY, key) < 0)
+        return err_errno(store->err, "%s cannot be written", key);
+    return 0;
+}
+
+static int try_lock(int fd)
+{
+    struct flock whole = {.l_type = F_WRLCK};
+
+    if (fcntl(fd, F_OFD_SETLK, &whole) == 0)
+        return 0;
+    return errno == EAGAIN || errno == EACCES ? -EBUSY : -ENOLCK;
+}
+
+/* The file stays empty, so that it needs no space on a full disk. Its mtime is the store time. */
+static int renew(struct gc_store *store)
+{
+    const struct directory *directory = (struct directory *)store;
+    struct stat ours, current;
+
+    if (futimens(directory->lock, NULL) < 0 || fstat(directory->lock, &ours) < 0 ||
+        stat(GC_STORE_LOCK, &current) < 0)
+        return err_errno(store->err, "the lock cannot be renewed");
+    if (ours.st_ino != current.st_ino || try_lock(directory->lock) < 0)
+        return err_set(store->err, EBUSY, "another collector has taken the lock");
+    gc_store_record_time(store, written_ns(&ours));
+    return 0;
+}
+
+static int lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+{
+    struct directory *directory = (struct directory *)store;
+
+    (void)holder;
+    (void)lifetime_ns;
+    if (mkdir("regha", 0755) == 0 || errno == EEXIST)
+        directory->lock = open(GC_STORE_LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (directory->lock < 0 && errno == EROFS)
+        return err_set(
+            store->err, EROFS,
+            "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
+    if (directory->lock < 0)
+        return err_errno(store->err, GC_STORE_LOCK " cannot be written");
+    CLEANUP(cleanup_close)
+    int second = open(GC_STORE_LOCK, O_RDWR | O_CLOEXEC);
+    const int r = try_lock(directory->lock);
+    if (r == -EBUSY)
+        return err_set(store->err, EBUSY, "another collector has the lock");
+    if (r < 0 || try_lock(second) != -EBUSY)
+        return err_set(store->err, ENOLCK, "the directory's file system has no working lock");
+    return renew(store);
+}
+
+/* A file system has no properties to determine, and open_fresh() makes its listings current. */
+static int nothing_to_check(struct gc_store *store)
+{
+    (void)store;
+    return 0;
+}
+
+static void close_directory(struct gc_store *store)
+{
+    struct directory *directory = (struct directory *)store;
+
+    cleanup_close(&directory->lock);
+    free(directory);
+}
+
+int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
+{
+    static const struct gc_store_driver driver = {
+        nothing_to_check, run,        write_file,     lock, renew,
+        nothing_to_check, read_clock, close_directory};
+
+    if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
+        return err_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
+    struct directory *directory = malloc(sizeof(*directory));
+    if (!directory)
+        return err_set(err, ENOMEM, "out of memory");
+    *directory = (struct directory){
+        {.driver = &driver, .err = err, .deadline = MONOTIME_NEVER, .is_consistent = true}, -1};
+    *ret_store = &directory->store;
+    return 0;
+}

@@ -1,0 +1,622 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/gc/gc_run.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#include <sodium.h>
+
+#include "base/macro.h"
+#include "supervisord/gc/gc_offender.h"
+#include "supervisord/gc/gc_redis.h"
+
+#define REGHAD_TIMEOUT_NS (10 * NS_PER_S) /* in addition to the time that reghad gives the nodes */
+#define REPORT_NS         (250 * NS_PER_MS)
+#define RENEW_NS          (2 * NS_PER_S)  /* the lock, and the nodes' precondition check */
+#define READONLY_NS       (10 * NS_PER_S) /* each renewal extends a read-only pause by this much */
+#define FINISH_NS         (2 * NS_PER_S)
+#define KILL_NS           (1 * NS_PER_S)
+#define REST_FACTOR       3 /* times gc.closed between pauses, so that waiting clients get through */
+#define CLOCK_STEP_NS     NS_PER_S /* the resolution of store time */
+#define IDLE_PAUSES_MAX   3        /* consecutive pauses that delete nothing */
+#define BATCH_BLOBS       16
+#define BATCH_LINKS       64 /* between two checks of the deadline */
+#define CHOSEN_MIN        32 /* manifests per pause, plus twice what the last pause deleted */
+
+struct run {
+    int socket;
+    const struct gc_job *job;
+    const struct registry_storage_redis *redis;
+    struct gc_store *store;
+    struct gc_report *report;
+    struct err *err;
+    struct gc_mark mark;
+    int64_t start_ns; /* in store time; all ages are relative to it */
+    struct monotime next_report, next_renewal;
+    timer_t kill_timer;
+    uint64_t removed_tags;
+    uint64_t last_deleted; /* manifests and tags that the last pause deleted */
+    uint64_t token;        /* of the pause; 0: the registries are running */
+    struct monotime end;   /* of the pause */
+    bool is_locked;
+    bool is_confirmed; /* the nodes have confirmed the pause, and nothing was deleted since */
+};
+
+/* Deleted in the order of `enum stage`, followed by the data of the blobs. */
+struct batch {
+    struct gc_blob *blobs[BATCH_BLOBS];
+    size_t blob_count;
+    struct gc_tag *tags; /* chained by `next_in_batch` */
+};
+
+/*
+ * A sweep can end between any two stages. Without its links no registry serves a blob, so an image is
+ * gone before its signature tags are. Its data remains, so the next run still removes those tags.
+ * The registry would list a tag that has only history links left.
+ */
+enum stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY, STAGE_TAG_CURRENT };
+
+/* Messages to and from reghad. */
+
+/* The socket is useless from now on: a late answer would be mistaken for that of the next order. */
+static int disconnect(int socket, struct err *err)
+{
+    (void)shutdown(socket, SHUT_RDWR);
+    return err_set(err, EPIPE, "reghad does not answer, or is of another version");
+}
+
+static bool wait_for(int socket, short event, int64_t extra_ns)
+{
+    struct pollfd entry = {.fd = socket, .events = event};
+
+    return poll(&entry, 1, (int)((extra_ns + REGHAD_TIMEOUT_NS) / NS_PER_MS)) == 1;
+}
+
+static int send_message(int socket, const struct wire_layout *layout, const void *value,
+                        struct err *err)
+{
+    return wait_for(socket, POLLOUT, 0) && gc_message_send(socket, layout, value) == 0
+               ? 0
+               : disconnect(socket, err);
+}
+
+static int receive_message(int socket, const struct wire_layout *layout, void *value,
+                           int64_t extra_ns, struct err *err)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    const ssize_t length =
+        wait_for(socket, POLLIN, extra_ns) ? recv(socket, bytes, sizeof(bytes), MSG_DONTWAIT) : -1;
+
+    if (length <= 0 || wire_decode(layout, bytes, (size_t)length, value, layout->struct_bytes) < 0)
+        return disconnect(socket, err);
+    return 0;
+}
+
+int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err)
+{
+    return receive_message(socket, &gc_message_job, ret_job, 0, err);
+}
+
+int gc_run_send_report(int socket, const struct gc_report *report, struct err *err)
+{
+    return send_message(socket, &gc_message_report, report, err);
+}
+
+static int send_progress(struct run *run)
+{
+    struct gc_report *report = run->report;
+
+    if (report->phase == GC_PHASE_MARKING) {
+        report->stored.blobs = run->mark.blob_count;
+        report->stored.manifests = run->mark.manifest_count;
+    }
+    report->requests = run->store->requests;
+    run->next_report = monotime_add(monotime_now(), REPORT_NS);
+    return gc_run_send_report(run->socket, report, run->err);
+}
+
+static int send_offender(void *owner, const struct gc_offender *offender)
+{
+    const struct run *run = owner;
+
+    return send_message(run->socket, &gc_message_offender, offender, run->err);
+}
+
+/* Returns 0 if every node has executed the order, -EAGAIN if one refused or did not answer. */
+static int send_order(const struct run *run, enum gc_order_kind kind, int64_t duration_ns,
+                      struct err *err)
+{
+    const struct gc_order order = {.kind = (uint8_t)kind,
+                                   .readonly = run->job->readonly,
+                                   .token = run->token,
+                                   .span_ns = duration_ns};
+    struct gc_answer answer = {""};
+    int r = send_message(run->socket, &gc_message_order, &order, err);
+
+    if (r == 0)
+        r = receive_message(run->socket, &gc_message_answer, &answer, duration_ns, err);
+    return r == 0 && answer.refusal[0] ? err_set(err, EAGAIN, "%s", answer.refusal) : r;
+}
+
+/* Deadlines and renewals. */
+
+/*
+ * A process can stall between checking the clock and sending a request, so the kernel kills it before
+ * any node resumes. A zero time disarms the timer.
+ */
+static int arm_kill_timer(const struct run *run, struct monotime when)
+{
+    const struct itimerspec expiry = {.it_value = {when.ns / NS_PER_S, when.ns % NS_PER_S}};
+
+    return timer_settime(run->kill_timer, TIMER_ABSTIME, &expiry, NULL) < 0
+               ? err_errno(run->err, "cannot set a timer")
+               : 0;
+}
+
+static int too_slow(const struct run *run)
+{
+    if (run->job->readonly)
+        return err_set(run->err, EIO, "the storage did not answer in time");
+    return err_set(
+        run->err, EAGAIN,
+        "the manifests could not be listed within a close of %lld ms; raise gc.closed, or use --readonly",
+        (long long)(run->job->settings.closed_ns / NS_PER_MS));
+}
+
+static struct monotime kill_time(struct monotime end)
+{
+    return monotime_add(end, FINISH_NS + KILL_NS);
+}
+
+static int send_keep(struct run *run, struct monotime end)
+{
+    const int64_t left_ns = monotime_since(monotime_now(), kill_time(end));
+    const int r = send_order(run, GC_ORDER_KEEP, left_ns + run->job->settings.settle_ns, run->err);
+
+    run->is_confirmed = r == 0;
+    return r;
+}
+
+/* Obtains the right to delete until `end`, from the lock and from every node. */
+static int extend_pause(struct run *run, struct monotime end)
+{
+    struct gc_store *store = run->store;
+    const struct monotime start = monotime_now();
+
+    store->time_ns = 0;
+    store->deadline = monotime_add(run->end, FINISH_NS);
+    int r = store->driver->renew(store);
+    if (r == 0 && monotime_reached(end, monotime_now()))
+        r = too_slow(run);
+    if (r == 0)
+        r = send_keep(run, end);
+    if (r < 0)
+        return r;
+    run->end = end;
+    store->deadline = monotime_add(end, FINISH_NS);
+    /* The store time was read before KEEP was sent, so a suspension since then is counted. */
+    if (__builtin_add_overflow(store->time_ns,
+                               monotime_since(start, store->deadline) + CLOCK_STEP_NS,
+                               &store->time_limit_ns))
+        return err_set(run->err, EPROTO, "the store reports an invalid time");
+    return arm_kill_timer(run, kill_time(end));
+}
+
+static int renew(struct run *run, struct monotime now)
+{
+    run->next_renewal = monotime_add(now, RENEW_NS);
+    if (run->token != 0)
+        return run->job->readonly ? extend_pause(run, monotime_add(now, READONLY_NS)) : 0;
+    const int r = send_order(run, GC_ORDER_ASK, 0, run->err);
+    return r < 0 || !run->is_locked ? r : run->store->driver->renew(run->store);
+}
+
+static int heartbeat(void *owner)
+{
+    struct run *run = owner;
+    const struct monotime now = monotime_now();
+    int r = 0;
+
+    if (monotime_reached(run->next_report, now))
+        r = send_progress(run);
+    /* A refusal must not abort DELETE requests, or the nodes would stay paused for them. */
+    if (r == 0 && monotime_reached(run->next_renewal, now) && run->store->unanswered == 0)
+        r = renew(run, now);
+    return r;
+}
+
+static int rest(struct run *run, int64_t duration_ns)
+{
+    const struct monotime end = monotime_add(monotime_now(), duration_ns);
+    int r = 0;
+
+    while (r == 0 && !monotime_reached(end, monotime_now())) {
+        gc_store_sleep(monotime_earlier(end, run->next_report));
+        r = heartbeat(run);
+    }
+    return r;
+}
+
+static int plan(struct run *run)
+{
+    gc_plan_make(&run->mark.graph, &run->job->settings, run->start_ns, run->report);
+    return gc_offender_check(&run->mark, run->job->remove_dangling_tags, send_offender, run);
+}
+
+/* After plan(), a dangling tag only remains if it is to be removed. */
+static bool has_work(const struct run *run)
+{
+    for (const struct gc_tag *tag = run->mark.graph.tags; tag; tag = tag->next)
+        if (gc_plan_is_dangling(tag))
+            return true;
+    return run->report->garbage.blobs > run->report->deleted.blobs;
+}
+
+static int send_dangling(struct run *run, const struct gc_tag *tag, const char *outcome)
+{
+    struct gc_offender offender;
+
+    gc_offender_describe_dangling(tag, outcome, &offender);
+    return send_offender(run, &offender);
+}
+
+/* Deleting. */
+
+/*
+ * On a suspended machine the clock, the kill timer and a local store all stop. Only the other nodes
+ * know if they are still paused. This KEEP is shorter than the previous one, so it waits for no disk.
+ */
+static int confirm_pause(struct run *run)
+{
+    struct gc_store *store = run->store;
+    int64_t unused_ns;
+    int r = 0;
+
+    if (run->job->has_peers && !run->is_confirmed)
+        r = send_keep(run, run->end);
+    run->is_confirmed = false;
+    if (r == 0)
+        r = store->driver->clock(store, &unused_ns);
+    return r < 0 ? r : gc_store_check_time(store);
+}
+
+/* `*count` is the number of queued links, or a negative errno. */
+static void queue_link(struct gc_store *store, struct gc_link *link, int *count)
+{
+    if (link->stamp == 0 || *count < 0 || *count == BATCH_LINKS)
+        return;
+    const int r = gc_store_add(store, GC_STORE_DELETE, NULL, "%s", link->key);
+    link->stamp = 0;
+    *count = r < 0 ? r : *count + 1;
+}
+
+/* Queues some of the stage's remaining links. Returns their number, or a negative errno. */
+static int queue_links(struct gc_store *store, const struct batch *batch, enum stage stage)
+{
+    int count = 0;
+
+    for (size_t i = 0; stage == STAGE_BLOB_LINKS && i < batch->blob_count; i++)
+        for (struct gc_link *link = batch->blobs[i]->links; link; link = link->next)
+            queue_link(store, link, &count);
+    for (struct gc_tag *tag = batch->tags; tag; tag = tag->next_in_batch) {
+        for (const struct gc_history *entry = tag->history; entry && stage == STAGE_TAG_HISTORY;
+             entry = entry->next)
+            queue_link(store, entry->link, &count);
+        if (stage == STAGE_TAG_CURRENT)
+            queue_link(store, &tag->current, &count);
+    }
+    return count;
+}
+
+/* Returns 1 if the pause ends first, as it can with a layer in a thousand repositories. */
+static int delete_links(struct run *run, const struct batch *batch, enum stage stage)
+{
+    int count = BATCH_LINKS, r = 0;
+
+    while (r == 0 && count == BATCH_LINKS) {
+        if (monotime_reached(run->end, monotime_now()))
+            return 1;
+        r = confirm_pause(run);
+        if (r == 0 && !run->report->has_deleted) {
+            run->report->has_deleted = true;
+            r = send_progress(run);
+        }
+        count = r < 0 ? r : queue_links(run->store, batch, stage);
+        r = count < 0 ? count : gc_store_run(run->store, NULL);
+    }
+    return r;
+}
+
+static int remove_tags(struct run *run, const struct batch *batch)
+{
+    int r = delete_links(run, batch, STAGE_TAG_HISTORY);
+
+    if (r == 0)
+        r = delete_links(run, batch, STAGE_TAG_CURRENT);
+    for (struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch) {
+        if (!tag->is_signature)
+            r = send_dangling(run, tag, "none needed, the tag was removed");
+        gc_plan_record_removed(tag);
+        run->removed_tags++;
+    }
+    return r;
+}
+
+static int delete_batch(struct run *run, const struct batch *batch)
+{
+    int r = gc_redis_forget(run->redis, run->job, batch->blobs, batch->blob_count, run->err);
+
+    if (r == 0 && batch->blob_count > 0)
+        r = delete_links(run, batch, STAGE_BLOB_LINKS);
+    if (r == 0 && batch->tags)
+        r = remove_tags(run, batch);
+    for (size_t i = 0; i < batch->blob_count && r == 0; i++)
+        r = gc_store_add_data(run->store, GC_STORE_DELETE, NULL, batch->blobs[i]->digest);
+    if (r == 0)
+        r = gc_store_run(run->store, NULL);
+    for (size_t i = 0; i < batch->blob_count && r == 0; i++)
+        gc_plan_record_deleted(batch->blobs[i], &run->report->deleted);
+    return MIN(r, 0);
+}
+
+static void add_tag(struct batch *batch, struct gc_tag *tag)
+{
+    tag->next_in_batch = batch->tags;
+    batch->tags = tag;
+}
+
+/* Takes work from `rest` and advances it. Returns false if there was none. */
+static bool fill_batch(struct gc_graph *rest, struct batch *batch)
+{
+    *batch = (struct batch){.blob_count = 0};
+    for (size_t count = 0; rest->tags && count < BATCH_BLOBS; rest->tags = rest->tags->next) {
+        if (!rest->tags->is_chosen || !gc_plan_is_dangling(rest->tags))
+            continue;
+        add_tag(batch, rest->tags);
+        count++;
+    }
+    for (; rest->blobs && batch->blob_count < BATCH_BLOBS; rest->blobs = rest->blobs->next) {
+        if (!gc_plan_may_delete(rest->blobs))
+            continue;
+        batch->blobs[batch->blob_count++] = rest->blobs;
+        for (struct gc_tag *tag = rest->blobs->signatures; tag; tag = tag->next_signature)
+            if (tag->is_signature)
+                add_tag(batch, tag);
+    }
+    return batch->blob_count > 0 || batch->tags;
+}
+
+/* Starts another batch as long as twice the duration of the last one is left. */
+static int delete_garbage(struct run *run)
+{
+    struct gc_graph rest = run->mark.graph;
+    struct batch batch;
+    int64_t batch_ns = 0;
+    int r = 0;
+
+    while (r == 0) {
+        const struct monotime now = monotime_now();
+
+        if (!fill_batch(&rest, &batch)) {
+            rest.blobs = run->mark.graph.blobs; /* deleted manifests have released earlier blobs */
+            if (!fill_batch(&rest, &batch))
+                break;
+        }
+        if (monotime_reached(run->end, monotime_add(now, 2 * batch_ns)))
+            break;
+        r = delete_batch(run, &batch);
+        batch_ns = monotime_since(now, monotime_now());
+    }
+    return r;
+}
+
+/* One pause. */
+
+static int pause_nodes(struct run *run)
+{
+    const struct gc_job *job = run->job;
+    const int64_t duration_ns = job->readonly ? job->restart_ns : job->settings.closed_ns;
+
+    randombytes_buf(&run->token, sizeof(run->token));
+    run->token |= 1;
+    run->store->deadline = run->end = monotime_add(monotime_now(), duration_ns);
+    run->store->rate = 0;
+    int r = send_order(run, GC_ORDER_CLOSE, duration_ns, run->err);
+    if (r < 0 || !job->readonly)
+        return r;
+    /* The restart may have interrupted a request of the registry that the store still executes. */
+    r = renew(run, monotime_now());
+    return r < 0 ? r : rest(run, job->settings.settle_ns);
+}
+
+/* Another writer shows in the time of a link, or in a second update if there is time for one. */
+static int update_paused(struct run *run)
+{
+    struct gc_mark *mark = &run->mark;
+    int64_t paused_ns = 0;
+    int r = run->store->driver->clock(run->store, &paused_ns);
+
+    if (r == 0)
+        r = run->store->driver->check_listing(run->store);
+    const struct monotime start = monotime_now();
+    if (r == 0)
+        r = gc_mark_update(mark, true);
+    bool is_foreign = mark->newest_ns - paused_ns > CLOCK_STEP_NS;
+    const struct monotime now = monotime_now();
+    if (r == 0 && !is_foreign &&
+        (run->job->readonly || 3 * monotime_since(start, now) < monotime_since(now, run->end))) {
+        r = gc_mark_update(mark, true);
+        is_foreign = mark->newest != NULL;
+    }
+    if (r == 0 && is_foreign)
+        return err_set(run->err, EBUSY,
+                       "another writer uses the store: while all nodes were paused it wrote %.180s",
+                       mark->newest);
+    return r == -ETIME ? too_slow(run) : r;
+}
+
+static void resume_nodes(struct run *run)
+{
+    struct err unused;
+
+    (void)arm_kill_timer(run, (struct monotime){0});
+    if (run->store->unanswered == 0)
+        (void)send_order(run, GC_ORDER_OPEN, 0, &unused); /* each node has its own deadline */
+    run->token = 0;
+    run->store->deadline = MONOTIME_NEVER;
+    run->store->time_limit_ns = 0;
+    run->store->rate = run->job->settings.rate;
+}
+
+/* Returns -EAGAIN if nothing was deleted and another pause may do better. */
+static int sweep_once(struct run *run)
+{
+    struct gc_report *report = run->report;
+    const struct gc_amount before = report->deleted;
+    const uint64_t tags_before = run->removed_tags;
+
+    gc_plan_choose(&run->mark.graph,
+                   run->job->readonly ? UINT64_MAX : CHOSEN_MIN + 2 * run->last_deleted);
+    const struct monotime start = monotime_now();
+    int r = pause_nodes(run);
+    if (r == 0)
+        r = update_paused(run);
+    if (r == 0)
+        r = plan(run);
+    if (r == 0)
+        r = extend_pause(run, run->end);
+    if (r == 0 && delete_garbage(run) < 0)
+        r = -EIO; /* no further pause, because the graph no longer matches the store */
+    const int64_t duration_ns = monotime_since(start, monotime_now());
+    resume_nodes(run);
+    const uint64_t tags = run->removed_tags - tags_before;
+    run->last_deleted = MAX(report->deleted.manifests - before.manifests, tags);
+    report->closes++;
+    report->closed_ns = MAX(report->closed_ns, duration_ns);
+    return r == 0 && report->deleted.blobs == before.blobs && tags == 0 && has_work(run)
+               ? too_slow(run)
+               : r;
+}
+
+/* The whole run. */
+
+/* Updates the graph while the registries run, so that the next pause has little to read. */
+static int catch_up(struct run *run)
+{
+    int r = gc_mark_update(&run->mark, false);
+
+    if (r == 0)
+        r = plan(run);
+    if (r == 0)
+        r = gc_mark_relist_deleted(&run->mark);
+    return r < 0 ? r : gc_offender_check_deleted(&run->mark);
+}
+
+static int sweep(struct run *run)
+{
+    const int64_t rest_ns = run->job->readonly ? 0 : run->job->settings.closed_ns * REST_FACTOR;
+    int idle_pauses = 0, r = catch_up(run);
+
+    while (r == 0 && has_work(run)) {
+        r = sweep_once(run);
+        idle_pauses = r == -EAGAIN ? idle_pauses + 1 : 0;
+        if (r == -EAGAIN && idle_pauses < IDLE_PAUSES_MAX && !run->job->readonly)
+            r = 0;
+        if (r == 0 && has_work(run))
+            r = rest(run, rest_ns);
+        if (r == 0)
+            r = catch_up(run);
+    }
+    return r;
+}
+
+/* The lock outlives the longest KEEP that can follow a renewal. */
+static int lock(struct run *run)
+{
+    const struct gc_job *job = run->job;
+    struct gc_store *store = run->store;
+    char holder[GC_MESSAGE_NODE_BYTES + 32];
+
+    if (!store->is_consistent && !job->settings.consistent_listing)
+        return err_set(
+            run->err, ENOTSUP,
+            "the store is not MinIO, Silo or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
+    snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node, job->cluster);
+    const int r = store->driver->lock(store, holder,
+                                      job->settings.closed_ns + READONLY_NS + FINISH_NS + KILL_NS +
+                                          job->settings.settle_ns);
+    run->is_locked = r == 0;
+    return r < 0 ? r : store->driver->check_listing(store);
+}
+
+static int finish_dry_run(struct run *run)
+{
+    int r = 0;
+
+    for (const struct gc_tag *tag = run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        if (gc_plan_is_dangling(tag))
+            r = send_dangling(run, tag, "none needed, the tag would be removed");
+    return r;
+}
+
+static int collect(struct run *run)
+{
+    int r = send_order(run, GC_ORDER_ASK, 0, run->err);
+
+    if (r == 0)
+        r = gc_redis_forget(run->redis, run->job, NULL, 0, run->err);
+    if (r == 0)
+        r = run->store->driver->inspect(run->store);
+    if (r == 0 && !run->job->dry_run)
+        r = lock(run);
+    if (r == 0)
+        r = run->store->driver->clock(run->store, &run->start_ns);
+    if (r == 0)
+        r = gc_mark_all(&run->mark);
+    if (r == 0)
+        r = gc_mark_load_untagged(&run->mark);
+    if (r == 0)
+        r = plan(run);
+    if (r < 0 || run->job->dry_run)
+        return r < 0 ? r : finish_dry_run(run);
+    run->report->phase = GC_PHASE_SWEEPING;
+    r = send_progress(run);
+    if (r == 0)
+        r = gc_mark_save_untagged(&run->mark);
+    return r == 0 && has_work(run) ? sweep(run) : r;
+}
+
+int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
+                   const struct registry_storage_redis *redis, struct gc_report *report)
+{
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+    struct run run = {
+        .socket = socket,
+        .job = job,
+        .redis = redis,
+        .store = store,
+        .report = report,
+        .err = store->err,
+        .mark = {.store = store},
+        .next_renewal = monotime_add(monotime_now(), RENEW_NS),
+    };
+
+    if (timer_create(CLOCK_MONOTONIC, &event, &run.kill_timer) < 0)
+        return err_errno(store->err, "cannot create a timer");
+    store->heartbeat = heartbeat;
+    store->owner = &run;
+    store->rate = job->settings.rate;
+    report->phase = GC_PHASE_MARKING;
+    const int r = collect(&run);
+    store->owner = NULL;
+    report->requests = store->requests;
+    report->is_versioned = store->is_versioned;
+    gc_mark_fini(&run.mark);
+    timer_delete(run.kill_timer);
+    return r;
+}
