@@ -63,6 +63,9 @@ set_tests_properties(supervisord/gc/real PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE
 add_test(NAME supervisord/gc/s3 COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/s3_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;sanitized")
+add_test(NAME lab/gc_property COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 
 # What is promised under random evidence; and that each promise would be missed.
 foreach(path policy/bundle policy/policy)

@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What regha-gc(8) promises, as set operations on the client's records and a listing. No manifest is parsed here.
+
+The promises give two bounds: what must stay and what may stay. They differ where the manual leaves a choice.
+"""
+import collections
+import re
+
+DATA = re.compile(r"blobs/sha256/../(\w+)/data")
+LINK = re.compile(r"repositories/(.+?)/(_layers|_manifests/revisions|_manifests/tags/[^/]+/index)/(sha\d+)/(\w+)/link")
+TAG = re.compile(r"repositories/(.+?)/_manifests/tags/([^/]+)/current/link")
+SIGNATURE = re.compile(r"sha256-([0-9a-f]{64})(\.sig|\.att|\.sbom)?")
+
+
+class State:
+    """One listing. `objects` is {key: modification time}; links are (repository, digest as the key spells it)."""
+
+    def __init__(self, client, objects):
+        self.client, self.objects = client, objects
+        self.data, self.layers, self.revisions, self.tags, self.other = set(), set(), set(), {}, set()
+        self.written, self.tag_written = collections.defaultdict(float), {}
+        for key, modified in objects.items():
+            if match := TAG.fullmatch(key):
+                self.tags[match.groups()], self.tag_written[match.groups()] = client.tags[match.groups()], modified
+                continue
+            if match := DATA.fullmatch(key):
+                digest = f"sha256:{match[1]}"
+                self.data.add(digest)
+            elif match := LINK.fullmatch(key):
+                digest = f"{match[3]}:{match[4]}"
+                {"_layers": self.layers, "_manifests/revisions": self.revisions}.get(match[2], set()).add((match[1], digest))
+            else:
+                self.other.add(key)
+                continue
+            digest = client.canonical(digest)
+            self.written[digest] = max(self.written[digest], modified)
+        self.manifests = {digest for _, digest in self.usable(self.revisions)}
+        # Distribution 2.8 also serves a manifest through a layer link.
+        self.served = self.usable(self.revisions | (self.layers if client.version == 2 else set()))
+
+    def usable(self, links):
+        return {link for link in links if self.client.canonical(link[1]) in self.data}
+
+    def subject_of(self, tag):
+        """The stored manifest to which a signature tag belongs, or None for an ordinary tag."""
+        match = SIGNATURE.fullmatch(tag[1])
+        return f"sha256:{match[1]}" if match and f"sha256:{match[1]}" in self.data else None
+
+    def edges(self, is_generous):
+        """{manifest: manifests that it keeps}. The generous variant includes manifests that cannot be pulled."""
+        known = self.client.manifests.keys() & (self.data if is_generous else {digest for _, digest in self.served})
+        edges = {digest: set(self.client.manifests[digest].children) & known for digest in known}
+        for referrer in known:
+            subject = self.client.manifests[referrer].subject
+            for source, target in ((referrer, subject), (subject, referrer)):
+                if target in self.manifests and source in (known if is_generous else self.manifests):
+                    edges[source].add(target)
+        for tag, target in self.tags.items():
+            if self.subject_of(tag) in known and target in known:
+                edges[self.subject_of(tag)].add(target)
+        return edges
+
+    def reachable(self, roots, is_generous):
+        """The sha256 digests of the manifests and blobs that these manifests keep."""
+        edges = self.edges(is_generous)
+        found, pending = set(), edges.keys() & roots
+        while pending:
+            found |= pending
+            pending = set().union(*(edges[digest] for digest in pending)) - found
+        # Only a link maps a sha512 digest to its data. After a client deletes that link, the digest names nothing.
+        linked = {digest for _, digest in self.layers}
+        return found | {self.client.canonical(blob) for digest in found for blob in self.client.manifests[digest].blobs
+                        if is_generous or blob in linked or blob.startswith("sha256:")}
+
+
+class Oracle:
+    """Checks successive collections of one registry. `young_after` is the time at which the grace period begins."""
+
+    def __init__(self):
+        # {manifest: modification time} of those whose untagged age may have started, and must have started.
+        self.may_expire, self.must_expire = {}, {}
+
+    @staticmethod
+    def young(state, young_after):
+        return {digest for digest in state.data if state.written[digest] > young_after}
+
+    def tag_roots(self, state, young_after, is_generous):
+        roots = set()
+        for tag, target in state.tags.items():
+            subject = state.subject_of(tag)
+            if not subject or (is_generous and state.written[subject] > young_after):
+                roots.add(target)
+            if subject and is_generous and state.tag_written[tag] > young_after:
+                roots |= {target, subject}
+        return roots
+
+    def must_stay(self, state, after, young_after, expires):
+        """A manifest that gc leaves in place must stay whole, even if gc was free to delete it."""
+        expired = {digest for digest, written in self.may_expire.items() if expires and state.written[digest] <= written}
+        young = self.young(state, young_after)
+        roots = (state.manifests - (expired - young)) | after.manifests | set(after.tags.values())
+        return young | state.reachable(roots | self.tag_roots(state, young_after, False), False)
+
+    def may_stay(self, state, young_after, expires):
+        expired = {digest for digest, written in self.must_expire.items() if expires and state.written[digest] == written}
+        young = self.young(state, young_after)
+        roots = (state.manifests - expired) | young | self.tag_roots(state, young_after, True)
+        return young | state.reachable(roots, True)
+
+    def record(self, state, young_after):
+        """A successful collection starts the age of each untagged manifest, and resets that of each tagged one."""
+        def untagged(is_generous):
+            tagged = state.reachable(self.tag_roots(state, young_after, is_generous), is_generous)
+            return {digest: state.written[digest] for digest in state.manifests - tagged}
+        self.may_expire, self.must_expire = untagged(False), untagged(True)

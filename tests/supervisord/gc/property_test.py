@@ -1,0 +1,266 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Builds random registries on real MinIO, collects each several times, and checks what stays and what is deleted.
+
+The seed and the registry version determine all content, operations and options. Exit status 77: skipped.
+"""
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import datetime
+import pathlib
+import random
+import signal
+import sys
+import tempfile
+import time
+import traceback
+import xml.etree.ElementTree
+
+import real
+from pretended import DAY, Reghad
+from property_client import Client
+from property_oracle import Oracle, State
+
+INSTANT, HOUR, MONTH = 1e-9, 3600, 30 * DAY
+ACCEPT_ALL = {2: "compatibility:\n  schema1:\n    enabled: true\n", 3: ""}
+ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
+HARMLESS_KEYS = ("README", "repositories/.DS_Store", "repositories/a b", "repositories/{}/", "repositories/{}_$folder$",
+                 "repositories/{}/README", "repositories/{}/_uploads/1/startedat", "repositories/{}/_layers/sha256/",
+                 "repositories/{}/_manifests/notes.txt", "blobs/sha256/.DS_Store", "blobs/")
+
+
+def start_registry(version, bucket, directory):
+    """Retries because another socket may take the chosen port before the registry binds it."""
+    for attempts_left in reversed(range(5)):
+        try:
+            return real.Registry(version, bucket.yaml, directory, ACCEPT_ALL[version] + ALLOW_URLS)
+        except AssertionError as error:
+            if not attempts_left or "address already in use" not in str(error):
+                raise
+
+
+class Case:
+    """One registry."""
+
+    def __init__(self, program, rng, bucket, registry, version):
+        self.argv, self.rng, self.bucket = [program, "serve", registry.config], rng, bucket
+        self.client, self.oracle = Client(rng, version, registry, self.snapshot), Oracle()
+        self.is_versioned = False
+
+    def snapshot(self):
+        page = xml.etree.ElementTree.fromstring(self.bucket.request("GET", "", {"list-type": "2"}).body)
+        assert page.findtext("{*}IsTruncated") == "false"
+        objects = {entry.findtext("{*}Key").removeprefix(self.bucket.prefix):
+                   datetime.datetime.fromisoformat(entry.findtext("{*}LastModified")).timestamp()
+                   for entry in page.findall("{*}Contents")}
+        return State(self.client, {key: modified for key, modified in objects.items() if not key.startswith("regha/")})
+
+    def set_versioning(self, status):
+        self.bucket.set_versioning(status)
+        self.is_versioned = True
+        self.client.note(f"versioning {status.lower()}")
+
+    def backdate(self):
+        """Makes all objects a day old, so that a grace period separates old from new without a wait."""
+        modified = time.strftime("%FT%TZ", time.gmtime(time.time() - DAY))
+        for key in self.snapshot().objects:
+            self.bucket.request("PUT", self.bucket.prefix + key, body=self.bucket.get(key),
+                                headers={"X-Minio-Source-Mtime": modified})
+
+    def put_harmless_key(self):
+        key = self.rng.choice(HARMLESS_KEYS).format(self.rng.choice(self.client.repositories))
+        self.bucket.put(key, "")
+        self.client.note("harmless key", key)
+
+    @contextlib.contextmanager
+    def hidden_prefix(self, state):
+        """An object or a delete marker named like a directory, whose content MinIO then omits from listings."""
+        parts = (self.bucket.prefix + self.rng.choice(sorted(state.objects.keys() - state.other))).split("/")
+        top = self.bucket.prefix.count("/")
+        key = "/".join(parts[:self.rng.choice((top + 2, self.rng.randrange(1, len(parts))))])
+        methods = ("PUT", "DELETE") if self.is_versioned and self.rng.random() < 0.6 else ("PUT",)
+        versions = {self.bucket.request(method, key).headers.get("x-amz-version-id", "null") for method in methods}
+        self.client.note("hiding delete marker" if "DELETE" in methods else "hiding object", key)
+        yield key
+        for version in versions:
+            self.bucket.request("DELETE", key, {"versionId": version} if self.is_versioned else None)
+
+    def make_dangling_tag(self, name):
+        """Leaves a tag as `registry garbage-collect` can: the manifest's data is gone, and perhaps its revision link."""
+        repository, digest = self.rng.choice(self.client.repositories), self.client.image()
+        self.client.push(repository, digest, name)
+        del self.client.manifests[digest]
+        self.bucket.remove(f"blobs/sha256/{digest[7:9]}/{digest[7:]}/data")
+        if self.rng.random() < 0.5:
+            self.bucket.remove(f"repositories/{repository}/_manifests/revisions/sha256/{digest[7:]}/link")
+        self.client.refresh()
+        self.client.note("dangling tag", f"{repository}:{name}")
+        return repository, name
+
+    def choose_options(self):
+        choice = self.rng.choice
+        return {"dry_run": self.rng.random() < 0.12, "readonly": self.rng.random() < 0.25,
+                "untagged": choice((0, INSTANT, INSTANT, INSTANT, MONTH)),
+                "grace": choice((INSTANT, INSTANT, INSTANT, INSTANT, HOUR, HOUR, HOUR, MONTH)),
+                **({"remove_dangling": True} if self.rng.random() < 0.5 else {})}
+
+    def collect(self, options, revivable):
+        """Returns the finished Reghad, and the state after a push just before the first pause, if there was one.
+
+        That push uses garbage from `revivable`, which gc has already chosen to delete."""
+        late = []
+
+        def push_late():
+            if revivable and not late:
+                self.client.note("push before the pause")
+                self.client.push_from(revivable)
+                self.client.run(1, may_delete=False)
+                late.append(self.snapshot())
+        real.Minio.wait_for_next_second()
+        self.client.note("collection", options)
+        reghad = Reghad(self.argv)
+        try:
+            assert reghad.run(on={"close": push_late}, **options), "regha-gc exited without a report"
+        finally:
+            reghad.process.kill()
+            reghad.process.wait()
+        self.client.log.append(str(reghad.report))
+        return reghad, late[0] if late else None
+
+    def check_survivors(self, state, after, kept, options):
+        lost = (kept & state.data) - after.data
+        assert not lost, f"live content was deleted: {sorted(lost)}"
+        assert state.other <= after.other, f"foreign keys were deleted: {state.other - after.other}"
+        for tag, target in sorted(state.tags.items()):
+            subject = state.subject_of(tag)
+            if subject and subject not in after.data:
+                assert tag not in after.tags, f"the signature tag {tag} outlived its subject"
+            elif target in state.data or not options.get("remove_dangling"):
+                assert tag in after.tags, f"the tag {tag} was deleted"
+        if after.objects == state.objects:
+            return
+        for tag, target in sorted(after.tags.items()):
+            if (tag[0], target) in state.served:
+                self.client.pull(tag[0], "manifests", tag[1], target)
+        for kind, links in (("manifests", state.served), ("blobs", state.usable(state.layers))):
+            for repository, digest in sorted(links):
+                if self.client.canonical(digest) in kept and (kind == "blobs" or digest in self.client.manifests):
+                    self.client.pull(repository, kind, digest, digest)
+
+    def check_garbage(self, before, after, garbage):
+        left = garbage & (after.data | {self.client.canonical(digest) for _, digest in after.layers | after.revisions})
+        assert not left, f"garbage was not deleted: {sorted(left)}"
+        assert set(after.tags.values()) <= after.data, "a dangling tag is left"
+        for feature, found in (("deleted blob", garbage), ("expired manifest", garbage & before.manifests),
+                               ("removed tag", before.tags.keys() - after.tags.keys())):
+            if found:
+                self.client.note(feature, sorted(found))
+
+    def check_refusal(self, reghad, hider, dangling):
+        assert hider or dangling, f"gc failed on a valid registry: {reghad.report.reason}"
+        self.client.note("refusal", reghad.offenders)
+        if hider:
+            text = " ".join((reghad.report.reason, *(field for offender in reghad.offenders for field in offender)))
+            assert dangling or hider.removeprefix(self.bucket.prefix) in text, f"{hider} is not named: {text}"
+        else:
+            named = {(offender.repository, offender.tag) for offender in reghad.offenders}
+            assert named == dangling, f"the offenders are {named}, the dangling tags {dangling}"
+
+    def run_round(self):
+        options = self.choose_options()
+        if self.rng.random() < 0.4:
+            self.put_harmless_key()
+        for i in range(self.rng.choice((0,) * 12 + (1, 2))):
+            self.make_dangling_tag(f"dangling-{len(self.client.log)}-{i}")
+        before = self.snapshot()
+        dangling = {tag for tag, target in before.tags.items() if target not in before.data}
+        expires = options["untagged"] == INSTANT
+        young_after = max(before.objects.values(), default=0) if options["grace"] == INSTANT else time.time() - options["grace"]
+        garbage = before.data - self.oracle.may_stay(before, young_after, expires)
+        hides = self.rng.random() < 0.15 and before.data
+        with self.hidden_prefix(before) if hides else contextlib.nullcontext() as hider:
+            reghad, late = self.collect(options, garbage if not hides and self.rng.random() < 0.5 else None)
+        state, after = late or before, self.snapshot()
+
+        self.check_survivors(state, after, self.oracle.must_stay(state, after, young_after, expires), options)
+        blockers = set() if options.get("remove_dangling") else dangling
+        if reghad.report.reason:
+            self.check_refusal(reghad, hider, blockers)
+        if reghad.report.reason or options["dry_run"]:
+            assert after.objects == state.objects, "a refused or dry run changed the store"
+        else:
+            self.check_garbage(before, after, garbage - self.oracle.may_stay(state, young_after, expires))
+            self.oracle.record(before, young_after)
+        self.client.refresh()
+
+    def run(self):
+        versioning = self.rng.choice((None, None, None, "early", "late", "late", "suspended"))
+        if versioning in ("early", "suspended"):
+            self.set_versioning("Enabled")
+        self.client.run(self.rng.randint(3, 8))
+        if versioning in (None, "late"):
+            self.backdate()
+        if versioning in ("late", "suspended"):
+            self.set_versioning("Enabled" if versioning == "late" else "Suspended")
+        for _ in range(self.rng.randint(2, 3)):
+            self.client.run(self.rng.randint(0, 2))
+            self.run_round()
+
+
+def run_case(arguments, minio, version, seed):
+    """Returns the features that the registry exercised, or None if it failed."""
+    rng, case = random.Random(f"{version} {seed}"), None
+    try:
+        bucket = minio.bucket(root=rng.choice(("", "/images", "/a/b/")))
+        with tempfile.TemporaryDirectory() as directory, start_registry(version, bucket, directory) as registry:
+            case = Case(arguments.programs / "regha-gc", rng, bucket, registry, version)
+            case.run()
+        minio.request("DELETE", f"/{bucket.name}", headers={"X-Minio-Force-Delete": "true"})
+        return case.client.features
+    except Exception as error:
+        history = "".join(f"    {line}\n" for line in case.client.log) if case else ""
+        print(f"FAILED version {version} seed {seed}: {error}\n"
+              f"  repeat: {sys.argv[0]} {arguments.programs} --version {version} --seed {seed} --count 1 --verbose\n"
+              f"{history + traceback.format_exc() if arguments.verbose else ''}", end="", flush=True)
+        return None
+
+
+def run_version(arguments, minio, version):
+    """Returns the number of failures."""
+    failures, features = 0, collections.Counter()
+    pool = concurrent.futures.ThreadPoolExecutor(arguments.jobs)
+    try:
+        seeds = range(arguments.seed, arguments.seed + arguments.count)
+        for done, result in enumerate(pool.map(lambda seed: run_case(arguments, minio, version, seed), seeds), 1):
+            failures += result is None
+            features.update(result or ())
+            if done % 50 == 0 or done == arguments.count:
+                print(f"version {version}: {done} of {arguments.count} registries, {failures} failed", flush=True)
+    finally:
+        pool.shutdown(cancel_futures=True)
+    print("  registries with:", ", ".join(f"{name} {count}" for name, count in sorted(features.items())) or "-", flush=True)
+    return failures
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", type=pathlib.Path, help="the directory with regha-gc")
+    parser.add_argument("--version", type=int, choices=(2, 3), help="of Distribution; default: both")
+    parser.add_argument("--seed", type=int, default=1, help="of the first registry")
+    parser.add_argument("--count", type=int, default=12, help="registries for each version")
+    parser.add_argument("--jobs", type=int, default=6, help="registries at a time")
+    parser.add_argument("--verbose", action="store_true", help="print the operations of a failed registry")
+    arguments = parser.parse_args()
+    versions = [arguments.version] if arguments.version else [2, 3]
+    if not real.find_minio() or not all(map(real.find_registry, versions)):
+        print("skipped: needs MinIO and Distribution", *versions)
+        return 77
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory, real.Minio(directory) as minio:
+        return 1 if sum(run_version(arguments, minio, version) for version in versions) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
