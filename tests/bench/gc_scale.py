@@ -2,13 +2,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-gc beside `registry garbage-collect --dry-run`, on images of ten blobs in a hundred repositories.
 
-Usage: gc_scale.py BIN folder|minio IMAGES... The store grows from one number to the next. MinIO is one server on
-loopback, and both are in memory. reghad is pretended, so a close lacks the time that a registry takes to end.
+Usage: gc_scale.py [--peer BIN [--rounds N]] BIN folder|minio IMAGES... The store grows from one number to the next.
+MinIO is one server on loopback, and both are in memory. reghad is pretended, so a close lacks the time that a registry
+takes to end. With --peer, this build and the peer take turns on the same store, which gets the same garbage again before
+each turn, and the medians of both are printed with their ratio.
 """
+import argparse
+import collections
 import contextlib
 import io
 import pathlib
 import socket
+import statistics
 import subprocess
 import sys
 import tarfile
@@ -32,7 +37,7 @@ class Minio(Store):
         server = subprocess.Popen([minio.find(), "server", "--quiet", "--address", self.address, folder / "drive"], stdout=subprocess.DEVNULL,
                                   env={**minio.ENVIRONMENT, "HOME": folder, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"})
         undo.callback(lambda: (server.kill(), server.wait()))
-        self.yaml, self.waiting = registry.configuration(f"http://{self.address}").partition("\n")[2], []
+        self.yaml, self.waiting = registry.configuration(f"http://{self.address}"), []
         wait_for("the bucket", lambda: self.send("", b""), 90, every=0.5)
 
     def send(self, path, body):
@@ -55,38 +60,83 @@ class Minio(Store):
         assert self.send("/archive.tar", packed.getvalue())
 
 
-def measure(program, config):
-    """GNU time tells the memory: a child of this process would count ours, too."""
+RUNS = {"dry run": {"dry_run": True}, "collection": {"closed": 2}, "with --untagged": {"closed": 2, "untagged": 1e-9}}
+
+
+def timed(argv, figures):
+    """GNU time reports the memory, because a child of this process would count ours too."""
+    return ["/usr/bin/time", "-o", figures, "-f", "%e %M", *argv]
+
+
+def measure(programs, config, name):
     figures = config.with_name("figures")
-    timed = ["/usr/bin/time", "-o", figures, "-f", "%e s, %M KiB"]
-    dry = Reghad([*timed, program, "serve", config]).run(dry_run=True)
-    print(f"{dry.manifests} images, {dry.stored} blobs: dry run {figures.read_text().strip()}, {dry.requests} requests {dry.reason}")
-    real = Reghad([*timed, program, "serve", config]).run(closed=2)
-    print(f"  collection {figures.read_text().strip()}, {real.deleted} of {real.garbage} blobs deleted in {real.closes} closes "
-          f"of at most {real.closed_ns / 1e9:.2f} s {real.reason}", flush=True)
-    old = Reghad([*timed, program, "serve", config]).run(closed=2, untagged=1e-9)
-    print(f"  with --untagged {figures.read_text().strip()}, {old.deleted_manifests} of {old.garbage_manifests} manifests deleted in "
-          f"{old.closes} closes of at most {old.closed_ns / 1e9:.2f} s {old.reason}", flush=True)
-    subprocess.run([*timed, "/usr/bin/docker-registry", "garbage-collect", "--dry-run", config], env={}, capture_output=True, check=True)
-    print(f"  registry garbage-collect --dry-run {figures.read_text().strip()}", flush=True)
+    report = Reghad(timed([pathlib.Path(programs).resolve() / "regha-gc", "serve", config], figures)).run(**RUNS[name])
+    seconds, kibibytes = map(float, figures.read_text().split())
+    print(f"  {programs} {name}: {seconds} s, {kibibytes:.0f} KiB, {report.requests} requests; {report.deleted} of {report.garbage} blobs and "
+          f"{report.deleted_manifests} of {report.garbage_manifests} manifests deleted in {report.closes} closes of at most "
+          f"{report.closed_ns / 1e9:.2f} s {report.reason}", flush=True)
+    return {"seconds": seconds, "KiB": kibibytes, "requests": report.requests, "longest close": report.closed_ns / 1e9}
 
 
-def main(programs, kind, *counts):
+def add_garbage(store):
+    for number in range(500):
+        store.layer(f"garbage {number}")
+    for number in range(100):
+        store.image(store.layer(f"untagged {number}", f"team/r{number}"), repository=f"team/r{number}")
+    if isinstance(store, Minio):
+        store.flush()
+
+
+def take_turn(programs, store, config):
+    add_garbage(store)
+    figures = {name: measure(programs, config, name) for name in ("dry run", "collection")}
+    time.sleep(1.01 - time.time() % 1)  # untagged manifests expire in the next second of the store's clock
+    return {**figures, "with --untagged": measure(programs, config, "with --untagged")}
+
+
+def compare(options, store, config):
+    samples, builds = collections.defaultdict(lambda: ([], [])), [(0, options.bin), (1, options.peer)]
+    for number in range(options.rounds):
+        for side, programs in builds[::-1] if number % 2 else builds:
+            for name, figures in take_turn(programs, store, config).items():
+                for figure, value in figures.items():
+                    samples[name, figure][side].append(value)
+    print(f"{f'medians of {options.rounds} rounds':34}{'this':>10}{'peer':>10}{'ratio':>7}")
+    for (name, figure), (ours, theirs) in samples.items():
+        if statistics.median(theirs) > 0:
+            print(f"{name:18}{figure:16}{statistics.median(ours):10.5g}{statistics.median(theirs):10.5g}"
+                  f"{statistics.median(ours) / statistics.median(theirs):7.2f}")
+    print(f"longest close of this build: {max(max(samples[name, 'longest close'][0]) for name in RUNS):.2f} s of 2 s", flush=True)
+
+
+def measure_registry(config):
+    figures = config.with_name("figures")
+    subprocess.run(timed(["/usr/bin/docker-registry", "garbage-collect", "--dry-run", config], figures), env={}, capture_output=True, check=True)
+    print("  registry garbage-collect --dry-run: {} s, {} KiB".format(*figures.read_text().split()), flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--peer", metavar="BIN")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("bin")
+    parser.add_argument("kind", choices=("folder", "minio"))
+    parser.add_argument("images", type=int, nargs="+")
+    options = parser.parse_args()
     with contextlib.ExitStack() as undo:
         folder = pathlib.Path(undo.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
-        store = Minio(folder, undo) if kind == "minio" else Folder(folder)
-        (folder / "config.yml").write_text("version: 0.1\n" + store.yaml)
-        for first, end in zip((0, *counts), counts):
-            for number in range(int(first), int(end)):
+        store, config = Minio(folder, undo) if options.kind == "minio" else Folder(folder), folder / "config.yml"
+        config.write_text(store.yaml)
+        for first, end in zip((0, *options.images), options.images):
+            for number in range(first, end):
                 name = f"team/r{number % 100}"
                 store.image(*(store.layer(f"{number} {layer}", name) for layer in range(9)), tag=f"t{number}", repository=name)
-            for number in range(500):
-                store.layer(f"garbage {number}")
-            for number in range(100):
-                store.image(store.layer(f"untagged {number}", f"team/r{number}"), repository=f"team/r{number}")
-            if kind == "minio":
-                store.flush()
-            measure(pathlib.Path(programs).resolve() / "regha-gc", folder / "config.yml")
+            print(f"{end} images", flush=True)
+            if options.peer:
+                compare(options, store, config)
+            else:
+                take_turn(options.bin, store, config)
+                measure_registry(config)
 
 
-main(*sys.argv[1:])
+main()

@@ -178,6 +178,7 @@ class Registry(Server):
 
     def __init__(self, version, storage, directory, more=""):
         super().__init__()
+        storage = storage.removeprefix("version: 0.1\n")
         self.config = pathlib.Path(directory) / f"registry-{self.port}.yml"
         self.config.write_text(f"version: 0.1\nlog:\n  level: error\n  accesslog:\n    disabled: true\n{storage}"
                                "  redirect:\n    disable: true\n  delete:\n    enabled: true\n"
