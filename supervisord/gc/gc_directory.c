@@ -203,12 +203,11 @@ static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
 
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
-    CLEANUP(cleanup_close)
-    int fd = open(TEMPORARY, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+    const struct file_target target = {
+        .path = key, .temporary = TEMPORARY, .mode = 0644, .flags = FILE_SYNC};
+    const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
-    if (fd < 0 || dprintf(fd, "%s", content) < 0 || fsync(fd) < 0 || rename(TEMPORARY, key) < 0)
-        return err_errno(store->err, "%s cannot be written", key);
-    return 0;
+    return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
 }
 
 static int try_lock(int fd)

@@ -19,7 +19,8 @@
 #define READ_UNSEEN_BYTES (16 * 1024)
 
 /* One request costs about as much as this number of keys in a listing. */
-#define KEYS_PER_REQUEST 16
+#define KEYS_PER_REQUEST        16
+#define REQUESTS_PER_REPOSITORY 3 /* in the directory walk */
 
 #define UNTAGGED_KEY        "regha/gc-untagged"
 #define UNTAGGED_DIGITS     19
@@ -93,6 +94,7 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
     if (repository)
         return repository;
     repository = allocate(mark, sizeof(*repository));
+    mark->repository_count++;
     return repository && (repository->prefix = arena_text(mark->arena, prefix)) &&
                    tsearch(repository, &mark->repository_tree, compare_first_members)
                ? repository
@@ -109,7 +111,8 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
         !(link->repository = ensure_repository(mark, key, parsed->repository_length)))
         return NULL;
     link->kind = (uint8_t)kind;
-    link->repository->revision_count += kind == GC_KEY_REVISION;
+    if (kind == GC_KEY_REVISION && link->repository->revision_count++ == 0)
+        mark->live_repository_count++;
     mark->link_count++;
     return tsearch(link, &mark->link_tree, compare_first_members) ? link : NULL;
 }
@@ -279,7 +282,26 @@ static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link(mark, link);
 }
 
+/* Versions only serve to estimate the cost of a listing. */
+static int record_version(struct gc_mark *mark, const struct gc_store_entry *entry,
+                          const struct gc_key *parsed)
+{
+    if (mark->update > 0 || parsed->repository_length == 0)
+        return 0;
+    mark->version_count++;
+    return ensure_repository(mark, entry->key, parsed->repository_length) ? 0 : no_memory(mark);
+}
+
 /* The directory walk of an update. It skips the layer links, which are most of the keys. */
+
+static int queue_tree(struct gc_store *store, const char *directory)
+{
+    const int r = gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+
+    return r < 0 || !store->lists_versions
+               ? r
+               : gc_store_add(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
+}
 
 /*
  * Known revisions need no request. On a versioned bucket the directories of deleted manifests are
@@ -318,9 +340,7 @@ static int visit_directory(struct gc_mark *mark, const char *parent, const char 
     if (inside && strcmp(inside, "/" GC_KEY_REVISIONS "sha256/") == 0)
         return visit_revision(mark, parent, directory);
     if (inside) /* `name` is an algorithm in _layers or revisions */
-        return strcmp(name, "sha256/") == 0
-                   ? 0
-                   : gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+        return strcmp(name, "sha256/") == 0 ? 0 : queue_tree(store, directory);
     if (name[0] != '_')
         return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
     if (strcmp(name, GC_KEY_LAYERS) == 0 && mark->lists_aliases)
@@ -359,6 +379,8 @@ static int handle_listed(void *owner, const struct gc_store_request *request,
         return mark->store->may_hide
                    ? add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id)
                    : 0;
+    if (request->verb == GC_STORE_LIST_VERSIONS)
+        return record_version(mark, entry, &parsed);
     if (parsed.kind == GC_KEY_OTHER || request->verb != GC_STORE_LIST)
         return 0;
     if (parsed.kind == GC_KEY_TAG)
@@ -609,13 +631,13 @@ static int check_root(struct gc_mark *mark)
                : 0;
 }
 
-static int queue_tree(struct gc_store *store, const char *directory)
+/* A versioned bucket also lists emptied repositories for ever, and walking each takes requests. */
+static bool is_flat_listing_cheaper(const struct gc_mark *mark)
 {
-    const int r = gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+    const uint64_t emptied = mark->repository_count - mark->live_repository_count;
 
-    return r < 0 || !store->lists_versions
-               ? r
-               : gc_store_add(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
+    return mark->version_count > 0 &&
+           emptied * REQUESTS_PER_REPOSITORY * KEYS_PER_REQUEST > mark->version_count;
 }
 
 int gc_mark_all(struct gc_mark *mark)
@@ -628,6 +650,7 @@ int gc_mark_all(struct gc_mark *mark)
         r = run_listings(mark);
     if (r == 0)
         r = check_root(mark);
+    mark->lists_flat = is_flat_listing_cheaper(mark);
     if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->bad_keys)
         return err_set(mark->store->err, EPROTO,
                        "the store lists blobs but no repository, as if a part of it were missing");
@@ -733,7 +756,9 @@ static bool has_unresolved_alias(const struct gc_mark *mark)
 
 static int walk(struct gc_mark *mark)
 {
-    int r = gc_store_add(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
+    int r = mark->lists_flat
+                ? queue_tree(mark->store, GC_KEY_REPOSITORIES)
+                : gc_store_add(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
 
     if (r == 0)
         r = run_listings(mark);

@@ -35,8 +35,11 @@ struct gc_mark {
     struct gc_bad_key *bad_keys;                   /* may contain duplicates */
     void *blob_tree, *link_tree, *repository_tree; /* tsearch(3) */
     uint64_t blob_count, link_count, manifest_count, bad_key_count;
-    uint32_t update; /* the number of the current update; 0 during gc_mark_all() */
+    uint64_t repository_count, live_repository_count; /* the latter have revision links */
+    uint64_t version_count; /* listed versions and delete markers in repositories */
+    uint32_t update;        /* the number of the current update; 0 during gc_mark_all() */
     bool is_paused;
+    bool lists_flat;       /* updates list all keys of all repositories instead of walking them */
     bool lists_aliases;    /* updates also list the links that are not named by sha256 */
     bool is_root_unlisted; /* the listing of docker/registry/v2/ was empty */
     /* The most recently written of the links that the last update found to be new. */

@@ -19,30 +19,30 @@
 
 #define GC_MESSAGE_NODE_BYTES  32
 #define GC_MESSAGE_SPAN_MAX_NS (2 * NS_PER_HOUR)
-#define GC_MESSAGE_ANSWER_NS   (3 * NS_PER_S) /* for each order but CLOSE, which has its span */
+#define GC_MESSAGE_ANSWER_NS   (3 * NS_PER_S) /* for all orders but CLOSE, which has a duration */
 
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
     bool has_peers;     /* other nodes may run the registry */
-    int64_t restart_ns; /* the longest that a restart of the registry takes */
+    int64_t restart_ns; /* maximum duration of a registry restart */
     char node[GC_MESSAGE_NODE_BYTES];
-    char cluster[DIGEST_TEXT_BYTES]; /* as in an order */
+    char cluster[DIGEST_TEXT_BYTES]; /* same as in gc_order */
     bool remove_dangling_tags;
 };
 
 enum gc_order_kind {
-    GC_ORDER_ASK,   /* whether anything speaks against a collection */
-    GC_ORDER_CLOSE, /* answered when no process of the registry can write any more */
-    GC_ORDER_KEEP,  /* confirm that none could since, and stay closed, through a reboot too */
+    GC_ORDER_ASK,   /* check the preconditions of a gc run */
+    GC_ORDER_CLOSE, /* pause; answered once no registry process can write */
+    GC_ORDER_KEEP,  /* confirm an unbroken pause, and stay paused even across a reboot */
     GC_ORDER_OPEN,
 };
 
 struct gc_order {
     uint8_t kind;
-    bool readonly;   /* closed for pushes only */
-    uint64_t token;  /* names one close */
-    int64_t span_ns; /* so long after this order a node opens by itself */
+    bool readonly;   /* pause only pushes */
+    uint64_t token;  /* identifies one pause */
+    int64_t span_ns; /* a node resumes by itself this long after the order */
     /* Filled in by reghad. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle[DIGEST_TEXT_BYTES];
@@ -50,7 +50,7 @@ struct gc_order {
 };
 
 struct gc_answer {
-    char refusal[ERR_TEXT_BYTES]; /* "": every node has done it */
+    char refusal[ERR_TEXT_BYTES]; /* empty: every node has executed the order */
 };
 
 enum gc_phase {
@@ -65,19 +65,19 @@ enum gc_phase {
 
 struct gc_amount {
     uint64_t blobs, bytes;
-    uint64_t manifests; /* those of the blobs that a repository has as manifests */
+    uint64_t manifests; /* the number of these blobs that are manifests */
 };
 
 struct gc_report {
     uint8_t phase;
     struct gc_amount stored, garbage, deleted;
-    uint64_t spared;   /* blobs that nothing names, younger than the grace */
-    uint64_t untagged; /* manifests that no tag leads to, and that stay */
+    uint64_t spared;   /* unreferenced blobs that are younger than gc.grace */
+    uint64_t untagged; /* untagged manifests that are kept */
     uint64_t requests, closes;
-    int64_t closed_ns;           /* the longest close */
-    bool has_deleted;            /* a request to delete may have been sent */
-    bool is_versioned;           /* the bucket keeps what is deleted */
-    char reason[ERR_TEXT_BYTES]; /* of FAILED */
+    int64_t closed_ns;           /* the longest pause */
+    bool has_deleted;            /* a DELETE may have been sent */
+    bool is_versioned;           /* the bucket keeps deleted objects as old versions */
+    char reason[ERR_TEXT_BYTES]; /* for GC_PHASE_FAILED */
 };
 
 /* An object in the storage that blocks gc, or a dangling tag that gc removes. Strings may be empty. */
@@ -91,7 +91,7 @@ struct gc_offender {
 extern const struct wire_layout gc_message_job, gc_message_order, gc_message_answer,
     gc_message_report, gc_message_offender;
 
-/* Never waits. Returns 0 or a negative errno. */
+/* Never blocks. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);
 
 const char *gc_message_phase_name(enum gc_phase phase); /* "marking" */

@@ -46,17 +46,21 @@ bool gc_plan_is_dangling(const struct gc_tag *tag)
            !manifest->is_fresh && !tag->is_fresh;
 }
 
-/* A tag that leads to the digest in its own name is a user's name for that image. */
+static bool leads_to(struct gc_blob *from, const struct gc_blob *to, bool follows_signatures)
+{
+    for (const struct gc_blob *blob = gc_plan_reach(from, follows_signatures); blob;
+         blob = blob->next_reached)
+        if (blob == to)
+            return true;
+    return false;
+}
+
+/* A tag on the image in its own name, on an index of it or on one of its children is a user's tag. */
 static bool is_signature(const struct gc_tag *tag)
 {
-    if (!tag->subject || !tag->subject->is_stored || !is_parsed(tag->subject) || !tag->target ||
-        !is_parsed(tag->target))
-        return false;
-    for (const struct gc_blob *blob = gc_plan_reach(tag->target, true); blob;
-         blob = blob->next_reached)
-        if (blob == tag->subject)
-            return false;
-    return true;
+    return tag->subject && tag->subject->is_stored && is_parsed(tag->subject) && tag->target &&
+           is_parsed(tag->target) && !leads_to(tag->target, tag->subject, true) &&
+           !leads_to(tag->subject, tag->target, false);
 }
 
 /* Returns true if the blob was not needed before and can make other blobs needed. */

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """reghactl gc on four nodes with a real MinIO. REGHA_LAB_MODE=active-standby tries the other mode. gc_more.py measures."""
+import json
 import os
 
+import minio
 import registry
 import scenario
 from cluster import Cluster
@@ -136,6 +138,31 @@ def by_schedule(cluster, _):
     return f"only {', '.join(sorted(collectors))} collected"
 
 
+def dangling(cluster, _):
+    """More dangling tags than the output shows."""
+    client, node, count = Client(cluster), cluster.nodes[0], 52
+    image = patiently("a push", lambda: client.push(repository="gc/dangling"))
+    body, digits = client.ask("GET", f"/v2/gc/dangling/manifests/{image.tag}", (200,)).body, image.digest.partition(":")[2]
+    for number in range(count - 1):
+        client.ask("PUT", f"/v2/gc/dangling/manifests/extra{number}", (201,), body)
+    node.run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{minio.USER}:{minio.PASSWORD}", "-X", "DELETE",
+             f"{cluster.endpoint}/{minio.BUCKET}/docker/registry/v2/blobs/sha256/{digits[:2]}/{digits}/data")
+
+    def reported(*words):
+        status, text = gc(node, *words)
+        require(status == 1 and f"{count} problems" in text, text)
+        return text
+    text, answer = patiently("a refusal", reported), json.loads(patiently("a refusal", lambda: reported("--dry-run", "-j")))
+    require(text.count("  gc/dangling:") == text.count("--remove-dangling-tags") == 50 and "and 2 more" in text, text)
+    require((answer["result"], answer["offender_count"], len(answer["offenders"])) == ("failed", count, 50), str(answer)[:300])
+    log = node.log_text("regha")
+    require(all(f'tag="extra{number}"' in log for number in range(count - 1)), "the log lacks a tag")
+    text = collect(node, "--remove-dangling-tags", "--readonly").partition("\n")[0]
+    wait_open(cluster)
+    require(b"extra" not in client.ask("GET", "/v2/gc/dangling/tags/list", (200, 404)).body, "a dangling tag is still listed")
+    return text
+
+
 def stop_one(node):
     command = node.spawn("/usr/local/sbin/reghactl", "gc", log=node.log("gc"))
     wait_for("the collector", lambda: shown(node)["running"] or command.poll() is not None, SECONDS)
@@ -163,4 +190,4 @@ def refused(cluster, _):
 
 if __name__ == "__main__":
     scenario.main([("gc/online", by_command()), ("gc/read-only", by_command("--readonly")), ("gc/schedule", by_schedule),
-                   ("gc/retention", retention), ("gc/refused", refused)], make=Collected)
+                   ("gc/retention", retention), ("gc/dangling", dangling), ("gc/refused", refused)], make=Collected)

@@ -260,6 +260,14 @@ class Either:
         self.deletes(self.garbage, image, layer)
         self.assertIn(data(signature), self.store.keys())
 
+    def test_a_tag_that_names_a_child_after_its_index_stays(self):
+        child = self.store.image(self.image)
+        index = self.store.index(child)
+        self.store.tag(child, f"sha256-{index}")
+        self.store.remove(revision(index))
+        self.assertEqual(self.collect().deleted, 2)
+        self.assertIn(tag_key(f"sha256-{index}"), self.store.keys())
+
     def test_a_signature_tag_that_is_written_meanwhile_keeps_everything(self):
         store = self.store
         moved, again, unsigned = self.signed("moved"), self.signed("again"), store.image(self.image, unsigned=1)

@@ -162,6 +162,18 @@ class Listings(Case):
                 for key in written[1:]:
                     self.bucket.remove(key)
 
+    def test_a_new_alias_is_hidden_just_before_the_pause(self):
+        alias = real.digest_of(b"garbage", "sha512")
+        directory = f"repositories/other/_layers/sha512/{alias[7:]}"
+
+        def push_and_hide():
+            self.bucket.put(directory + "/link", f"sha256:{self.garbage}")
+            self.bucket.manifest({"schemaVersion": 2, "config": {"digest": alias}}, "v1", "other")
+            self.hide(directory, True)
+        self.fill("Enabled")
+        MINIO.wait_for_next_second()
+        self.refuses("_layers/sha512/", on={"close": push_and_hide})
+
     def test_keys_that_hide_nothing_do_not_block(self):
         self.fill("Enabled")
         for key in ("team/", "team/app/_manifests/revisions/sha256/", "team/\x01", "team/README", "team/app/_uploads", "team_$folder$"):
@@ -207,7 +219,12 @@ class Listings(Case):
         before = requests()
         for number in range(50):
             self.hide(revision(f"{number:064x}", "team/app"), True)
-        self.assertLess(requests() - before, 25)
+        self.assertLess(requests() - before, 80)
+        for number in range(30):
+            self.hide(revision(self.image, f"emptied{number}"), True)
+        self.assertLess(requests() - before, 80)
+        late = self.bucket.layer("late")
+        self.assertEqual(self.succeeds(on={"close": lambda: self.bucket.image(late, repository="emptied0") and None}).deleted, 0)
 
     def test_gc_leaves_no_old_versions_of_its_files(self):
         self.fill("Enabled")
