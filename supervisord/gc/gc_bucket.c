@@ -94,7 +94,7 @@ static int send_lane(struct lane *lane)
         .listing = listing_of(lane),
         .is_one_level = verb == GC_STORE_LIST_LEVEL,
         .cursor = &lane->cursor,
-        .header = verb == GC_STORE_PEEK ? PEEK_RANGE : NULL,
+        .header = verb == GC_STORE_PEEK || verb == GC_STORE_FIND ? PEEK_RANGE : NULL,
         .must_expire = verb == GC_STORE_DELETE,
     };
     int r = gc_store_admit(store);
@@ -155,6 +155,20 @@ static int handle_page(struct lane *lane)
     return bucket->handlers->listed_nothing(bucket->handlers->owner, lane->request);
 }
 
+/* Status 416 stands for an empty object, which has no first byte. */
+static int handle_found(struct lane *lane)
+{
+    const struct gc_store_handlers *handlers = lane->bucket->handlers;
+    const struct gc_http_response *response = &lane->http.response;
+    struct gc_store_entry entry = {.key = lane->request->key, .is_latest = true};
+
+    if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
+        return gc_http_is_missing(&lane->http) ? 0
+                                               : gc_http_explain(&lane->http, entry.key, "read");
+    memcpy(entry.version_id, response->version_id, sizeof(entry.version_id));
+    return handlers->listed(handlers->owner, lane->request, &entry);
+}
+
 static int handle_response(struct lane *lane)
 {
     const struct gc_store_handlers *handlers = lane->bucket->handlers;
@@ -169,6 +183,8 @@ static int handle_response(struct lane *lane)
                    : gc_http_explain(&lane->http, request->key, "deleted");
     if (listing_of(lane) != GC_HTTP_NO_LISTING)
         return handle_page(lane);
+    if (request->verb == GC_STORE_FIND)
+        return handle_found(lane);
     if (is_peek && response->status == 416) /* an empty object has no first byte */
         return handlers->read(handlers->owner, request, "", 0);
     if (response->status != 200 && !is_missing && !(is_peek && response->status == 206))
@@ -405,6 +421,7 @@ static int identify_product(struct bucket *bucket)
     bucket->product = product;
     bucket->store.is_consistent = product->is_consistent;
     bucket->store.may_hide = product->may_hide;
+    bucket->store.is_minio = product->server && product->may_hide;
     return r;
 }
 

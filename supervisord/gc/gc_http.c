@@ -108,6 +108,8 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
         snprintf(response->server, sizeof(response->server), "%s", value);
     else if (strcasecmp(name, "x-minio-error-code") == 0)
         response->has_minio_error = true;
+    else if (strcasecmp(name, "x-amz-delete-marker") == 0)
+        response->is_delete_marker = strcmp(value, "true") == 0;
     else if (strcasecmp(name, "Date") == 0)
         response->date_s = curl_getdate(value, NULL);
     else if (strcasecmp(name, "Last-Modified") == 0)

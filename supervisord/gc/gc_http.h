@@ -24,6 +24,7 @@ struct gc_http_response {
     char version_id[GC_STORE_ID_BYTES];
     char server[GC_STORE_ID_BYTES];
     bool has_minio_error;
+    bool is_delete_marker;
     int64_t date_s, modified_s;
 };
 

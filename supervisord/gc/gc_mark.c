@@ -374,6 +374,11 @@ static int handle_listed(void *owner, const struct gc_store_request *request,
         return add_bad_key(mark, GC_BAD_KEY_SPECIAL, entry->key, "");
     if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
+    if (request->verb == GC_STORE_FIND) { /* the parent's listing adds the older versions */
+        const int r = gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%s", "");
+
+        return r < 0 ? r : add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id);
+    }
     const struct gc_key parsed = gc_key_parse(entry->key);
     if (parsed.kind == GC_KEY_DIRECTORY)
         return mark->store->may_hide
@@ -624,6 +629,17 @@ static int read_manifests(struct gc_mark *mark)
 
 /* Whole passes. */
 
+/*
+ * An object hides only the keys in its own erasure set. With several sets or pools, the listing of a
+ * hidden top directory is therefore incomplete but not empty, and only a direct request shows why.
+ */
+static int queue_top_lookup(struct gc_store *store, const char *directory)
+{
+    return store->is_minio ? gc_store_add(store, GC_STORE_FIND, NULL, "%.*s",
+                                          (int)strlen(directory) - 1, directory)
+                           : 0;
+}
+
 static int check_root(struct gc_mark *mark)
 {
     return mark->is_root_unlisted && mark->blob_count > 0
@@ -646,6 +662,10 @@ int gc_mark_all(struct gc_mark *mark)
     int r = mark->arena ? queue_tree(mark->store, GC_KEY_REPOSITORIES) : no_memory(mark);
     if (r == 0)
         r = queue_tree(mark->store, GC_KEY_BLOBS);
+    if (r == 0)
+        r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
+    if (r == 0)
+        r = queue_top_lookup(mark->store, GC_KEY_BLOBS);
     if (r == 0)
         r = run_listings(mark);
     if (r == 0)
@@ -760,6 +780,8 @@ static int walk(struct gc_mark *mark)
                 ? queue_tree(mark->store, GC_KEY_REPOSITORIES)
                 : gc_store_add(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
 
+    if (r == 0)
+        r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
     if (r == 0)
         r = run_listings(mark);
     if (r == 0 && mark->is_paused)

@@ -23,6 +23,7 @@ enum gc_store_verb {
     GC_STORE_LIST,          /* all current objects below a directory */
     GC_STORE_LIST_VERSIONS, /* also old versions and delete markers; only with `lists_versions` */
     GC_STORE_LIST_LEVEL, /* one level, with versions if `lists_versions`; directories end in "/" */
+    GC_STORE_FIND, /* lists the object or delete marker with exactly this key; only if `is_minio` */
     GC_STORE_READ,
     GC_STORE_PEEK, /* read at least the first GC_STORE_PEEK_BYTES of an object */
     GC_STORE_DELETE,
@@ -92,6 +93,7 @@ struct gc_store {
     bool is_consistent;          /* listings are known to show every completed write */
     bool may_hide; /* an object named like a directory may hide that directory from listings */
     bool lists_versions; /* so may a delete marker, which only listings of versions show */
+    bool is_minio;
     bool is_versioned;
 };
 

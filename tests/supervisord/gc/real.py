@@ -87,12 +87,15 @@ class Server:
 
 
 class Minio(Server):
-    """One server with one drive in `directory`."""
+    """One server with one drive in `directory`, or with several erasure sets of two drives."""
 
-    def __init__(self, directory, **environment):
+    def __init__(self, directory, sets=1, **environment):
         super().__init__()
         directory, self.numbers = pathlib.Path(directory), itertools.count()
-        self.spawn([find_minio(), "server", "--quiet", "--address", f"127.0.0.1:{self.port}", directory / "drive"],
+        drives = "drive" if sets == 1 else f"drive{{1...{2 * sets}}}"
+        if sets > 1:  # MINIO_CI_CD allows drives on the root file system
+            environment = {"MINIO_ERASURE_SET_DRIVE_COUNT": "2", "MINIO_CI_CD": "1", **environment}
+        self.spawn([find_minio(), "server", "--quiet", "--address", f"127.0.0.1:{self.port}", directory / drives],
                    {**ENVIRONMENT, "HOME": str(directory), "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", **environment},
                    directory / "minio.log", lambda: self.request("PUT", "/ready").status in (200, 409))
 

@@ -108,8 +108,8 @@ class Case(unittest.TestCase):
 
 
 class Listings(Case):
-    def fill(self, versioning):
-        self.bucket = bucket = MINIO.bucket(versioning, "/some/root")
+    def fill(self, versioning, minio=None):
+        self.bucket = bucket = (minio or MINIO).bucket(versioning, "/some/root")
         self.layer, self.garbage = bucket.layer("layer", "team/app"), bucket.layer("garbage", "other")
         self.image = bucket.image(self.layer, tag="v1", repository="team/app")
 
@@ -139,6 +139,21 @@ class Listings(Case):
                 self.apply_remedies(directory)
                 self.assertEqual(self.bucket.keys(), keys)
             self.assertEqual(self.succeeds().deleted, 1)
+
+    def test_a_top_directory_is_hidden_in_one_of_two_erasure_sets(self):
+        with real.Minio(tempfile.mkdtemp(dir=DIRECTORY), sets=2) as minio:
+            for versioning in (None, "Enabled", "Suspended"):
+                self.fill(versioning, minio)
+                for number in range(24):
+                    self.bucket.layer(f"layer{number}", "team/app")
+                for directory in ("repositories", "blobs"):
+                    self.hide(directory, versioning)
+                    self.refuses(f"v2/{directory} can hide", dry_run=True)
+                    self.apply_remedies(directory)
+                minio.wait_for_next_second()
+                self.refuses("v2/repositories can hide", on={"close": lambda: self.hide("repositories", versioning)})
+                self.apply_remedies("repositories")
+                self.assertEqual(self.collect(dry_run=True).reason, "")
 
     def test_a_new_image_is_hidden_just_before_the_pause(self):
         for versioning in (None, "Enabled"):
