@@ -347,7 +347,10 @@ static int visit_directory(struct gc_mark *mark, const char *parent, const char 
         return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
     if (strcmp(name, GC_KEY_MANIFESTS) != 0)
         return 0;
-    const int r = gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
+    int r = gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
+    /* The walk skips the parent, whose listing would show an object that hides a part of this one. */
+    if (r == 0 && store->is_minio && mark->is_first_of_pause)
+        r = gc_store_add(store, GC_STORE_FIND, NULL, "%srevisions/sha256", directory);
     return r < 0 || !mark->lists_aliases
                ? r
                : gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
@@ -359,6 +362,15 @@ static bool is_subdirectory(const char *parent, const char *key)
 
     return name[0] != '\0' && name[strlen(name) - 1] == '/' && name[0] != '/' &&
            strcmp(name, "./") != 0 && strcmp(name, "../") != 0;
+}
+
+static int queue_parent(struct gc_mark *mark, const char *key)
+{
+    size_t length = strlen(key) - 1;
+
+    while (length > 0 && key[length - 1] != '/')
+        length--;
+    return gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, key);
 }
 
 /*
@@ -375,7 +387,7 @@ static int handle_listed(void *owner, const struct gc_store_request *request,
     if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
     if (request->verb == GC_STORE_FIND) { /* the parent's listing adds the older versions */
-        const int r = gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%s", "");
+        const int r = queue_parent(mark, request->key);
 
         return r < 0 ? r : add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id);
     }
@@ -401,18 +413,14 @@ static int handle_listed(void *owner, const struct gc_store_request *request,
 static int handle_listed_nothing(void *owner, const struct gc_store_request *request)
 {
     struct gc_mark *mark = owner;
-    size_t length = strlen(request->key);
 
     if (request->verb == GC_STORE_LIST_VERSIONS ||
         (request->verb == GC_STORE_LIST && request->context))
         return 0;
-    if (length == 0) {
-        mark->is_root_unlisted = true;
-        return 0;
-    }
-    for (length--; length > 0 && request->key[length - 1] != '/';)
-        length--;
-    return gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, request->key);
+    if (request->key[0] != '\0')
+        return queue_parent(mark, request->key);
+    mark->is_root_unlisted = true;
+    return 0;
 }
 
 /* The content of links. */
@@ -798,6 +806,7 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
     int r = 0;
 
     mark->update++;
+    mark->is_first_of_pause = is_paused && !mark->is_paused;
     mark->is_paused = is_paused;
     mark->newest = NULL;
     mark->newest_ns = 0;

@@ -39,6 +39,8 @@ struct gc_mark {
     uint64_t version_count; /* listed versions and delete markers in repositories */
     uint32_t update;        /* the number of the current update; 0 during gc_mark_all() */
     bool is_paused;
+    bool
+        is_first_of_pause; /* the update that deleting relies on; a second one only finds writers */
     bool lists_flat;       /* updates list all keys of all repositories instead of walking them */
     bool lists_aliases;    /* updates also list the links that are not named by sha256 */
     bool is_root_unlisted; /* the listing of docker/registry/v2/ was empty */

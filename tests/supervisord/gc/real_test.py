@@ -155,6 +155,20 @@ class Listings(Case):
                 self.apply_remedies("repositories")
                 self.assertEqual(self.collect(dry_run=True).reason, "")
 
+    def test_a_new_revision_is_hidden_in_one_of_two_erasure_sets(self):
+        directory = "repositories/new/_manifests/revisions/sha256"
+
+        def push_and_hide():
+            for number in range(16):
+                self.bucket.image(self.layer, repository="new", number=number)
+            self.hide(directory, versioning)
+        with real.Minio(tempfile.mkdtemp(dir=DIRECTORY), sets=2) as minio:
+            for versioning in (None, "Enabled"):
+                self.fill(versioning, minio)
+                minio.wait_for_next_second()
+                self.refuses(f"{directory} can hide", on={"close": push_and_hide})
+                self.apply_remedies(directory)
+
     def test_a_new_image_is_hidden_just_before_the_pause(self):
         for versioning in (None, "Enabled"):
             self.fill(versioning)
