@@ -16,6 +16,7 @@
 #include "base/digest.h"
 #include "base/proxy.h"
 #include "base/strbuf.h"
+#include "base/url.h"
 
 #define ALGORITHM   "AWS4-HMAC-SHA256"
 #define FIELDS_MAX  (S3_QUERY_MAX + 8)
@@ -473,20 +474,52 @@ static bool set_method(CURL *easy, const struct s3_request *request)
     return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
 }
 
-/* Setting both options, even to "", makes libcurl ignore this process's own proxy variables. */
+static bool has_scheme(const struct url_parts *url, const char *scheme)
+{
+    return url->scheme.length == strlen(scheme) &&
+           strncasecmp(url->scheme.start, scheme, url->scheme.length) == 0;
+}
+
+/* An '@' after the authority means that a '/', '?' or '#' in the password ended it early. */
+static int validate_proxy(const char *proxy, struct err *err)
+{
+    const struct url_parts url = url_split(proxy);
+
+    if (!proxy[0] || (url.name.length > 0 && !strchr(url.rest, '@') &&
+                      (url.port.length == 0 || url_parse_port(url.port.start, url.port.length))))
+        return 0;
+    return err_set(err, EINVAL,
+                   "the registry's HTTP_PROXY or HTTPS_PROXY is not a valid URL; percent-encode "
+                   "special characters in the password");
+}
+
+/*
+ * The credentials are set separately, because libcurl quotes a proxy URL in its error messages and,
+ * unlike Go, rejects an '@' in the password. Setting the proxy and the exceptions, even to "", makes
+ * libcurl ignore this process's own proxy variables.
+ */
 static bool set_proxy(CURL *easy, const char *proxy)
 {
-    const bool is_socks = strncmp(proxy, "socks5", 6) == 0 && strstr(proxy, "://");
-    const bool is_tls = strncmp(proxy, "https://", 8) == 0;
+    const struct url_parts url = url_split(proxy);
+    const bool is_socks = has_scheme(&url, "socks5") || has_scheme(&url, "socks5h");
+    const bool is_tls = has_scheme(&url, "https");
+    const int user_length = url.has_user ? (int)(url.host.start - url.authority.start) - 1 : 0;
+    char server[S3_URL_BYTES], credentials[S3_URL_BYTES];
 
+    snprintf(server, sizeof(server), "%s%.*s", is_tls ? "https://" : "",
+             (int)(url.rest - url.host.start), url.host.start);
+    snprintf(credentials, sizeof(credentials), "%.*s", user_length, url.authority.start);
     /* Go's default ports; Go also leaves name resolution to a SOCKS proxy. */
     curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : is_tls ? 443L : 80L);
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    return curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_PROXY, is_socks ? strstr(proxy, "://") + 3 : proxy) ==
-               CURLE_OK;
+    const bool is_set =
+        curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PROXY, server) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, url.has_user ? credentials : NULL) == CURLE_OK;
+    explicit_bzero(credentials, sizeof(credentials));
+    return is_set;
 }
 
 static void set_trust(CURL *easy, const struct s3_config *config)
@@ -522,6 +555,8 @@ int s3_prepare(void *easy, const struct s3_config *config, const struct s3_reque
     collect_headers(&message);
     collect_query(&message);
     r = validate_headers(&message, err);
+    if (r == 0)
+        r = validate_proxy(proxy_of(config, &message.target), err);
     if (r == 0)
         r = sign(&message, err);
     if (r < 0)

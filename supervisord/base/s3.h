@@ -20,7 +20,7 @@
 #define S3_PATH_BYTES  1024
 #define S3_KEY_BYTES   512
 #define S3_TOKEN_BYTES 8192
-#define S3_LIST_BYTES  4096
+#define S3_LIST_BYTES  8192 /* as large as an environment file */
 
 /*
  * The registry's S3 settings with the driver's defaults applied. An empty string means "not set".

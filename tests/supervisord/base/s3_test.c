@@ -209,6 +209,30 @@ static void test_applies_no_proxy_by_the_rules_of_go(void **unused)
     assert_false(s3_uses_proxy(&config));
 }
 
+/* libcurl rejects these proxies before it resolves or connects to anything. */
+static void test_keeps_the_proxy_password_out_of_errors(void **unused)
+{
+    struct s3_config config = {.endpoint = "store.invalid",
+                               .bucket = "reg",
+                               .https_proxy = "http://user:hidden@[no address]:3128"};
+    const struct s3_request request = {.method = "GET"};
+    CURL *const easy = curl_easy_init();
+    struct curl_slist *headers = NULL;
+    char detail[CURL_ERROR_SIZE] = "";
+    struct err err;
+
+    (void)unused;
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
+    assert_int_equal(s3_prepare(easy, &config, &request, &headers, &err), 0);
+    assert_int_equal(curl_easy_perform(easy), CURLE_COULDNT_RESOLVE_PROXY);
+    assert_null(strstr(detail, "hidden"));
+    curl_easy_cleanup(easy);
+    curl_slist_free_all(headers);
+    strcpy(config.https_proxy, "http://user:hidden/half@127.0.0.1:3128");
+    expect(render(&config, request), "percent-encode");
+    assert_null(strstr(render(&config, request), "hidden"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +242,7 @@ int main(void)
         cmocka_unit_test(test_sends_the_write_headers_only_with_objects),
         cmocka_unit_test(test_handles_long_and_malformed_values),
         cmocka_unit_test(test_applies_no_proxy_by_the_rules_of_go),
+        cmocka_unit_test(test_keeps_the_proxy_password_out_of_errors),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

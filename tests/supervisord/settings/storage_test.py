@@ -45,7 +45,7 @@ S3 = "REGISTRY_STORAGE_S3"
 BOTH = (2, 3)
 
 Case = collections.namedtuple("Case", "name yaml environment refused_by is_probed")
-Request = collections.namedtuple("Request", "port host prefix access_key secret region token write_headers")
+Request = collections.namedtuple("Request", "port host prefix access_key secret region token write_headers proxy_login")
 
 
 def section(driver="s3", **changes):
@@ -119,6 +119,8 @@ CASES = [
     case("SSL_CERT_FILE", {"SSL_CERT_FILE": "{directory}/ca.pem"}, regionendpoint=f"https://127.0.0.1:{TLS}", secure="false"),
     case("AWS_CA_BUNDLE", {"AWS_CA_BUNDLE": "{directory}/ca.pem"}, regionendpoint=f"https://127.0.0.1:{TLS}", refused_by=(2,)),
     case("proxy", {"http_proxy": f"127.0.0.1:{PROXY}"}, regionendpoint=NAMED),
+    case("proxy with a password", {"HTTP_PROXY": f"HTTP://user:a@b%2F:c@127.0.0.1:{PROXY}/"}, regionendpoint=NAMED),
+    case("long NO_PROXY", {"NO_PROXY": "host.test," * 500}),
     case("NO_PROXY", {"HTTP_PROXY": f"http://127.0.0.1:{PROXY}", "NO_PROXY": "a, .test"}, regionendpoint=NAMED),
     case("proxy with skipverify", {"HTTP_PROXY": f"http://127.0.0.1:{PROXY}"}, regionendpoint=NAMED, skipverify="true"),
     case("proxy with a loopback endpoint", {"HTTP_PROXY": f"http://127.0.0.1:{PROXY}"}),
@@ -159,7 +161,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                                       self.headers["Authorization"]).groups()
             self.server.requests.append((self.command, Request(
                 self.server.server_port, self.headers["Host"], prefix, key, self.find_secret(url, *signing),
-                signing[0].split("/")[1], self.headers["x-amz-security-token"], [self.headers[name] for name in WRITE_HEADERS])))
+                signing[0].split("/")[1], self.headers["x-amz-security-token"], [self.headers[name] for name in WRITE_HEADERS],
+                self.headers["Proxy-Authorization"])))
         status, code = (403, "AccessDenied") if self.command == "PUT" else (404, "NoSuchKey") if is_object else (200, "")
         body = f"<Error><Code>{code}</Code></Error>".encode() if code else b""
         self.send_response(status)
@@ -219,7 +222,8 @@ class Comparison:
 
     def run_configtest(self, environment, is_inline):
         """The exit status and the probe's request. With `is_inline`, only secrets are in environment_file."""
-        inline = {name: value for name, value in environment.items() if is_inline and not re.search("SECRET|_TOKEN", name)}
+        inline = {name: value for name, value in environment.items()
+                  if is_inline and len(value) < 1000 and not re.search("SECRET|_TOKEN", name)}
         listed = ", ".join('"' + f"{name}={value}".replace('"', '\\"') + '"' for name, value in inline.items())
         file, settings = self.directory / "registry.env", self.directory / "regha.conf"
         file.write_text("\ufeff" + "".join(f"{name}={value}\r\n" for name, value in environment.items() if name not in inline))
