@@ -8,6 +8,7 @@
 
 #include "base/url.h"
 #include "probes/credential.h"
+#include "probes/http_tls.h"
 #include "probes/request.h"
 
 #define CANARY "regha canary\n"
@@ -76,6 +77,8 @@ int probe_bucket_load(struct probe_bucket_state *state, const struct probe_param
         set_own_endpoint(&config, params);
     if (params->ca_file[0] != '\0')
         config.ca_file[0] = config.ca_directory[0] = '\0';
+    if (probe_http_tls_is_redundant(config.ca_file))
+        config.ca_file[0] = '\0';
     config.skip_verify = !params->tls_verify;
     if (r == 0)
         state->config = config;

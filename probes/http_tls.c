@@ -9,15 +9,24 @@
  * finds one by a hash of its name there, and need not parse a bundle of a hundred and more; the RHEL family
  * has nothing but a bundle.
  */
-static bool set_authorities(CURL *easy, const char *ca_file)
+static bool set_authorities(CURL *easy, const struct probe_params *params)
 {
-    const char *const folder = curl_version_info(CURLVERSION_NOW)->capath;
+    const char *const directory = curl_version_info(CURLVERSION_NOW)->capath;
+    const bool has_file = params->ca_file[0] != '\0' &&
+                          !(params->adds_ca && probe_http_tls_is_redundant(params->ca_file));
 
-    if (ca_file[0] == '\0' && folder == NULL)
+    if (!has_file && directory == NULL)
         return true;
-    return curl_easy_setopt(easy, CURLOPT_CAINFO, ca_file[0] != '\0' ? ca_file : NULL) ==
-               CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_CAPATH, ca_file[0] != '\0' ? NULL : folder) == CURLE_OK;
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, has_file ? params->ca_file : NULL) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_CAPATH,
+                            has_file && !params->adds_ca ? NULL : directory) == CURLE_OK;
+}
+
+bool probe_http_tls_is_redundant(const char *ca_file)
+{
+    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+
+    return defaults->capath && defaults->cainfo && strcmp(ca_file, defaults->cainfo) == 0;
 }
 
 int probe_http_tls_open(CURL *easy, const struct probe_params *params)
@@ -27,8 +36,7 @@ int probe_http_tls_open(CURL *easy, const struct probe_params *params)
         /* A resumed session shows no certificate. */
         curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     }
-    return set_authorities(easy, params->ca_file) ? probe_http_tls_show(easy, params, true)
-                                                  : -ENOMEM;
+    return set_authorities(easy, params) ? probe_http_tls_show(easy, params, true) : -ENOMEM;
 }
 
 int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
@@ -39,7 +47,7 @@ int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
                    curl_easy_setopt(easy, CURLOPT_CAPATH, defaults->capath) == CURLE_OK &&
                    curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, defaults->cainfo) == CURLE_OK &&
                    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, defaults->capath) == CURLE_OK &&
-                   set_authorities(easy, params->ca_file)
+                   set_authorities(easy, params)
                ? 0
                : -ENOMEM;
 }

@@ -11,6 +11,12 @@
 /* Returns 0 or -ENOMEM. */
 int probe_http_tls_open(CURL *easy, const struct probe_params *params);
 
+/*
+ * True for the system's CA bundle if libcurl also has a directory of the same CAs. Parsing the bundle
+ * for each connection would stall the event loop.
+ */
+bool probe_http_tls_is_redundant(const char *ca_file);
+
 /* Restores the trusted CAs that probe_http_tls_open() set. Returns 0 or -ENOMEM. */
 int probe_http_tls_reset(CURL *easy, const struct probe_params *params);
 

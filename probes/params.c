@@ -44,6 +44,7 @@ static const struct {
     VALUE(method),
     VALUE(pull),
     VALUE(tls_verify),
+    VALUE(adds_ca),
     VALUE(interval_ns),
     VALUE(timeout_ns),
     VALUE(rise),

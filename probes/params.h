@@ -121,6 +121,7 @@ struct probe_params {
     char key_file[PROBE_PATH_BYTES];    /* "": it is in cert_file */
     char server_name[PROBE_HOST_BYTES]; /* to ask for in TLS, in place of the url's; "": that */
     bool tls_verify;
+    bool adds_ca; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
     char depends[PROBE_NAME_BYTES]; /* the storage read behind it; "": none */
     int64_t interval_ns;
     int64_t timeout_ns;

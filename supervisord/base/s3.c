@@ -522,6 +522,23 @@ static bool set_proxy(CURL *easy, const char *proxy)
     return is_set;
 }
 
+/*
+ * SSL_CERT_DIR alone leaves the system's CA bundle in effect for the registry. Probes do not load
+ * that bundle, so the system's directory, which has the same CAs, is appended.
+ */
+static void set_ca_directory(CURL *easy, const struct s3_config *config)
+{
+    const char *const system = curl_version_info(CURLVERSION_NOW)->capath;
+    char directories[2 * S3_PATH_BYTES];
+    struct strbuf buf = strbuf_from(directories, sizeof(directories));
+
+    strbuf_add(&buf, config->ca_directory);
+    if (system && !config->ca_file[0])
+        strbuf_format(&buf, ":%s", system);
+    curl_easy_setopt(easy, CURLOPT_CAPATH, directories);
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directories);
+}
+
 static void set_trust(CURL *easy, const struct s3_config *config)
 {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
@@ -532,10 +549,8 @@ static void set_trust(CURL *easy, const struct s3_config *config)
         curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca_file);
         curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, config->ca_file);
     }
-    if (config->ca_directory[0]) {
-        curl_easy_setopt(easy, CURLOPT_CAPATH, config->ca_directory);
-        curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, config->ca_directory);
-    }
+    if (config->ca_directory[0])
+        set_ca_directory(easy, config);
 }
 
 static void wipe_message(struct message *message)

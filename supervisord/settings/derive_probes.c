@@ -209,6 +209,7 @@ static void trust_as_registry(const struct addition *addition, struct probe_para
         memcpy(probe->ca_file, path, strlen(path) + 1);
     else
         probe->tls_verify = false;
+    probe->adds_ca = probe->tls_verify;
 }
 
 static void add_live(const struct addition *addition, const struct url *endpoint)

@@ -9,16 +9,22 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 #include <curl/curl.h>
 
+#include "probes/http_tls.h"
+
 #undef curl_easy_setopt /* a macro that checks types */
+
+#define BUNDLE "/etc/ssl/certs/ca-certificates.crt"
 
 static const char *folder; /* of libcurl */
 static const char *set[2]; /* CURLOPT_CAINFO, CURLOPT_CAPATH */
 
+static char last_directories[256];
 static const char untouched[] = "untouched";
 
 curl_version_info_data *__wrap_curl_version_info(CURLversion version);
@@ -31,6 +37,7 @@ curl_version_info_data *__wrap_curl_version_info(CURLversion version)
 
     (void)version;
     data.capath = folder;
+    data.cainfo = BUNDLE;
     return &data;
 }
 
@@ -43,6 +50,8 @@ CURLcode __wrap_curl_easy_setopt(CURL *easy, CURLoption option, ...)
     va_end(list);
     if (option == CURLOPT_CAINFO)
         set[0] = value;
+    if (option == CURLOPT_CAPATH && value)
+        snprintf(last_directories, sizeof(last_directories), "%s", (const char *)value);
     if (option == CURLOPT_CAPATH)
         set[1] = value;
     return __real_curl_easy_setopt(easy, option, value);
@@ -89,12 +98,46 @@ static void an_own_file_is_the_only_one(void **state)
     }
 }
 
+static void the_registrys_file_adds_to_the_system(void **state)
+{
+    struct probe_params params = {.ca_file = "/etc/regha/ca.pem", .adds_ca = true};
+    CURL *const easy = curl_easy_init();
+
+    (void)state;
+    folder = "/etc/ssl/certs";
+    assert_int_equal(probe_http_tls_open(easy, &params), 0);
+    assert_ptr_equal(set[0], params.ca_file);
+    assert_ptr_equal(set[1], folder);
+    strcpy(params.ca_file, BUNDLE);
+    assert_int_equal(probe_http_tls_open(easy, &params), 0);
+    assert_null(set[0]);
+    curl_easy_cleanup(easy);
+}
+
+static void the_registrys_directory_adds_to_the_system(void **state)
+{
+    const struct s3_config config = {.endpoint = "store", .ca_directory = "/etc/regha/cas"};
+    const struct s3_request request = {.method = "GET"};
+    CURL *const easy = curl_easy_init();
+    struct curl_slist *headers = NULL;
+    struct err err;
+
+    (void)state;
+    folder = "/etc/ssl/certs";
+    assert_int_equal(s3_prepare(easy, &config, &request, &headers, &err), 0);
+    assert_string_equal(last_directories, "/etc/regha/cas:/etc/ssl/certs");
+    curl_easy_cleanup(easy);
+    curl_slist_free_all(headers);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_bundle_is_left_to_libcurl),
         cmocka_unit_test(a_folder_spares_the_bundle),
         cmocka_unit_test(an_own_file_is_the_only_one),
+        cmocka_unit_test(the_registrys_file_adds_to_the_system),
+        cmocka_unit_test(the_registrys_directory_adds_to_the_system),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
