@@ -13,12 +13,11 @@
 
 #define CANARY "regha canary\n"
 
-/* Returns the length of the URL without scheme and trailing slashes, and advances to its host. */
-static size_t trim_url(const char **url)
+static size_t length_without_slashes(const char *string)
 {
-    *url = url_split(*url).authority.start;
-    size_t length = strlen(*url);
-    while (length > 0 && (*url)[length - 1] == '/')
+    size_t length = strlen(string);
+
+    while (length > 0 && string[length - 1] == '/')
         length--;
     return length;
 }
@@ -26,14 +25,24 @@ static size_t trim_url(const char **url)
 /* True for a derived probe. A probe in the file can use the registry's keys at another server. */
 static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
 {
-    const char *own = params->url, *endpoint = config->endpoint;
-    const size_t length = trim_url(&own);
+    const char *const scheme = config->plain_http ? "http://" : "https://";
+    const size_t length = length_without_slashes(params->url);
+    char endpoint[S3_URL_BYTES + sizeof("https://")];
 
     if (params->server_name[0] != '\0' || strcmp(params->bucket.name, config->bucket) != 0)
         return false;
-    if (endpoint[0] == '\0')
-        return strstr(own, ".amazonaws.com") != NULL;
-    return trim_url(&endpoint) == length && memcmp(own, endpoint, length) == 0;
+    if (config->endpoint[0] == '\0')
+        return strstr(params->url, ".amazonaws.com") != NULL;
+    (void)snprintf(endpoint, sizeof(endpoint), "%s%s",
+                   strstr(config->endpoint, "://") != NULL ? "" : scheme, config->endpoint);
+    return length_without_slashes(endpoint) == length && memcmp(params->url, endpoint, length) == 0;
+}
+
+/* Another bucket may reject the registry's encryption, ACL or storage class. */
+static void clear_write_options(struct s3_config *config)
+{
+    config->encrypt = false;
+    config->kms_key_id[0] = config->object_acl[0] = config->storage_class[0] = '\0';
 }
 
 /* Path style without a proxy, at the probe's own URL. */
@@ -73,6 +82,8 @@ int probe_bucket_load(struct probe_bucket_state *state, const struct probe_param
         r = read_credentials(&config, params->credentials, err);
     else if (keys->find == NULL || keys->find(keys->owner, params->keys_of, &config) < 0)
         r = err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
+    if (strcmp(params->bucket.name, config.bucket) != 0)
+        clear_write_options(&config);
     if (!has_registry_endpoint(params, &config))
         set_own_endpoint(&config, params);
     if (params->ca_file[0] != '\0')
