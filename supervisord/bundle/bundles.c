@@ -447,7 +447,8 @@ static bool find_facts(const struct agreement *agreement, const char *running)
 
     return !bundle_step_awaits_restart(state, running) &&
            facts_run(agreement->bundles->facts, registry->settings.params.config,
-                     differs ? blob->bytes : NULL, differs ? blob->length_bytes : 0);
+                     state->in_force.digest, differs ? blob->bytes : NULL,
+                     differs ? blob->length_bytes : 0);
 }
 
 /* Whether a start uses another bundle than was shown last, or a majority confirms it only now. */

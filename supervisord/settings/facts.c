@@ -177,13 +177,14 @@ int facts_take(struct facts *facts, const char *path, int fd, size_t length_byte
     return !is_same;
 }
 
-bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size_t length_bytes)
+bool facts_run(struct facts *facts, const char *path, const char *digest, const uint8_t *bytes,
+               size_t length_bytes)
 {
     struct facts_entry *entry = entry_of(facts, path);
     struct parsed parsed;
     struct err err;
 
-    if (!entry)
+    if (!entry || (bytes && entry->has_running && strcmp(digest, entry->running_digest) == 0))
         return false;
     memset(&parsed, 0, sizeof(parsed));
     const bool has_running = bytes && parse(bytes, length_bytes, &parsed, &err) == 0;
@@ -192,6 +193,7 @@ bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size
         memcmp(&parsed.facts, &entry->running, sizeof(parsed.facts)) != 0 ||
         memcmp(&parsed.storage.s3, &entry->running_s3, sizeof(parsed.storage.s3)) != 0;
     entry->has_running = has_running;
+    snprintf(entry->running_digest, sizeof(entry->running_digest), "%s", digest);
     memcpy(&entry->running, &parsed.facts, sizeof(parsed.facts));
     memcpy(&entry->running_s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
     explicit_bzero(&parsed, sizeof(parsed));

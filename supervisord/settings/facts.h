@@ -9,6 +9,7 @@
 #ifndef SUPERVISORD_SETTINGS_FACTS_H
 #define SUPERVISORD_SETTINGS_FACTS_H
 
+#include "base/digest.h"
 #include "supervisord/settings/registry_yaml.h"
 #include "supervisord/settings/settings.h"
 
@@ -19,6 +20,7 @@ struct facts_entry {
     bool known;
     struct registry_facts facts;
     bool has_running;
+    char running_digest[DIGEST_TEXT_BYTES];
     struct registry_facts running;   /* of the bundle in force, which these files may not be */
     struct registry_facts both;      /* as the settings are completed with */
     struct s3_config s3, running_s3; /* contain secrets */
@@ -43,9 +45,11 @@ int facts_take(struct facts *facts, const char *path, int fd, size_t length_byte
 /*
  * A bundle is in force for the configuration `path`: its port and storage count, not those in the
  * node's files, which only say what is to be captured. `bytes` NULL: the files are in force.
- * Returns whether the facts changed.
+ * Returns whether the facts changed. Each `digest` is parsed once, because parsing reads the
+ * registry's program from disk and this is called for every event of the bundle.
  */
-bool facts_run(struct facts *facts, const char *path, const uint8_t *bytes, size_t length_bytes);
+bool facts_run(struct facts *facts, const char *path, const char *digest, const uint8_t *bytes,
+               size_t length_bytes);
 
 /* The S3 settings with their secrets, from the active bundle if there is one. 0, or -ENOENT. */
 int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);

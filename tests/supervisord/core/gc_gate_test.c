@@ -176,7 +176,7 @@ static void each_doubt_refuses(void **state)
 /* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
 static void run_on_bucket(const char *config, const char *bucket, const char *override)
 {
-    char yaml[200];
+    char yaml[200], digest[DIGEST_TEXT_BYTES];
     uint8_t bytes[1024];
     const int length = snprintf(yaml, sizeof(yaml),
                                 "version: 0.1\nhttp: {addr: ':5000'}\n"
@@ -190,7 +190,10 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
     const int64_t encoded = bundle_encode(&bundle, bytes, sizeof(bytes));
 
     assert_true(encoded > 0);
-    assert_true(facts_run(&core->facts, config, bytes, (size_t)encoded));
+    digest_of(bytes, (size_t)encoded, digest);
+    assert_true(facts_run(&core->facts, config, digest, bytes, (size_t)encoded));
+    /* A known digest is not parsed again: these bytes would fail and change the facts. */
+    assert_false(facts_run(&core->facts, config, digest, bytes, 1));
 }
 
 static void second_writer_is_found_through_the_environment(void **state)
