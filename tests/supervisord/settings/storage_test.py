@@ -117,6 +117,7 @@ CASES = [
     case("invalid boolean", {f"{S3}_SECURE": "maybe"}, refused_by=BOTH),
     case("skipverify", {f"{S3}_SKIPVERIFY": "true"}, regionendpoint=f"127.0.0.1:{TLS}"),
     case("SSL_CERT_FILE", {"SSL_CERT_FILE": "{directory}/ca.pem"}, regionendpoint=f"https://127.0.0.1:{TLS}", secure="false"),
+    case("SSL_CERT_DIR", {"SSL_CERT_DIR": "{directory}"}, regionendpoint=f"https://127.0.0.1:{TLS}"),
     case("AWS_CA_BUNDLE", {"AWS_CA_BUNDLE": "{directory}/ca.pem"}, regionendpoint=f"https://127.0.0.1:{TLS}", refused_by=(2,)),
     case("proxy", {"http_proxy": f"127.0.0.1:{PROXY}"}, regionendpoint=NAMED),
     case("proxy with a password", {"HTTP_PROXY": f"HTTP://user:a@b%2F:c@127.0.0.1:{PROXY}/"}, regionendpoint=NAMED),
@@ -181,14 +182,15 @@ class Comparison:
         for command in (["ip", "link", "set", "lo", "up"], ["ip", "address", "add", "192.0.2.1/32", "dev", "lo"],
                         ["mount", "--bind", directory / "hosts", "/etc/hosts"],
                         ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-subj", "/CN=s3",
-                         "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", directory / "key.pem", "-out", directory / "ca.pem"]):
+                         "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", directory / "ca.key", "-out", directory / "ca.pem"],
+                        ["openssl", "rehash", directory]):
             subprocess.run(command, check=True, capture_output=True)
         for port in (PLAIN, PROXY, TLS):
             server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
             server.requests, server.handle_error = self.requests, lambda *_: None  # regha-gc resets its connections
             if port == TLS:
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-                context.load_cert_chain(directory / "ca.pem", directory / "key.pem")
+                context.load_cert_chain(directory / "ca.pem", directory / "ca.key")
                 server.socket = context.wrap_socket(server.socket, server_side=True)
             threading.Thread(target=server.serve_forever, daemon=True).start()
 
