@@ -219,7 +219,7 @@ class Comparison:
         return self.take("PUT")
 
     def run_gc(self, environment):
-        Reghad([self.binaries / "regha-gc", "serve", self.config], {**environment, "REGHA_REGISTRY_PROGRAM": self.program}).run()
+        Reghad([self.binaries / "regha-gc", "serve", self.config], {**environment, "REGHA_REGISTRY_PROGRAM": self.program}).run(consistent=True)
         return self.take("PUT")
 
     def run_configtest(self, environment, is_inline):
