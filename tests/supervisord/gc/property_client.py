@@ -220,7 +220,9 @@ class Client:
 
     def push_referrer(self):
         self.note("referrer")
-        self.push_somewhere(self.image(subject=self.known_manifest()), 0.15)
+        tagged = sorted(self.manifests.keys() & self.tags.values())
+        subject = self.rng.choice(tagged) if tagged and self.rng.random() < 0.7 else self.known_manifest()
+        self.push_somewhere(self.image(subject), 0.15)
 
     def push_signature(self):
         repository, suffix = self.rng.choice(self.repositories), self.rng.choice(SIGNATURE_SUFFIXES)
@@ -262,7 +264,7 @@ class Client:
 
     def run(self, count, may_delete=True):
         weights = {self.push_image: 4, self.push_again: 2, self.push_index: 3, self.push_schema1: 1,
-                   self.push_referrer: 2, self.push_signature: 4, self.push_orphan: 1, self.move_tag: 3}
+                   self.push_referrer: 3, self.push_signature: 4, self.push_orphan: 1, self.move_tag: 3}
         if may_delete:
             weights.update({self.delete_manifest: 4, self.delete_blob: 1, self.delete_tag: 1})
         for operation in self.rng.choices(list(weights), list(weights.values()), k=count):

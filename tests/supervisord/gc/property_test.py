@@ -102,8 +102,8 @@ class Case:
     def choose_options(self):
         choice = self.rng.choice
         return {"dry_run": self.rng.random() < 0.12, "readonly": self.rng.random() < 0.25,
-                "untagged": choice((0, INSTANT, INSTANT, INSTANT, MONTH)),
-                "grace": choice((INSTANT, INSTANT, INSTANT, INSTANT, HOUR, HOUR, HOUR, MONTH)),
+                "untagged": choice((0, MONTH, *[INSTANT] * 6)),
+                "grace": choice((MONTH, *[HOUR] * 4, *[INSTANT] * 7)),
                 **({"remove_dangling": True} if self.rng.random() < 0.5 else {})}
 
     def collect(self, options, revivable):
@@ -172,14 +172,14 @@ class Case:
         options = self.choose_options()
         if self.rng.random() < 0.4:
             self.put_harmless_key()
-        for i in range(self.rng.choice((0,) * 12 + (1, 2))):
+        for i in range(self.rng.choice((0,) * 20 + (1, 2))):
             self.make_dangling_tag(f"dangling-{len(self.client.log)}-{i}")
         before = self.snapshot()
         dangling = {tag for tag, target in before.tags.items() if target not in before.data}
         expires = options["untagged"] == INSTANT
         young_after = max(before.objects.values(), default=0) if options["grace"] == INSTANT else time.time() - options["grace"]
         garbage = before.data - self.oracle.may_stay(before, young_after, expires)
-        hides = self.rng.random() < 0.15 and before.data
+        hides = self.rng.random() < 0.12 and before.data
         with self.hidden_prefix(before) if hides else contextlib.nullcontext() as hider:
             reghad, late = self.collect(options, garbage if not hides and self.rng.random() < 0.5 else None)
         state, after = late or before, self.snapshot()
@@ -204,8 +204,8 @@ class Case:
             self.backdate()
         if versioning in ("late", "suspended"):
             self.set_versioning("Enabled" if versioning == "late" else "Suspended")
-        for _ in range(self.rng.randint(2, 3)):
-            self.client.run(self.rng.randint(0, 2))
+        for _ in range(3):
+            self.client.run(self.rng.choice((0, 0, 1, 2)))
             self.run_round()
 
 
