@@ -129,14 +129,16 @@ class Case:
         self.client.log.append(str(reghad.report))
         return reghad, late[0] if late else None
 
-    def check_survivors(self, state, after, kept, options):
+    def check_survivors(self, before, state, after, kept, options):
         lost = (kept & state.data) - after.data
         assert not lost, f"live content was deleted: {sorted(lost)}"
         assert state.other <= after.other, f"foreign keys were deleted: {state.other - after.other}"
         for tag, target in sorted(state.tags.items()):
             subject = state.subject_of(tag)
             if subject and subject not in after.data:
-                assert tag not in after.tags, f"the signature tag {tag} outlived its subject"
+                # regha-gc(8) allows this for a new tag, pushed just before the pause, in another repository.
+                may_outlive = tag not in before.tags and (tag[0], subject) not in state.revisions
+                assert may_outlive or tag not in after.tags, f"the signature tag {tag} outlived its subject"
             elif target in state.data or not options.get("remove_dangling"):
                 assert tag in after.tags, f"the tag {tag} was deleted"
         if after.objects == state.objects:
@@ -184,7 +186,7 @@ class Case:
             reghad, late = self.collect(options, garbage if not hides and self.rng.random() < 0.5 else None)
         state, after = late or before, self.snapshot()
 
-        self.check_survivors(state, after, self.oracle.must_stay(state, after, young_after, expires), options)
+        self.check_survivors(before, state, after, self.oracle.must_stay(state, after, young_after, expires), options)
         blockers = set() if options.get("remove_dangling") else dangling
         if reghad.report.reason:
             self.check_refusal(reghad, hider, blockers)
