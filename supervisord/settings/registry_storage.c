@@ -9,9 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/address.h"
 #include "supervisord/settings/registry_option.h"
-#include "supervisord/settings/registry_place.h"
 #include "supervisord/settings/registry_section.h"
 #include "supervisord/settings/yaml_value.h"
 
@@ -291,22 +289,10 @@ static void extract(const struct registry_reading *reading, const char *const *e
     }
 }
 
-/* BUCKET.192.0.2.1 does not resolve, so a registry that works with an IP address uses path style. */
-static bool has_named_endpoint(const struct s3_config *s3)
-{
-    struct registry_place place;
-    struct address address;
-
-    return s3->endpoint[0] && !(registry_place_parse(s3->endpoint, &place) &&
-                                address_parse(place.host, &address) == 0);
-}
-
-/* All variants of the AWS endpoint lead to the same bucket, so they are not a difference. */
+/* The addressing style and the variants of the AWS endpoint all lead to the same bucket. */
 static const char *find_difference(const struct registry_storage *v2,
                                    const struct registry_storage *v3)
 {
-    if (has_named_endpoint(&v2->s3) && v2->s3.virtual_host != v3->s3.virtual_host)
-        return "storage.s3.forcepathstyle";
     if (v2->s3.endpoint[0] && v3->s3.accelerate)
         return "storage.s3.accelerate";
     if (strcmp(v2->s3.http_proxy, v3->s3.http_proxy) != 0 ||

@@ -81,7 +81,7 @@ static void unknown_version_is_reported_only_if_it_matters(void **unused)
 {
     (void)unused;
     resolve(S3(NAMED), NULL, 0);
-    assert_string_equal(storage.ambiguous, "storage.s3.forcepathstyle");
+    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
     resolve(S3(NAMED), NULL, 3);
     assert_true(!storage.ambiguous && storage.s3.virtual_host);
     resolve(S3(NAMED), NULL, 2);
