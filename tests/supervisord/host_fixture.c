@@ -88,6 +88,10 @@ static int find_facts(void *owner, const struct registry_params *params,
     const int result = read_facts(fixture, params->config, facts);
     if (result == 0)
         *ret_facts = facts;
+    if (fixture->ca_file) {
+        snprintf(facts->endpoint, sizeof(facts->endpoint), "https://10.0.0.50:9000");
+        snprintf(facts->ca_file, sizeof(facts->ca_file), "%s", fixture->ca_file);
+    }
     return result;
 }
 

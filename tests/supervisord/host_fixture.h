@@ -17,6 +17,7 @@ struct host_fixture {
     int key_result;         /* 0, or why there is no key */
     int release;            /* of every registry's program; 0: nobody can tell */
     const char *folder;     /* of the YAML files */
+    const char *ca_file;    /* not NULL: the store has TLS, and the registry trusts this file */
     size_t fact_count;
     struct registry_facts facts[4];
     char error[ERR_TEXT_BYTES];

@@ -480,6 +480,26 @@ static void test_text_hash(void **state)
     settings_free(settings);
 }
 
+static void test_registry_ca_file(void **state)
+{
+    struct host_fixture fixture = {.folder = ".", .ca_file = "/etc/ca.pem"};
+    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+
+    (void)state;
+    assert_true(find_probe(settings, "minio")->tls_verify &&
+                find_probe(settings, "minio")->adds_ca);
+    assert_true(find_probe(settings, "bucket")->tls_verify);
+    settings_free(settings);
+    /* If the file is unreadable, no probe may send keys to the unverified store. */
+    fixture.ca_file = "/lost/ca.pem";
+    settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    assert_false(find_probe(settings, "minio")->tls_verify);
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strstr(settings->probes[i].url, "10.0.0.50"))
+            assert_true(!settings->probes[i].keys_of[0] && !settings->probes[i].credentials[0]);
+    settings_free(settings);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -498,6 +518,7 @@ int main(void)
         cmocka_unit_test(test_no_node_yet),
         cmocka_unit_test(test_written_probes),
         cmocka_unit_test(test_stores),
+        cmocka_unit_test(test_registry_ca_file),
         cmocka_unit_test(test_storage_address),
         cmocka_unit_test(test_storage_address_ipv6),
         cmocka_unit_test(test_watched_peers),
