@@ -29,7 +29,7 @@ static bool write_url(const struct registry_facts *facts, char url[PROBE_URL_BYT
                  is_china ? ".cn" : "");
     else
         snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->endpoint);
-    return url_parse(url, &parsed) == URL_FINE && !parsed.has_path && parsed.scheme[0] == 'h';
+    return url_parse(url, &parsed) == URL_FINE && parsed.scheme[0] == 'h';
 }
 
 /* "" and "/" are the bucket itself; other folders end without a slash. */

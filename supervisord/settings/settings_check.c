@@ -788,7 +788,8 @@ static void check_url(struct settings_check *check, const struct probe_params *p
                             probe->url, NULL);
     else if (url.port == 0)
         settings_check_find(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
-    if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY)
+    if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY &&
+        probe->type != PROBE_TYPE_S3)
         settings_check_find(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
 }
 

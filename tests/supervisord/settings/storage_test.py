@@ -112,7 +112,7 @@ CASES = [
     case("default addressing", regionendpoint=NAMED, forcepathstyle=None),
     case("addressing in the environment", {f"{S3}_FORCEPATHSTYLE": "'0'"}, regionendpoint=NAMED),
     case("bucket that is no host name", regionendpoint=NAMED, forcepathstyle=None, bucket="Images_1"),
-    case("endpoint with a path", regionendpoint=f"{LOCAL}/gateway", is_probed=False),
+    case("endpoint with a path", regionendpoint=f"{LOCAL}/gateway"),
     case("endpoint without a scheme", {f"{S3}_SECURE": "no"}, regionendpoint=f"127.0.0.1:{PLAIN}"),
     case("invalid boolean", {f"{S3}_SECURE": "maybe"}, refused_by=BOTH),
     case("skipverify", {f"{S3}_SKIPVERIFY": "true"}, regionendpoint=f"127.0.0.1:{TLS}"),
