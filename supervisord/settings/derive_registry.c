@@ -266,6 +266,26 @@ static const struct registry_facts *find_facts(struct derive *derive,
     return NULL;
 }
 
+/* Facts are stored by the path of the configuration, so such registries share one set of them. */
+static void warn_of_shared_config(struct derive *derive, const struct settings_registry *registry)
+{
+    const struct registry_params *params = &registry->params;
+
+    for (const struct settings_registry *other = derive->settings->registries; other < registry;
+         other++) {
+        if (strcmp(other->params.config, params->config) != 0 ||
+            (strcmp(other->params.environment_file, params->environment_file) == 0 &&
+             other->environment_bytes == registry->environment_bytes &&
+             memcmp(other->environment, registry->environment, other->environment_bytes) == 0))
+            continue;
+        derive_warn(
+            derive, params->config,
+            "registry %s uses %s with another environment, so probes and gc cannot distinguish their storage: give each registry its own file",
+            other->params.name, params->config);
+        return;
+    }
+}
+
 static void take_facts(struct derive *derive, struct settings_registry *registry,
                        const struct registry_facts *facts)
 {
@@ -284,6 +304,7 @@ static void take_facts(struct derive *derive, struct settings_registry *registry
     derive_files_check(derive, registry, facts);
     derive_listen_check(derive, registry, facts);
     warn_of_storage(derive, registry, facts);
+    warn_of_shared_config(derive, registry);
     derive_probes_add(derive, registry, facts);
     derive_probes_read(derive, registry, facts, derive_store_add(derive, registry, facts));
     derive_share_registry(derive, registry, facts);

@@ -22,6 +22,8 @@
 #define ROUTER   "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
 #define REGISTRY "registries = ( { config = \"/etc/docker/registry/config.yml\"; } );\n"
 
+static FILE *warnings; /* NULL: they are discarded */
+
 /* NULL if it is refused; the caller frees it. */
 static struct settings *read_text(const char *text, struct host_fixture *fixture)
 {
@@ -33,7 +35,7 @@ static struct settings *read_text(const char *text, struct host_fixture *fixture
     assert_true(fd >= 0);
     assert_int_equal(write(fd, text, strlen(text)), strlen(text));
     close(fd);
-    (void)settings_read(path, &host, stderr, NULL, &settings);
+    (void)settings_read(path, &host, stderr, warnings, &settings);
     unlink(path);
     return settings;
 }
@@ -500,6 +502,24 @@ static void test_registry_ca_file(void **state)
     settings_free(settings);
 }
 
+static void test_shared_config_with_another_environment(void **state)
+{
+    struct host_fixture fixture = {.folder = "."};
+    char text[4096] = "";
+
+    (void)state;
+    warnings = fmemopen(text, sizeof(text) - 1, "w");
+    settings_free(
+        read_text(NODES ROUTER
+                  "registries = ( { name = \"a\"; config = \"/etc/docker/registry/config.yml\"; },"
+                  "{ name = \"b\"; config = \"/etc/docker/registry/config.yml\";"
+                  "environment = ( \"REGISTRY_STORAGE_S3_BUCKET=other\" ); } );\n",
+                  &fixture));
+    assert_int_equal(fclose(warnings), 0);
+    warnings = NULL;
+    assert_non_null(strstr(text, "give each registry its own file"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -518,6 +538,7 @@ int main(void)
         cmocka_unit_test(test_no_node_yet),
         cmocka_unit_test(test_written_probes),
         cmocka_unit_test(test_stores),
+        cmocka_unit_test(test_shared_config_with_another_environment),
         cmocka_unit_test(test_registry_ca_file),
         cmocka_unit_test(test_storage_address),
         cmocka_unit_test(test_storage_address_ipv6),
