@@ -39,7 +39,9 @@ class State:
         self.served = self.usable(self.revisions | (self.layers if client.version == 2 else set()))
 
     def usable(self, links):
-        return {link for link in links if self.client.canonical(link[1]) in self.data}
+        """The registry serves a sha512 link only while the repository also has the blob's sha256 link."""
+        return {(repository, digest) for repository, digest in links
+                if (canonical := self.client.canonical(digest)) in self.data and (repository, canonical) in links}
 
     def subject_of(self, tag):
         """The stored manifest to which a signature tag belongs, or None for an ordinary tag."""

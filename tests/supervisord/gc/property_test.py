@@ -160,7 +160,9 @@ class Case:
             if found:
                 self.client.note(feature, sorted(found))
 
-    def check_refusal(self, reghad, hider, dangling):
+    def check_refusal(self, reghad, state, hider, dangling):
+        if not (state.layers or state.revisions or state.tags) and "no repository" in reghad.report.reason:
+            return self.client.note("refusal without links")  # indistinguishable from an incomplete listing
         assert hider or dangling, f"gc failed on a valid registry: {reghad.report.reason}"
         self.client.note("refusal", reghad.offenders)
         if hider:
@@ -189,7 +191,7 @@ class Case:
         self.check_survivors(before, state, after, self.oracle.must_stay(state, after, young_after, expires), options)
         blockers = set() if options.get("remove_dangling") else dangling
         if reghad.report.reason:
-            self.check_refusal(reghad, hider, blockers)
+            self.check_refusal(reghad, state, hider, blockers)
         if reghad.report.reason or options["dry_run"]:
             assert after.objects == state.objects, "a refused or dry run changed the store"
         else:
