@@ -23,8 +23,9 @@ FOLDERS = {
     "registry-launcher": ("registry_", ()),
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
-FLOORS = (("base",), ("policy",), ("settings",), ("cluster", "gc", "import", "setup"), ("world",), ("bundle",),
-          ("console",), ("core",), ("commands",), ("",))
+# A subdirectory belongs to the layer that contains it.
+FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "gc", "import", "setup"), ("world",),
+          ("bundle",), ("console",), ("configtest",), ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 findings = []
@@ -67,8 +68,16 @@ def is_library_callback(lines, tag):
     takes_library_type = re.search(LIBRARY_TYPE, tag["signature"])
     return tag.get("file") and takes_library_type and uses and not any(uses)
 
+def export_prefixes(path: pathlib.PurePath) -> list[str]:
+    """The component's prefix, then any of the enclosing directories (singular or plural), then the file's name."""
+    component = folder_of(path)
+    prefixes = [FOLDERS[component][0]]
+    for directory in path.relative_to(component).parts[:-1]:
+        prefixes += [f"{prefix}{name}_" for prefix in prefixes for name in sorted({directory, directory.removesuffix("s")})]
+    return [prefix + path.stem.replace("-", "_") + "_" for prefix in prefixes]
+
 def check_functions(path, lines, tags):
-    prefix, _ = FOLDERS[folder_of(path)]
+    wanted = export_prefixes(path)
     for tag in tags:
         name, start, end = tag["name"], tag["line"], tag["end"]
         if end - start + 1 > MAX_FUNCTION_LINES:
@@ -77,9 +86,8 @@ def check_functions(path, lines, tags):
             say(path, start, f"{name}() nests deeper than {MAX_NESTING}")
         if tag.get("signature", "").count(",") >= MAX_PARAMETERS and not is_library_callback(lines, tag):
             say(path, start, f"{name}() has more than {MAX_PARAMETERS} parameters")
-        wanted = prefix + path.stem.replace("-", "_") + "_"
-        if path.suffix == ".c" and not tag.get("file") and name != "main" and not name.startswith(wanted):
-            say(path, start, f"exported {name}() must start with {wanted}")
+        if path.suffix == ".c" and not tag.get("file") and name != "main" and not name.startswith(tuple(wanted)):
+            say(path, start, f"exported {name}() must start with {' or '.join(wanted)}")
 
 def floor_of(path):
     """(number, folder) of a file of reghad; None of others."""
@@ -137,6 +145,15 @@ def check_pure(path, text, pure):
     if path.suffix == ".h" and bool(claimed) != (str(path.with_suffix("")) in pure):
         say(path, 1, "is Pure by its head or by regha_pure() in CMakeLists.txt, must be by both")
 
+def check_layers(root: pathlib.Path) -> None:
+    """A directory that is in no layer would escape the include rules."""
+    for top in root.iterdir():
+        if top.name == "tests" or top.name.startswith((".", "build", "obj-", "debian")):
+            continue
+        for path in sorted(file.relative_to(root) for file in top.rglob("*.[ch]")):
+            if not folder_of(path) or folder_of(path) == "supervisord" and not floor_of(path):
+                say(path, 1, f"{path.parent} is in no layer; add it to FOLDERS or FLOORS")
+
 def check_calls(path, lines):
     for number, line in enumerate(lines, 1):
         if call := BANNED.search(line):
@@ -159,6 +176,7 @@ def main(root):
         check_pure(path, text, pure)
         check_calls(path, lines)
     check_circles(includes)
+    check_layers(root)
     for finding in findings:
         print(finding)
     return 1 if findings else 0

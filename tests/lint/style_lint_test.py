@@ -31,6 +31,13 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/socket.h", "/* socket - kernel. Pure. */", PURE),
     ("vrrp/socket.c", "static void copy(char *to, char *from) { strncpy(to, from, 9); }", "strncpy() is banned"),
     ("vrrp/socket.c", "void send(void) { }", "exported send() must start with vrrp_socket_"),
+    ("vrrp/share/ring.c", "void vrrp_ring_open(void) { }\nvoid vrrp_share_ring_close(void) { }", None),
+    ("vrrp/share/ring.c", "void ring_open(void) { }", "exported ring_open() must start with vrrp_ring_ or vrrp_share_ring_"),
+    ("vrrp/kernel/share/rules.c", '#include "vrrp/fsm.h"', "vrrp/kernel may not include vrrp/fsm.h"),
+    ("supervisord/settings/check/a.c", '#include "supervisord/core/gc/b.h"',
+     "supervisord/settings/check may not include supervisord/core/gc/b.h, which is not below it"),
+    ("supervisord/extra/a.c", "", "supervisord/extra is in no layer; add it to FOLDERS or FLOORS"),
+    ("extra/a.c", "", "extra is in no layer; add it to FOLDERS or FLOORS"),
     ("vrrp/socket.c", "\n" * 1000, None),
     ("vrrp/socket.c", "\n" * 1001, "1001 lines, at most 1000"),
     ("vrrp/socket.h", "\n" * 400, None),
@@ -43,7 +50,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
 ]
 
 # An include that runs upwards is refused in every folder of reghad: (folder, one above it).
-UPWARDS = [("policy", "settings"), ("settings", "cluster"), ("cluster", "import"), ("import", "cluster"),
+UPWARDS = [("policy", "settings"), ("distribution", "settings"), ("configtest", "core"), ("settings", "cluster"), ("cluster", "import"), ("import", "cluster"),
            ("import", "world"), ("world", "bundle"), ("bundle", "console"), ("console", "core"), ("core", "commands")]
 ROWS += [(f"supervisord/{low}/a.c", f'#include "supervisord/{high}/b.h"',
           f"supervisord/{low} may not include supervisord/{high}/b.h, which is not below it") for low, high in UPWARDS]
