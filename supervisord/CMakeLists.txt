@@ -11,8 +11,9 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
-set(reader expand host note rival text tree)
-list(TRANSFORM reader REPLACE "(.+)" "${CMAKE_CURRENT_SOURCE_DIR}/import/import_\\1.c")
+set(reader import/import_expand.c import/import_host.c import/import_note.c
+  import/import_rival.c import/import_text.c import/import_tree.c)
+list(TRANSFORM reader PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 add_library(import_reader STATIC ${reader})
 target_link_libraries(import_reader PUBLIC base supervisord_pure)
 
@@ -21,8 +22,9 @@ get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/setup_reach.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/gc_message.c)
+list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
 function(regha_floor folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.c)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.c)
   list(REMOVE_ITEM sources ${elsewhere})
   add_library(${folder} STATIC ${sources})
   target_link_libraries(${folder} PUBLIC base supervisord_pure ${ARGN})
