@@ -32,7 +32,7 @@ static void tell_rivals(struct vrrp_goals *goals, struct channel_peer *peer,
 {
     for (const struct vrrp_conflict *conflict = router->conflicts.first; conflict;
          conflict = conflict->next) {
-        struct vrrp_rival rival = {
+        struct vrrp_address_conflict rival = {
             .family = router->params.family,
             .held = conflict->held,
             .address = conflict->neighbour.address,
@@ -45,7 +45,7 @@ static void tell_rivals(struct vrrp_goals *goals, struct channel_peer *peer,
         memcpy(rival.interface, router->params.interface, sizeof(rival.interface));
         memcpy(rival.mac, conflict->neighbour.mac, sizeof(rival.mac));
         if (conflict->count > 0)
-            tell(goals, peer, &vrrp_message_rival, &rival);
+            tell(goals, peer, &vrrp_message_address_conflict, &rival);
     }
 }
 

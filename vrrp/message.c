@@ -180,18 +180,18 @@ static_assert(VRRP_FRAME_DROPS == 9, "peer_fields lists each reason");
 LAYOUT_OF(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
 
 static const struct wire_field rival_fields[] = {
-    WIRE_TEXT(vrrp_rival, name),
-    WIRE_TEXT(vrrp_rival, interface),
-    WIRE_UPTO(vrrp_rival, family, AF_INET6),
-    WIRE_BOOL(vrrp_rival, held),
-    ADDRESS(vrrp_rival, address),
-    WIRE_BYTES(vrrp_rival, mac),
-    ADDRESS(vrrp_rival, source),
-    WIRE_INT(vrrp_rival, count),
-    WIRE_UPTO(vrrp_rival, at_ns, INT64_MAX),
+    WIRE_TEXT(vrrp_address_conflict, name),
+    WIRE_TEXT(vrrp_address_conflict, interface),
+    WIRE_UPTO(vrrp_address_conflict, family, AF_INET6),
+    WIRE_BOOL(vrrp_address_conflict, held),
+    ADDRESS(vrrp_address_conflict, address),
+    WIRE_BYTES(vrrp_address_conflict, mac),
+    ADDRESS(vrrp_address_conflict, source),
+    WIRE_INT(vrrp_address_conflict, count),
+    WIRE_UPTO(vrrp_address_conflict, at_ns, INT64_MAX),
     WIRE_END,
 };
-LAYOUT(rival, VRRP_MESSAGE_RIVAL, 1, rival_fields);
+LAYOUT(address_conflict, VRRP_MESSAGE_RIVAL, 1, rival_fields);
 
 static const struct wire_field ring_node_fields[] = {
     WIRE_INT(vrrp_ring_node, id),

@@ -6,7 +6,7 @@
  * on connect and after each change, with a vrrp_transition for each change of state (the last
  * ones on connect, too), and with vrrp_counters each second. With a vrrp_cluster_goal it exchanges
  * peer frames, and tells a vrrp_peer_state per node, on connect, after changes and each second. A
- * vrrp_rival follows the status for each address that another host was found to have.
+ * vrrp_address_conflict follows the status for each address that another host was found to have.
  */
 #ifndef VRRP_MESSAGE_H
 #define VRRP_MESSAGE_H
@@ -152,7 +152,7 @@ struct vrrp_strays {
 };
 
 /* Another host that has an address of ours: the last conflict with it. */
-struct vrrp_rival {
+struct vrrp_address_conflict {
     char name[VRRP_PARAMS_NAME_BYTES]; /* the virtual router's */
     char interface[IFNAMSIZ];
     uint8_t family;
@@ -217,7 +217,7 @@ extern const struct wire_layout vrrp_message_counters;
 extern const struct wire_layout vrrp_message_strays;
 extern const struct wire_layout vrrp_message_cluster;
 extern const struct wire_layout vrrp_message_peer;
-extern const struct wire_layout vrrp_message_rival, vrrp_message_ring_state;
+extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_ring_state;
 
 const char *vrrp_message_state_name(enum vrrp_state state);    /* "initialize" "backup" "active" */
 const char *vrrp_message_reason_name(enum vrrp_reason reason); /* "peer-resigned" */

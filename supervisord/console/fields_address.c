@@ -57,7 +57,7 @@ FIELD_PART(rival_of, world_router, it->kernel_known ? world_rival(it, address_of
 
 static int64_t conflicts(const struct field_of *of)
 {
-    const struct vrrp_rival *rival = rival_of(of);
+    const struct vrrp_address_conflict *rival = rival_of(of);
 
     return rival ? (int64_t)rival->count : 0;
 }
@@ -65,7 +65,7 @@ static int64_t conflicts(const struct field_of *of)
 static void write_rival_mac(const struct field_of *of, FILE *out)
 {
     static const uint8_t unknown[KERNEL_MAC_BYTES];
-    const struct vrrp_rival *rival = rival_of(of);
+    const struct vrrp_address_conflict *rival = rival_of(of);
 
     if (rival && memcmp(rival->mac, unknown, sizeof(unknown)) == 0)
         fputs("unknown", out);
@@ -111,9 +111,9 @@ static const struct field address_fields[] = {
      .help = "Times that another host was seen to have the virtual address."},
     {"conflict_mac", "CLAIMED BY", FIELD_WRITE(TEXT, write_rival_mac),
      .help = "MAC address of the other host that has the address."},
-    {"conflict_source", NULL, FIELD_IS(ADDRESS, vrrp_rival, source), .part = rival_of,
+    {"conflict_source", NULL, FIELD_IS(ADDRESS, vrrp_address_conflict, source), .part = rival_of,
      .help = "Source of that host's neighbour advertisement; absent with ARP."},
-    {"conflict_seconds", NULL, FIELD_IS(SINCE, vrrp_rival, at_ns), .part = rival_of,
+    {"conflict_seconds", NULL, FIELD_IS(SINCE, vrrp_address_conflict, at_ns), .part = rival_of,
      .help = "Time since that host was last seen with the address."},
     {"virtual_mac", "VIRTUAL MAC", FIELD_WRITE(NAME, fields_router_write_mac),
      .known = FIELDS_ROUTER_WITH_MAC,

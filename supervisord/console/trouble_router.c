@@ -91,7 +91,7 @@ static void rivals(struct trouble_report *report, const struct world_router *rou
     for (int at = 0;
          router->kernel_known && router->kernel.hold && at < router->kernel.address_count; at++) {
         const struct address *held = &router->kernel.addresses[at];
-        const struct vrrp_rival *rival = world_rival(router, held);
+        const struct vrrp_address_conflict *rival = world_rival(router, held);
         const bool stays = world_rival_stays(router, held, report->now);
         char address[ADDRESS_TEXT_BYTES], ago[WORDS_SPAN_BYTES];
 

@@ -23,9 +23,9 @@
 #define LAST_WORD_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_states[] = {
-    &process_state_layout,  &vrrp_message_status,     &vrrp_message_transition,
-    &vrrp_message_counters, &vrrp_message_strays,     &vrrp_message_peer,
-    &vrrp_message_rival,    &vrrp_message_ring_state, NULL,
+    &process_state_layout,          &vrrp_message_status,     &vrrp_message_transition,
+    &vrrp_message_counters,         &vrrp_message_strays,     &vrrp_message_peer,
+    &vrrp_message_address_conflict, &vrrp_message_ring_state, NULL,
 };
 const struct wire_layout *const reports_net_states[] = {
     &process_state_layout,        &kernel_message_status,
@@ -119,7 +119,7 @@ static void take_strays(struct world *world, const struct vrrp_strays *strays)
 
 /* Where this address is counted; the one that was met longest ago makes room. */
 static struct world_conflict *find_conflict(struct world_router *router,
-                                            const struct vrrp_rival *rival)
+                                            const struct vrrp_address_conflict *rival)
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
@@ -135,7 +135,8 @@ static struct world_conflict *find_conflict(struct world_router *router,
     return oldest;
 }
 
-static void tell_rival(struct world *world, const struct vrrp_rival *rival, struct monotime now)
+static void tell_rival(struct world *world, const struct vrrp_address_conflict *rival,
+                       struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, rival->name, "",
                                         ""};
@@ -153,7 +154,8 @@ static void tell_rival(struct world *world, const struct vrrp_rival *rival, stru
 }
 
 /* Tell of another host at once, and of the same one again only after a while. */
-static void take_rival(struct world *world, const struct vrrp_rival *rival, struct monotime now)
+static void take_rival(struct world *world, const struct vrrp_address_conflict *rival,
+                       struct monotime now)
 {
     struct world_router *router = world_find_router(world, rival->name, rival->family);
     struct world_conflict *conflict;
@@ -185,7 +187,7 @@ void reports_take_vrrp(void *owner, struct channel_message *state, struct monoti
         take_transition(core, state->value);
     } else if (state->layout == &vrrp_message_peer) {
         peers_take(core, state->value, now);
-    } else if (state->layout == &vrrp_message_rival) {
+    } else if (state->layout == &vrrp_message_address_conflict) {
         take_rival(&core->world, state->value, now);
     } else if (state->layout == &vrrp_message_ring_state) {
         shares_take_ring(core, state->value);

@@ -45,8 +45,8 @@ static const struct world_conflict *find_conflict(const struct world_router *rou
     return NULL;
 }
 
-const struct vrrp_rival *world_rival(const struct world_router *router,
-                                     const struct address *address)
+const struct vrrp_address_conflict *world_rival(const struct world_router *router,
+                                                const struct address *address)
 {
     const struct world_conflict *conflict = find_conflict(router, address);
 

@@ -303,8 +303,8 @@ struct world_registry *world_find_registry(const struct world *world, const char
 struct world_node *world_find_node(const struct world *world, const char *name);
 
 /* NULL: nobody else has been met who has it. */
-const struct vrrp_rival *world_rival(const struct world_router *router,
-                                     const struct address *address);
+const struct vrrp_address_conflict *world_rival(const struct world_router *router,
+                                                const struct address *address);
 
 /* It is met again and again, up to now: not the last word of one that has given the address up. */
 bool world_rival_stays(const struct world_router *router, const struct address *address,

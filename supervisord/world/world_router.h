@@ -21,9 +21,9 @@
 
 /* The conflict over one address; rival.count 0: no other host was met. */
 struct world_conflict {
-    struct vrrp_rival rival; /* the last one */
-    int64_t former_ns;       /* when it was met the time before; 0: it was not */
-    struct monotime told;    /* when the journal heard of it last */
+    struct vrrp_address_conflict rival; /* the last one */
+    int64_t former_ns;                  /* when it was met the time before; 0: it was not */
+    struct monotime told;               /* when the journal heard of it last */
 };
 
 /* The virtual router. */

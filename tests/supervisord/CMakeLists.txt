@@ -9,7 +9,7 @@ endfunction()
 
 # A world that stands still, and a host that is the same everywhere.
 add_library(world_fixture STATIC world_fixture.c)
-target_compile_definitions(world_fixture PRIVATE GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(world_fixture PRIVATE GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 target_link_libraries(world_fixture PUBLIC strict PkgConfig::CMOCKA vrrp_message registry_message
   probes_pure base)
 regha_replace(world_fixture INTERFACE world_fixture.c)

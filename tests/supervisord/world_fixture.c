@@ -517,7 +517,7 @@ void golden_check(const char *name, const char *got)
     char *shown = replace(got, REGHA_VERSION, "@VERSION@"), *want;
     FILE *out;
 
-    snprintf(path, sizeof(path), GOLDEN_FOLDER "/%s", name);
+    snprintf(path, sizeof(path), GOLDEN_DIR "/%s", name);
     if (getenv("REGHA_WRITE_GOLDEN")) {
         out = fopen(path, "we");
         assert_non_null(out);
@@ -561,7 +561,7 @@ void golden_check_parts(const char *name, const char *got, const char *head)
     FILE *out = open_memstream(&sorted, &bytes);
 
     assert_non_null(out);
-    snprintf(path, sizeof(path), GOLDEN_FOLDER "/%s", name);
+    snprintf(path, sizeof(path), GOLDEN_DIR "/%s", name);
     char *want = read_file(path);
     for (const char *at = strstr(want, head); at; at = strstr(at + 1, head)) {
         const char *part = same_part(got, at, head);

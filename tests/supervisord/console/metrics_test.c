@@ -130,7 +130,7 @@ MOVE(settled, ROUTER.kernel.settled = false)
 MOVE(announced, ROUTER.kernel.announcements++)
 MOVE(restored, ROUTER.kernel.restored++)
 MOVE(strays_removed, ROUTER.kernel.removed_strays++)
-MOVE(conflict, ROUTER.conflicts[0].rival = ((struct vrrp_rival){
+MOVE(conflict, ROUTER.conflicts[0].rival = ((struct vrrp_address_conflict){
                    .address = ROUTER.kernel.addresses[0], .count = 3}))
 MOVE(unguarded, ROUTER.kernel.guarded = false)
 MOVE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)

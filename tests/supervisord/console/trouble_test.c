@@ -620,10 +620,11 @@ static void test_rival(void **state)
 
     (void)state;
     world_fixture_init_well(&fixture);
-    conflict->rival = (struct vrrp_rival){.held = true,
-                                          .address = fixture.routers[0].kernel.addresses[0],
-                                          .count = 1,
-                                          .at_ns = fixture.now.ns - 5 * NS_PER_S};
+    conflict->rival =
+        (struct vrrp_address_conflict){.held = true,
+                                       .address = fixture.routers[0].kernel.addresses[0],
+                                       .count = 1,
+                                       .at_ns = fixture.now.ns - 5 * NS_PER_S};
     expect_trouble(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
     conflict->former_ns = fixture.now.ns - 300 * NS_PER_S;
     expect_trouble(0, "another host had 10.0.0.100");

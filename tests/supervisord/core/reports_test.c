@@ -358,9 +358,9 @@ static void an_address_put_back_is_told(void **slot)
     assert_non_null(strstr(last_event(stage)->text, "is back"));
 }
 
-static void tell_rival(struct stage *stage, const struct vrrp_rival *rival)
+static void tell_rival(struct stage *stage, const struct vrrp_address_conflict *rival)
 {
-    struct channel_message message = {&vrrp_message_rival, rival, -1};
+    struct channel_message message = {&vrrp_message_address_conflict, rival, -1};
 
     reports_take_vrrp(&stage->core, &message, now);
 }
@@ -368,7 +368,7 @@ static void tell_rival(struct stage *stage, const struct vrrp_rival *rival)
 static void another_host_with_the_address_is_told_seldom(void **slot)
 {
     struct stage *stage = *slot;
-    struct vrrp_rival rival = {
+    struct vrrp_address_conflict rival = {
         .name = "registry",
         .interface = "eth0",
         .family = AF_INET,

@@ -2,7 +2,7 @@
 # regha_test(PATH LIBRARY...) for each file of supervisord/ctl
 regha_test(supervisord/ctl/answer supervisord_ctl_pure)
 regha_test(supervisord/ctl/fit ctl)
-target_compile_definitions(supervisord_ctl_fit_test PRIVATE GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(supervisord_ctl_fit_test PRIVATE GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 regha_test(supervisord/ctl/key ctl)
 regha_test(supervisord/ctl/paint ctl)
 regha_test(supervisord/ctl/reghactl world_fixture commands)

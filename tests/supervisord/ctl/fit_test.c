@@ -61,7 +61,7 @@ static void test_what_is_no_table(void **state)
 static char *read_golden(const char *name)
 {
     char path[512], *text = calloc(1, 65536);
-    snprintf(path, sizeof(path), GOLDEN_FOLDER "/%s", name);
+    snprintf(path, sizeof(path), GOLDEN_DIR "/%s", name);
     FILE *file = fopen(path, "re");
 
     assert_non_null(file);
