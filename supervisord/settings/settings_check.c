@@ -167,7 +167,8 @@ static bool is_header(const char *text)
     return text[name_bytes] == '\0' || text[name_bytes + 1] != '\0';
 }
 
-static bool is_word(const char *text)
+/* Whether the text can stand in the first line of an HTTP request. */
+static bool is_ascii_word(const char *text)
 {
     while (*text > ' ' && *text <= '~')
         text++;
@@ -184,7 +185,7 @@ static void check_page(struct settings_check *check, const struct probe_params *
         settings_check_find(check, SETTINGS_FAULT_POINTER_FORM, wanted->json, NULL);
     if (wanted->json_value[0] && !wanted->json[0])
         settings_check_find(check, SETTINGS_FAULT_VALUE_ALONE, wanted->json_value, NULL);
-    if (!is_word(probe->host))
+    if (!is_ascii_word(probe->host))
         settings_check_find(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
     if (probe->method == PROBE_METHOD_HEAD && (wanted->body[0] || wanted->json[0]))
         settings_check_find(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
@@ -197,7 +198,7 @@ static void check_registry_probe(struct settings_check *check, const struct prob
     if (probe->read[0] && !is_reference(probe->read))
         settings_check_find(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
     if (probe->debug_url[0] &&
-        (!is_word(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_FINE ||
+        (!is_ascii_word(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_FINE ||
          url.has_path || url.scheme[0] != 'h'))
         settings_check_find(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
@@ -734,14 +735,6 @@ static const enum settings_fault url_faults[URL_FAULTS] = {
     [URL_HAS_USER] = SETTINGS_FAULT_URL_USER,
     [URL_HAS_QUERY] = SETTINGS_FAULT_URL_QUERY,
 };
-
-/* Whether the text can stand in the first line of an HTTP request. */
-static bool is_ascii_word(const char *text)
-{
-    while (*text > ' ' && *text <= '~')
-        text++;
-    return *text == '\0';
-}
 
 /* The fault of a wrong url, for types that ask no web server; SETTINGS_FAULTS: it is one. */
 static enum settings_fault own_url_fault(const struct probe_params *probe)
