@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "probes/message.h"
 
 #define FILE_BYTES_MAX 1024
@@ -87,7 +88,7 @@ static bool find_file(const char *name, char path[PATH_MAX])
     static const char *const prefixes[] = {"", "probe_"};
     const char *const folder = getenv("CREDENTIALS_DIRECTORY");
 
-    for (size_t at = 0; folder != NULL && at < sizeof(prefixes) / sizeof(prefixes[0]); at++) {
+    for (size_t at = 0; folder != NULL && at < ARRAY_SIZE(prefixes); at++) {
         const int length = snprintf(path, PATH_MAX, "%s/%s%s", folder, prefixes[at], name);
 
         if (length > 0 && length < PATH_MAX && access(path, F_OK) == 0)

@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/strbuf.h"
 #include "probes/outcome.h"
 #include "probes/request.h"
@@ -43,7 +44,7 @@ static const struct {
 /* A code may be cut to the room it has. */
 static const char *meaning_of(const char *code)
 {
-    for (size_t at = 0; at < sizeof(meanings) / sizeof(meanings[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(meanings); at++)
         if (strcmp(meanings[at].code, code) == 0 || (strlen(code) == PROBE_REPLY_WORD_BYTES - 1 &&
                                                      string_has_prefix(meanings[at].code, code)))
             return meanings[at].words;

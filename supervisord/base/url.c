@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 #define PORT_MAX 65535
 
 static const struct scheme {
@@ -10,7 +12,7 @@ static const struct scheme {
     uint16_t port;
 } schemes[] = {{"http", 80}, {"https", 443}, {"tcp", 0}};
 
-#define SCHEMES (sizeof(schemes) / sizeof(schemes[0]))
+#define SCHEMES ARRAY_SIZE(schemes)
 
 static struct url_span span_of(const char *start, const char *end)
 {

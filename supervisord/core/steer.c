@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/words.h"
 #include "supervisord/core/core_handover.h"
@@ -141,7 +142,7 @@ static void send_nothing(struct core *core)
 {
     static const enum world_process_kind kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
 
-    for (size_t at = 0; at < sizeof(kinds) / sizeof(kinds[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(kinds); at++) {
         struct channel_client *client = core->clients[kinds[at]];
 
         if (core->is_new[kinds[at]] && channel_client_is_ready(client))

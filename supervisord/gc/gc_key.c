@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 #define DIGITS        "0123456789"
 #define LOWER         DIGITS "abcdefghijklmnopqrstuvwxyz"
 #define ALPHANUMERIC  LOWER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -192,7 +194,7 @@ const char *gc_key_signature_suffix(size_t i)
 {
     static const char suffixes[][6] = {"", ".sig", ".att", ".sbom"};
 
-    return i < sizeof(suffixes) / sizeof(suffixes[0]) ? suffixes[i] : NULL;
+    return i < ARRAY_SIZE(suffixes) ? suffixes[i] : NULL;
 }
 
 bool gc_key_parse_signature_tag(const char *tag, size_t length,

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/url.h"
 #include "supervisord/settings/settings_keys.h"
 
@@ -53,7 +54,7 @@ static bool is_storage_name(const char *name)
     static const char *const bases[] = {
         LIVE, CLUSTER, CLUSTER_READ, REDIS, DERIVE_BUCKET, DERIVE_BUCKET_WRITE, DERIVE_FOLDER};
 
-    for (size_t at = 0; at < sizeof(bases) / sizeof(bases[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(bases); at++) {
         const size_t length_bytes = strlen(bases[at]);
         if (strncmp(name, bases[at], length_bytes) == 0 &&
             name[length_bytes + strspn(name + length_bytes, "0123456789")] == '\0')

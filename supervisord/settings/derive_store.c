@@ -2,6 +2,7 @@
 /* The probes that use a registry's storage as the registry does: its bucket, or its folder. */
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/url.h"
 #include "supervisord/settings/derive.h"
 
@@ -63,7 +64,7 @@ static void note_store(struct derive *derive, const struct probe_params *added)
 {
     static const char *const names[] = {"bucket", "region", "read_key", "keys_of"};
 
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
         derive_note(derive, added, names[at], as_registry);
     if (added->bucket.write_key[0])
         derive_note(derive, added, "write_key", as_registry);

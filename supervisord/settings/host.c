@@ -13,6 +13,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/registry_environment_file.h"
 #include "base/texts.h"
 #include "probes/message.h"
@@ -297,7 +298,7 @@ static int find_release(void *owner, const char *path)
 static bool has_mode(const struct stat *status, const struct passwd *user, mode_t wanted)
 {
     gid_t groups[64];
-    int count = sizeof(groups) / sizeof(groups[0]);
+    int count = ARRAY_SIZE(groups);
 
     if (status->st_uid == user->pw_uid)
         return status->st_mode & wanted << 6;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/yaml_value.h"
 
 #define MIB INT64_C(1048576)
@@ -166,7 +167,7 @@ static const struct user users[] = {
     {REGISTRY_OPTION_MIDDLEWARE, "rewrite", REGISTRY_3, rewrite},
 };
 
-#define USERS (sizeof(users) / sizeof(users[0]))
+#define USERS ARRAY_SIZE(users)
 
 static struct yaml_value value_of(const struct yaml_tree_node *node)
 {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "registry-launcher/params.h"
 #include "supervisord/settings/registry_key.h"
 #include "supervisord/settings/yaml_value.h"
@@ -222,7 +223,7 @@ static bool is_covered(const char *assignment)
 
     if (assignment[strspn(assignment, name_characters)] != '=')
         return false;
-    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
         const size_t length = strlen(sections[i]);
 
         if (strncmp(assignment, sections[i], length) == 0 && strchr("_=", assignment[length]))

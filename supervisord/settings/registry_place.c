@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/url.h"
 
 static bool is_host(const char *host, size_t length)
@@ -42,7 +43,7 @@ bool registry_place_is_loopback(const char *host)
         "0.0.0.0"};
     const size_t length = strlen(host);
 
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
         if (strcmp(host, names[at]) == 0)
             return true;
     return is_dotted(host, "127.") ||

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 
 #define SECTION       ".go.buildinfo"
 #define SECTIONS_MAX  256
@@ -60,10 +61,10 @@ int registry_release_of(const char *path)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0 || !find_section(fd, &section))
         return 0;
-    const size_t size = section.sh_size < sizeof(bytes) ? section.sh_size : sizeof(bytes);
+    const size_t size = MIN(section.sh_size, sizeof(bytes));
     if (!read_at(fd, bytes, size, section.sh_offset))
         return 0;
-    for (size_t at = 0; at < sizeof(packages) / sizeof(packages[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(packages); at++)
         if (memmem(bytes, size, packages[at].package, strlen(packages[at].package)))
             return packages[at].release;
     return 0;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/registry_option.h"
 #include "supervisord/settings/yaml_value.h"
 
@@ -395,7 +396,7 @@ static void judge_words(struct registry_reading *reading)
     } rows[] = {{REGISTRY_MEANS_FORMATTER, "log.formatter", "text json logstash"},
                 {REGISTRY_MEANS_NET, "http.net", "tcp unix"}};
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct yaml_tree_node *node = registry_reading_next(reading, rows[at].means, NULL);
         if (node && *node->text && !is_listed(rows[at].words, node->text))
             registry_reading_refuse(reading, REGISTRY_ANY, node, "%s: must be one of %s",

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/registry_option.h"
 #include "supervisord/settings/registry_section.h"
 #include "supervisord/settings/yaml_value.h"
@@ -245,7 +246,7 @@ static void extract_redis(const struct extraction *from, struct registry_storage
                   {from->is_version_3 ? REGISTRY_MEANS_REDIS_USER : REGISTRY_MEANS_NOTHING,
                    redis->user, sizeof(redis->user)}};
 
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
         copy(from, "a value in redis", registry_reading_text(reading, fields[i].means),
              fields[i].field, fields[i].size_bytes);
     snprintf(redis->database, sizeof(redis->database), "%lld",
@@ -253,7 +254,7 @@ static void extract_redis(const struct extraction *from, struct registry_storage
     redis->is_single_plain_server =
         redis->address[0] &&
         !registry_reading_next(reading, addresses, registry_reading_next(reading, addresses, NULL));
-    for (size_t i = 0; i < sizeof(complications) / sizeof(complications[0]); i++)
+    for (size_t i = 0; i < ARRAY_SIZE(complications); i++)
         if (from->is_version_3 && *registry_reading_text(reading, complications[i]))
             redis->is_single_plain_server = false;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "base/proxy.h"
 #include "base/texts.h"
@@ -110,7 +111,7 @@ static uint16_t read_port(const char *text)
         uint16_t port;
     } services[] = {{"http", 80}, {"https", 443}, {"http-alt", 8080}, {"webcache", 8080}};
 
-    for (size_t at = 0; at < sizeof(services) / sizeof(services[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(services); at++)
         if (strcmp(text, services[at].name) == 0)
             return services[at].port;
     return url_parse_port(text, strlen(text));
@@ -343,7 +344,7 @@ static void take_storage(struct work *work)
     facts->readonly = registry_option_truth(
         yaml_tree_find(yaml_tree_find(storage, "maintenance"), "readonly"), "enabled", false);
     facts->endpoint_verify = !registry_option_truth(options, "skipverify", false);
-    for (size_t at = 0; at < sizeof(endpoints) / sizeof(endpoints[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(endpoints); at++)
         if (strcmp(driver, endpoints[at].driver) == 0)
             add_place(work, yaml_tree_find(options, endpoints[at].option), REGISTRY_PLACE_STORE);
     if (strcmp(driver, "gcs") == 0)
@@ -405,7 +406,7 @@ static void take_auth(struct work *work)
     char path[REGISTRY_READING_PATH];
 
     snprintf(work->facts.auth, sizeof(work->facts.auth), "%s", name);
-    for (size_t at = 0; at < sizeof(files) / sizeof(files[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(files); at++) {
         snprintf(path, sizeof(path), "auth.%s.%s", name, files[at]);
         add_file(work, yaml_tree_find(options, files[at]), path);
     }
@@ -426,7 +427,7 @@ static void take_redis(struct work *work)
                  {REGISTRY_MEANS_REDIS_OLD_CA, "redis.tls.clientcas"}};
     bool has_tls = false;
 
-    for (size_t at = 0; at < sizeof(files) / sizeof(files[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(files); at++) {
         add_files(work, files[at].means, files[at].name);
         has_tls = has_tls || find(work, files[at].means);
     }

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 /* Each with all names that begin so. */
 static const char *const reserved[] = {"REGISTRY_STORAGE_MAINTENANCE"};
 static const char *const read_of_file[] = {
@@ -52,7 +54,7 @@ static bool begins(const char *text, size_t length, const char *const *words, si
     return false;
 }
 
-#define BEGINS(text, length, words) begins(text, length, words, sizeof(words) / sizeof((words)[0]))
+#define BEGINS(text, length, words) begins(text, length, words, ARRAY_SIZE(words))
 
 enum settings_fault settings_check_environment_variable(const struct settings_registry *registry,
                                                         const char *text)

@@ -8,6 +8,8 @@
 
 #include <yaml.h>
 
+#include "base/macro.h"
+
 #define SHOWN_BYTES 64
 
 /* A list or map that is being read. */
@@ -201,7 +203,7 @@ static int close_level(struct builder *builder)
     for (const struct yaml_tree_item *item = node->first; item; item = item->next) {
         if (item->is_merge && !is_mergeable(item->value))
             return refuse(builder, "<<: must be a mapping or a list of mappings");
-        depth = item->value->depth > depth ? item->value->depth : depth;
+        depth = MAX(item->value->depth, depth);
         values += item->value->values + (item->name != NULL);
         if (values > YAML_TREE_VALUES_MAX)
             return refuse(builder, "has more than %d values", YAML_TREE_VALUES_MAX);

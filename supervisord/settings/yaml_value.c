@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/macro.h"
+
 #define DIGITS "0123456789"
 
 #define NUMBER_BYTES 48 /* a longer text is no number that anybody means */
@@ -165,7 +167,7 @@ static double unit_at(const char *text, size_t *ret_length)
                  {"ms", 1e6}, {"s", 1e9},  {"m", 60 * 1e9},    {"h", 3600 * 1e9}};
 
     *ret_length = strcspn(text, DIGITS ".");
-    for (size_t at = 0; at < sizeof(units) / sizeof(units[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(units); at++)
         if (strlen(units[at].name) == *ret_length && memcmp(units[at].name, text, *ret_length) == 0)
             return units[at].ns;
     return 0;

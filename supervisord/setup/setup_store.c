@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/curl_options.h"
+#include "base/macro.h"
 #include "base/s3.h"
 
 #define PATIENCE_S 20L
@@ -63,7 +64,7 @@ static size_t receive(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct reply *reply = owner;
     const size_t room = sizeof(reply->body) - 1 - reply->used_bytes;
-    const size_t taken = size * count < room ? size * count : room;
+    const size_t taken = MIN(size * count, room);
 
     memcpy(reply->body + reply->used_bytes, bytes, taken);
     reply->used_bytes += taken;

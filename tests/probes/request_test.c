@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "probes/message.h"
 #include "probes/request.h"
 
@@ -61,7 +62,7 @@ static const struct {
 static void test_urls(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(urls) / sizeof(urls[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(urls); at++) {
         struct probe_params params = params_of(urls[at].type, urls[at].url, urls[at].read);
         char url[PROBE_REQUEST_BYTES];
 
@@ -117,7 +118,7 @@ static const struct {
 static void test_mistakes(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(mistakes) / sizeof(mistakes[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(mistakes); at++) {
         const struct probe_params params =
             params_of(mistakes[at].type, mistakes[at].url, mistakes[at].read);
         const char *const got = probe_request_mistake(&params), *const wanted = mistakes[at].wanted;
@@ -202,7 +203,7 @@ static const struct {
 static void test_server_names(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(named) / sizeof(named[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(named); at++) {
         struct probe_params params = params_of(named[at].type, named[at].url, "");
         char text[PROBE_REQUEST_BYTES];
 
@@ -255,7 +256,7 @@ static const struct {
 static void test_own_servers(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < sizeof(servers) / sizeof(servers[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(servers); at++) {
         struct probe_params params = params_of(REGISTRY, servers[at].url, "");
 
         memcpy(params.server_name, servers[at].name, strlen(servers[at].name) + 1);

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+
 static const struct {
     const char *text;
     bool fine;
@@ -31,7 +33,7 @@ static const struct {
 static void knows_a_text(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(names) / sizeof(names[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(names); at++) {
         print_message("%s\n", names[at].text);
         assert_int_equal(registry_environment_is_text(names[at].text), names[at].fine);
     }
@@ -86,7 +88,7 @@ static void check_texts(const struct registry_environment *environment, const ch
 static void reads_files(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct registry_environment environment = {.count = 0};
         const size_t length = rows[at].length_bytes ? rows[at].length_bytes : strlen(rows[at].file);
         char bytes[256];

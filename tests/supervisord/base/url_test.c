@@ -59,7 +59,7 @@ static void test_parse(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct url_row *row = &rows[at];
         struct url url = {.port = 0};
         const enum url_fault fault = url_parse(row->text, &url);

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "base/bundle.h"
+#include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/core/gc_consent.h"
 #include "supervisord/core/gc_lead.h"
@@ -290,7 +291,7 @@ static void a_round_needs_every_node(void **state)
     (void)state;
     world->nodes[3]->settings.witness = false;
     gc_consent_describe(world, registry, &order);
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         take_result(NULL, WAITS);
         gc_round_start(&asker, core, gate, &order, now);
         core_fixture_reply(WORLD_DONE, "");

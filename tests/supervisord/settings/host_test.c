@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/host.h"
 
 #define DIGITS     "00112233445566778899aabbccddeeff00112233445566778899AABBCCDDEEFF"
@@ -77,7 +78,7 @@ static void test_key(void **state)
         {"two lines", DIGITS "\n" DIGITS, 0600, -EINVAL},
     };
 
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         uint8_t key[HOST_KEY_BYTES] = {0};
         write_key(*state, rows[at].text, rows[at].mode);
         const int result = host_read_key(((struct stage *)*state)->path, key);
@@ -178,7 +179,7 @@ static void test_passwords(void **state)
     assert_true(fd >= 0);
     assert_int_equal(host_new(&host, &err), 0);
     const struct settings_host asked = host_settings(host);
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         assert_int_equal(ftruncate(fd, 0), 0);
         assert_int_equal(pwrite(fd, rows[at].text, strlen(rows[at].text), 0),
                          strlen(rows[at].text));

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/settings/registry_key.h"
 #include "supervisord/settings/registry_yaml.h"
 
@@ -41,7 +42,7 @@ static bool has_key(const char *form, const char *key)
 
 static void complete(const char *form, FILE *out)
 {
-    for (size_t at = 0; at < sizeof(rest) / sizeof(rest[0]); at++)
+    for (size_t at = 0; at < ARRAY_SIZE(rest); at++)
         if (!has_key(form, rest[at].key))
             fputs(rest[at].line, out);
     for (; *form; form++) {

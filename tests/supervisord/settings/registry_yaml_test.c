@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "base/monotime.h"
 #include "supervisord/settings/registry_key.h"
 #include "supervisord/settings/registry_yaml.h"
@@ -82,7 +83,7 @@ static void test_wrong(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct registry_facts facts;
         struct err err = {""};
         const int result = registry_yaml_read(rows[at].text, strlen(rows[at].text), &facts, &err);
@@ -222,7 +223,7 @@ static void test_server_names(void **state)
     char text[512];
 
     (void)state;
-    for (size_t at = 0; at < sizeof(rows) / sizeof(rows[0]); at++) {
+    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         snprintf(text, sizeof(text), HEAD S3 "http: {addr: ':5000', %s}\n", rows[at].http);
         const struct registry_facts facts = read_right(text);
         if (strcmp(facts.server_name, rows[at].name) != 0 ||
