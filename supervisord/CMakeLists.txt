@@ -6,7 +6,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   settings/yaml_value
   policy/breaker policy/handover policy/run_policy policy/role policy/role_store
   policy/operator policy/share policy/turn
-  settings/settings_check settings/settings_check_environment import/import_word
+  settings/settings_check settings/settings_check_environment settings/settings_check_probe import/import_word
   setup/setup_answers setup/setup_config gc/gc_key gc/gc_manifest gc/gc_plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

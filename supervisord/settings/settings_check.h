@@ -10,22 +10,7 @@
 #ifndef SUPERVISORD_SETTINGS_CHECK_H
 #define SUPERVISORD_SETTINGS_CHECK_H
 
-#include "supervisord/settings/settings_model.h"
-
-#define REFUSED(name, sentence) SETTINGS_FAULT_##name,
-#define WARNED(name, sentence)  SETTINGS_FAULT_##name,
-enum settings_fault {
-#include "supervisord/settings/settings_faults.h"
-    SETTINGS_FAULTS, /* none */
-};
-#undef REFUSED
-#undef WARNED
-
-struct settings_finding {
-    enum settings_fault fault;
-    const void *field; /* of the settings: what is wrong */
-    const void *other; /* what it is compared with; NULL: nothing */
-};
+#include "supervisord/settings/settings_finding.h"
 
 /*
  * Judge completed settings. Fills up to `room` findings and returns how many there are, which may
@@ -40,8 +25,5 @@ size_t settings_check_all(const struct settings *settings, struct settings_findi
  */
 enum settings_fault settings_check_environment_variable(const struct settings_registry *registry,
                                                         const char *text);
-
-/* Why the key of the field at `offset` is none of the probe's type; SETTINGS_FAULTS: it is one. */
-enum settings_fault settings_check_probe_owner(const struct probe_params *probe, size_t offset);
 
 #endif

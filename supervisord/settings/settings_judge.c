@@ -8,6 +8,7 @@
 
 #include "base/edit.h"
 #include "supervisord/settings/settings_check.h"
+#include "supervisord/settings/settings_check_probe.h"
 #include "supervisord/settings/settings_keys.h"
 
 static const struct {

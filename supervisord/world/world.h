@@ -15,12 +15,12 @@
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/bundle_order.h"
 #include "supervisord/policy/operator.h"
-#include "supervisord/policy/share.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/saved_rules.h"
 #include "supervisord/world/world_gc.h"
 #include "supervisord/world/world_node.h"
 #include "supervisord/world/world_router.h"
+#include "supervisord/world/world_share.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
@@ -141,45 +141,6 @@ struct world_bundle {
     uint64_t damaged[WORLD_BUNDLE_PLACES];
     size_t history_count;
     struct world_bundle_former history[WORLD_BUNDLE_KEPT];
-};
-
-/*
- * a port of a virtual router, in one family, that every node serves.
- */
-
-struct world_registry;
-
-/* One node's part in it. */
-struct world_share_node {
-    uint32_t id; /* the hash of its name */
-    const struct world_node *node;
-    struct peers_news_share told; /* last; of this node: what it tells */
-    struct monotime told_at;      /* 0: never */
-    enum vrrp_ring_path path;
-    enum share_state state;
-    struct monotime since;     /* of that state */
-    struct monotime returned;  /* when it last came back into the ring; 0: never */
-    struct monotime lost;      /* when it last left the ring; 0: never */
-    uint32_t lost_connections; /* that all nodes ended in the minute after that */
-};
-
-struct world_share {
-    struct settings_share settings;
-    uint32_t id;
-    struct world_router *router;
-    struct world_registry *registry; /* NULL: a probe says whether this node serves */
-    struct monotime made;
-    struct monotime begun;             /* the other nodes were heard, or waited for; 0: not yet */
-    struct kernel_share_status status; /* by regha-net */
-    uint32_t ended;                    /* by regha-vrrp */
-    struct address holder;             /* the Active router, when one was last known */
-    uint8_t failovers;                 /* changes of that while a node was missed */
-    struct share_leave leave;
-    struct share_deaf deaf;
-    bool finishes; /* this node leaves, and still has connections to finish */
-    size_t node_count;
-    struct world_share_node nodes[SETTINGS_NODES_MAX]; /* in the order of the settings */
-    struct kernel_share_goal sent;
 };
 
 /* Registries, probes, processes and the world itself. */
