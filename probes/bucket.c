@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/url.h"
+#include "base/net/url.h"
 #include "probes/credential.h"
 #include "probes/http_tls.h"
 #include "probes/request.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/net/url.h"
 #include "base/strbuf.h"
-#include "base/url.h"
 
 /* One `name = value` of a challenge, or a word that stands alone. */
 struct item {

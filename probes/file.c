@@ -24,8 +24,8 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/process.h"
-#include "base/system.h"
+#include "base/os/process.h"
+#include "base/os/system.h"
 #include "probes/asker.h"
 #include "probes/locator.h"
 
@@ -168,7 +168,7 @@ static int start_helper(void)
     child = process_child_start(make_orphan, &ends[1]);
     close(ends[1]);
     /* It forks and ends, so this does not last. */
-    failed = child < 0 ? child : process_child_end(child);
+    failed = child < 0 ? child : process_child_reap(child);
     if (failed == 0 && fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0)
         failed = -errno;
     if (failed == 0)

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/curl_options.h"
+#include "base/net/curl_options.h"
 #include "probes/http_end.h"
 #include "probes/http_tls.h"
 #include "probes/request.h"

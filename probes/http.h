@@ -12,7 +12,7 @@
 #ifndef PROBES_HTTP_H
 #define PROBES_HTTP_H
 
-#include "base/s3.h"
+#include "base/net/s3.h"
 #include "probes/asker.h"
 
 struct probe_http;

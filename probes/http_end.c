@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/curl_options.h"
+#include "base/net/curl_options.h"
 #include "probes/transfer.h"
 
 #define TOO_LARGE 100 /* CURLE_TOO_LARGE of libcurl 8.6; older headers do not name it */

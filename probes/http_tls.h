@@ -5,7 +5,7 @@
 #ifndef PROBES_HTTP_TLS_H
 #define PROBES_HTTP_TLS_H
 
-#include "base/curl_options.h"
+#include "base/net/curl_options.h"
 #include "probes/params.h"
 
 /* Returns 0 or -ENOMEM. */

@@ -21,7 +21,7 @@
 
 #include "base/err.h"
 #include "base/loop.h"
-#include "base/s3.h"
+#include "base/net/s3.h"
 #include "probes/params.h"
 
 /*

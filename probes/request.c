@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "base/net/url.h"
 #include "base/strbuf.h"
-#include "base/url.h"
 #include "probes/locator.h"
 #include "probes/message.h"
 

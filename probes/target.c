@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/url.h"
 #include "base/strbuf.h"
-#include "base/url.h"
 #include "probes/request.h"
 
 #define SERVER_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:.-_[]"

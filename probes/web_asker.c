@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 #include "probes/bucket.h"
 #include "probes/credential.h"
 #include "probes/http.h"
@@ -143,7 +143,7 @@ static void look_at_certificate(struct web *web)
                          : inet_pton(AF_INET6, host, address) == 1 ? 16
                                                                    : 0;
     const struct certificate_host wanted = {bytes == 0 ? host : NULL, address, bytes};
-    web->known.is_misnamed = certificate_lacks(pem, strlen(pem), &wanted);
+    web->known.is_misnamed = certificate_lacks_host(pem, strlen(pem), &wanted);
 }
 
 static void take_part(struct web *web, const struct probe_reply *reply)

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/ipc/sealed.h"
 #include "base/log.h"
-#include "base/sealed.h"
 #include "registry-launcher/policy.h"
 
 static void fail(struct registry_bundle_choice *choice, const char *digest, const char *words)
@@ -74,7 +74,7 @@ void registry_bundle_choice_give(struct registry_bundle_choice *choice,
     CLEANUP(cleanup_close)
     int given = fd;
 
-    if (!sealed_is(given, bundle->bundle_bytes)) {
+    if (!sealed_is_valid(given, bundle->bundle_bytes)) {
         log_err("a bundle did not come in sealed memory", "registry=%s", choice->goal->params.name);
         return;
     }

@@ -281,7 +281,7 @@ static bool write_variable(struct writer *writer, const struct bundle_item *item
     writer->at += name_bytes + 1;
     writer->left_bytes -= name_bytes + 1;
     return write_text(writer, item->data, item->data_bytes) != NULL &&
-           registry_environment_add(environment, begin) == REGISTRY_ENVIRONMENT_FINE;
+           registry_environment_add(environment, begin) == REGISTRY_ENVIRONMENT_OK;
 }
 
 static bool write_program(struct writer *writer, const struct bundle *bundle,
@@ -295,7 +295,7 @@ static bool write_program(struct writer *writer, const struct bundle *bundle,
             return false;
         if (item->kind != BUNDLE_ARGUMENT)
             continue;
-        if (program->argc == REGISTRY_GOAL_TEXTS_MAX)
+        if (program->argc == REGISTRY_GOAL_STRINGS_MAX)
             return false;
         program->argv[program->argc] = write_text(writer, item->data, item->data_bytes);
         if (program->argv[program->argc++] == NULL)

@@ -43,7 +43,7 @@ int registry_bundle_dir_path(const char *folder, const char *name, const char *d
 /* A command and an environment, with the texts they point to. */
 struct registry_bundle_dir_program {
     char *texts;
-    const char *argv[REGISTRY_GOAL_TEXTS_MAX + 1]; /* ended by NULL */
+    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1]; /* ended by NULL */
     size_t argc;
     struct registry_environment environment;
 };

@@ -17,7 +17,7 @@
 
 #include "base/cleanup.h"
 #include "base/loop.h"
-#include "base/system.h"
+#include "base/os/system.h"
 
 #define PASSWORD_BYTES 16384
 #define IOPRIO_PROCESS 1

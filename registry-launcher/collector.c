@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "registry-launcher/policy.h"
 
 #define LIMIT_NS (7 * 24 * NS_PER_HOUR)

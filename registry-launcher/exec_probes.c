@@ -69,7 +69,7 @@ static void handle_done(void *owner, const struct registry_runner_end *end, stru
 static void start(struct command *command, struct monotime now)
 {
     static const char *const environment[] = {REGISTRY_RUNNER_PATH, NULL};
-    const char *argv[REGISTRY_GOAL_TEXTS_MAX + 1];
+    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1];
     const struct registry_exec_goal *goal = &command->goal;
     struct registry_policy policy;
     struct err err;

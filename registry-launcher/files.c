@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "base/bundle.h"
-#include "base/certificate.h"
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/file.h"
+#include "base/ipc/sealed.h"
+#include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
-#include "base/sealed.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/policy.h"
 
@@ -67,7 +67,7 @@ static int take_file(const struct registry_files *files, struct bundle *bundle, 
     struct bundle_item item = {BUNDLE_FILE, path, file.bytes, file.length_bytes};
 
     if (failed == -ENOENT || failed == -EISDIR) {
-        item.kind = failed == -ENOENT ? BUNDLE_ABSENT : BUNDLE_FOLDER;
+        item.kind = failed == -ENOENT ? BUNDLE_ABSENT : BUNDLE_DIR;
         item.data = "";
     } else if (failed < 0) {
         return failed;
@@ -77,7 +77,7 @@ static int take_file(const struct registry_files *files, struct bundle *bundle, 
 
 static int take_files(const struct registry_files *files, struct bundle *bundle, struct err *err)
 {
-    const char *paths[REGISTRY_GOAL_TEXTS_MAX + 1];
+    const char *paths[REGISTRY_GOAL_STRINGS_MAX + 1];
     const size_t count =
         registry_goal_check_split(files->params->files, files->params->files_bytes, paths);
 
@@ -92,7 +92,7 @@ static int take_files(const struct registry_files *files, struct bundle *bundle,
 static int take_arguments(const struct registry_files *files, struct bundle *bundle,
                           struct err *err)
 {
-    const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1];
+    const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1];
     const size_t count =
         registry_goal_check_split(files->params->argv, files->params->argv_bytes, texts);
     int failed = 0;
@@ -125,7 +125,7 @@ static int take_environment(const struct registry_files *files, struct bundle *b
                                                    lines, &environment, err);
 
     for (size_t at = 0; failed == 0 && at < environment.count; at++)
-        failed = take_variable(bundle, environment.texts[at], err);
+        failed = take_variable(bundle, environment.variables[at], err);
     return failed;
 }
 
@@ -205,7 +205,7 @@ static int64_t read_certificate(const char *path)
 
     if (path[0] == '\0' || file_read(path, BUNDLE_BYTES_MAX, &file, &err) < 0)
         return 0;
-    return certificate_end(file.bytes, file.length_bytes); /* the child ends soon, and frees */
+    return certificate_expiry(file.bytes, file.length_bytes); /* the child ends soon, and frees */
 }
 
 /* In the child. */
@@ -241,14 +241,14 @@ static void read_answer(struct registry_helper_answer *answer, const char *user,
     captured->error[sizeof(captured->error) - 1] = '\0';
     captured->digest[sizeof(captured->digest) - 1] = '\0';
     captured->binary.digest[sizeof(captured->binary.digest) - 1] = '\0';
-    if (!digest_is_text(captured->binary.digest))
+    if (!digest_is_valid(captured->binary.digest))
         memset(&captured->binary, 0, sizeof(captured->binary));
     if (answer->failure != NULL)
         snprintf(captured->error, sizeof(captured->error),
                  "the configuration cannot be read by %.32s: %.100s", user, answer->failure);
     else if (captured->error[0] == '\0' &&
-             (!digest_is_text(captured->digest) || captured->bundle_bytes > BUNDLE_BYTES_MAX ||
-              !sealed_is(answer->fd, captured->bundle_bytes)))
+             (!digest_is_valid(captured->digest) || captured->bundle_bytes > BUNDLE_BYTES_MAX ||
+              !sealed_is_valid(answer->fd, captured->bundle_bytes)))
         snprintf(captured->error, sizeof(captured->error),
                  "the process that reads the configuration answers nonsense");
     if (captured->error[0] == '\0')

@@ -26,7 +26,7 @@ bool registry_goal_check_name(const char *name);
 
 /* Points `texts` at the texts of `list`, behind the last one NULL; returns their number. */
 size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1]);
+                                 const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1]);
 
 /*
  * A program that runs containers. If it is killed, the container runs on and keeps the port, until

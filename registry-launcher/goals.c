@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "base/process.h"
+#include "base/os/process.h"
 #include "registry-launcher/collector.h"
 
 #define PEERS_MAX      8 /* reghad, and people who look */
@@ -180,7 +180,7 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
         .closed = handle_closed,
     };
     const int failed = channel_server_open(loop, &server, &goals->server, err);

@@ -5,7 +5,7 @@
 #ifndef REGISTRY_LAUNCHER_GOALS_H
 #define REGISTRY_LAUNCHER_GOALS_H
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "registry-launcher/exec_probes.h"
 #include "registry-launcher/hooks.h"
 #include "registry-launcher/supervise.h"

@@ -236,7 +236,7 @@ static int start(struct hook *hook, struct monotime now, struct err *err)
 }
 
 static const char *const *split(const struct registry_hook_goal *goal,
-                                const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1], size_t *ret_count)
+                                const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1], size_t *ret_count)
 {
     *ret_count = registry_goal_check_split(goal->programs, goal->programs_bytes, texts);
     return texts;
@@ -246,7 +246,7 @@ static void advance(struct hook *hook, struct monotime now)
 {
     const struct registry_hook_change before = hook->queue.told;
     const bool was_done = hook->queue.is_done;
-    const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1];
+    const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1];
     struct err err;
     size_t count, at;
 

@@ -18,19 +18,19 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
-#include "base/confine.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/options.h"
-#include "base/process.h"
-#include "base/service.h"
+#include "base/os/confine.h"
+#include "base/os/options.h"
+#include "base/os/process.h"
+#include "base/os/service.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/goals.h"
 #include "registry-launcher/policy.h"
 #include "registry-launcher/supervise.h"
 
 #define PROGRAM        "regha-launcher"
-#define FOLDER         PROCESS_RUNTIME_FOLDER "/launcher"
+#define FOLDER         PROCESS_RUNTIME_DIR "/launcher"
 #define STALL_NS       (20 * NS_PER_MS)
 #define ANSWER_WAIT_NS (1 * NS_PER_S) /* of systemd, whether it restarts our unit */
 
@@ -154,7 +154,7 @@ static int open_goals(struct launcher *launcher, struct err *err)
                                            .hooks = launcher->hooks,
                                            .exec_probes = launcher->exec_probes};
     gid_t gid;
-    int failed = confine_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
+    int failed = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
     const struct group *group = failed < 0 ? NULL : getgrnam(PROCESS_GROUP);
 
     params.group = group != NULL ? group->gr_gid : gid;
@@ -176,13 +176,13 @@ static int start(struct launcher *launcher, struct err *err)
         failed = registry_bus_open(context->loop, &context->bus, err);
     if (failed < 0)
         return failed;
-    if (!process_end_is_exact())
+    if (!process_has_pidfd())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
     service_start(&launcher->service, context->loop);
     loop_timer_init(&launcher->answer, "restart-answer", handle_no_answer, launcher);
     context->folder = FOLDER;
-    context->bundle_folder = PROCESS_BUNDLE_FOLDER;
+    context->bundle_folder = PROCESS_BUNDLE_DIR;
     context->policy_path = REGISTRY_POLICY_PATH;
     context->own = registry_bus_is_our_manager() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
     context->owner = launcher;
@@ -216,7 +216,7 @@ static int run(void)
         log_err("cannot start", "reason=\"libsodium does not work here\"");
         return status;
     }
-    process_raise_files(); /* a program that runs needs two, and at a failover there are many */
+    process_raise_file_limit(); /* a program that runs needs two, and at a failover there are many */
     if (confine(&err) < 0 || start(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
@@ -254,7 +254,7 @@ static int become(const char *instance)
     } else {
         const struct registry_backend_start begin = {.params = &goal.params,
                                                      .policy = &policy,
-                                                     .folder = PROCESS_BUNDLE_FOLDER,
+                                                     .folder = PROCESS_BUNDLE_DIR,
                                                      .digest = state.bundle,
                                                      .readonly = goal.readonly,
                                                      .no_purging = goal.no_purging,

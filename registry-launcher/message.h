@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 #include "registry-launcher/params.h"
 
 /*

@@ -21,9 +21,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/address.h"
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "base/net/address.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/listen.h"
 #include "registry-launcher/policy.h"

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/process.h"
-#include "base/system.h"
+#include "base/os/process.h"
+#include "base/os/system.h"
 
 /* linux/pidfd.h of Linux 6.15; older headers have none of it. */
 #define INFO_EXIT    (UINT64_C(1) << 3)
@@ -48,7 +48,7 @@ int registry_process_start(int (*work)(void *argument), void *argument,
 
     struct registry_process process = {
         .pid = pid, .child = true, .start_ticks = read_start_ticks(pid)};
-    process.pidfd = process_end_open(pid);
+    process.pidfd = process_watch_open(pid);
     if (process.pidfd < 0) {
         const int failed =
             err_set(err, -process.pidfd, "cannot watch a process: %s", strerror(-process.pidfd));
@@ -74,7 +74,7 @@ int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
     if (pid <= 0)
         return -ESRCH;
     CLEANUP(cleanup_close)
-    int pidfd = process_end_open(pid);
+    int pidfd = process_watch_open(pid);
     if (pidfd < 0)
         return pidfd;
     /* In this order: if it still lives after its time was read, the time is its own. */
@@ -105,7 +105,8 @@ int registry_process_signal(const struct registry_process *process, int signal)
 {
     if (process->pid <= 0)
         return -ESRCH;
-    return process_end_signal(process->pidfd, process->pid, (int64_t)process->start_ticks, signal);
+    return process_watch_signal(process->pidfd, process->pid, (int64_t)process->start_ticks,
+                                signal);
 }
 
 void registry_process_signal_group(const struct registry_process *process, int signal)

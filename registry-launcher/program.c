@@ -121,19 +121,21 @@ static bool compose(const struct registry_backend_start *start,
 static bool add_modes(const struct registry_backend_start *start,
                       struct registry_environment *environment, struct err *err)
 {
-    enum registry_environment_result result = REGISTRY_ENVIRONMENT_FINE;
+    enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
 
     if (start->readonly)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
-    if (result == REGISTRY_ENVIRONMENT_FINE && start->no_purging)
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_purging)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_PURGING);
-    if (result == REGISTRY_ENVIRONMENT_FINE && start->no_cache)
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_cache)
         result = registry_environment_disable_cache(environment);
-    if (result != REGISTRY_ENVIRONMENT_FINE)
-        (void)err_set(err, EINVAL, "its environment %s", registry_environment_file_explain(result));
-    else if (!registry_environment_has(environment, REGISTRY_ENVIRONMENT_TRACES)) /* if it fits */
+    if (result != REGISTRY_ENVIRONMENT_OK)
+        (void)err_set(err, EINVAL, "its environment %s",
+                      registry_environment_file_strerror(result));
+    else if (!registry_environment_has_prefix(environment,
+                                              REGISTRY_ENVIRONMENT_OTEL_PREFIX)) /* if it fits */
         (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACES);
-    return result == REGISTRY_ENVIRONMENT_FINE;
+    return result == REGISTRY_ENVIRONMENT_OK;
 }
 
 void registry_program_replace(const struct registry_backend_start *start, const char *path,
@@ -147,7 +149,7 @@ void registry_program_replace(const struct registry_backend_start *start, const 
     snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_PROGRAM "=%s", program.argv[0]);
     (void)registry_environment_add(&program.environment, variable); /* else: version unknown */
     program.argv[0] = path;
-    const int failed = registry_child_execute(program.argv, program.environment.texts);
+    const int failed = registry_child_execute(program.argv, program.environment.variables);
     (void)err_set(err, -failed, "cannot execute %.100s: %s", path, strerror(-failed));
 }
 
@@ -170,7 +172,7 @@ void registry_program_become(const struct registry_backend_start *start, bool ke
              start->policy->binary, program.argv[0]);
         return;
     }
-    const int failed = registry_child_execute(program.argv, program.environment.texts);
+    const int failed = registry_child_execute(program.argv, program.environment.variables);
     fail(ret_failure, REGISTRY_CAUSE_NO_BINARY, "cannot execute %.100s: %s", program.argv[0],
          strerror(-failed));
 }

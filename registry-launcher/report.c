@@ -6,7 +6,7 @@
 
 #include "base/duration.h"
 #include "base/log.h"
-#include "base/system.h"
+#include "base/os/system.h"
 
 #define PART_BYTES     160
 #define CHECK_EVERY_NS (10 * NS_PER_S)

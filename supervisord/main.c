@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/confine.h"
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/confine.h"
+#include "base/os/process.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/remote.h"
 #include "supervisord/console/fields_errors.h"
@@ -242,7 +242,7 @@ static int run_daemon(const struct options *options)
         free(daemon);
         return EXIT_FAILURE;
     }
-    process_raise_files(); /* each probe keeps a connection */
+    process_raise_file_limit(); /* each probe keeps a connection */
     /* Pages of metrics and texts of configurations are large and short-lived: they go back at once. */
     (void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, LARGE_BYTES);

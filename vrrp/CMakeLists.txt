@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-vrrp: the protocol. message.c is also linked by reghad, which asks and listens.
-regha_pure(vrrp conditions conflict election filter fsm goal_check kernel_goal liveness neighbour no_address orphan packet peer_frame standstill timers)
+regha_pure(vrrp conditions conflict election filter fsm goal_check kernel_goal liveness neighbour
+  no_address orphan packet peer_frame standstill timers)
 target_link_libraries(vrrp_pure PUBLIC supervisord_base_pure)
 add_library(vrrp_message STATIC message.c)
 target_link_libraries(vrrp_message PUBLIC supervisord_base_pure strict)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/goals.h"
 
-#include "base/process.h"
+#include "base/os/process.h"
 #include "vrrp/goal_check.h"
 
 #define TICK_NS (1 * NS_PER_S)
@@ -174,7 +174,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
 
     (void)loop_timer_set(goals->routers->shared.loop, timer, monotime_add(now, TICK_NS));
     vrrp_routers_watch(goals->routers, now);
-    if (channel_server_peers(goals->channel) == 0)
+    if (channel_server_peer_count(goals->channel) == 0)
         return;
     tell_process(goals, NULL);
     tell_counters(goals, NULL);
@@ -195,7 +195,7 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
         .closed = handle_closed,
     };
 

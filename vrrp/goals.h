@@ -3,7 +3,7 @@
 #ifndef VRRP_GOALS_H
 #define VRRP_GOALS_H
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "vrrp/peers.h"
 #include "vrrp/ring.h"
 

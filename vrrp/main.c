@@ -27,17 +27,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/confine.h"
-#include "base/options.h"
-#include "base/process.h"
-#include "base/service.h"
+#include "base/os/confine.h"
+#include "base/os/options.h"
+#include "base/os/process.h"
+#include "base/os/service.h"
 #include "vrrp/goals.h"
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
 
 #define PROGRAM      "regha-vrrp"
 #define PURPOSE      "Elects, for each virtual router, the node that holds its addresses."
-#define FOLDER       PROCESS_RUNTIME_FOLDER "/vrrp"
+#define FOLDER       PROCESS_RUNTIME_DIR "/vrrp"
 #define STALL_NS     (1 * NS_PER_MS)
 #define STOP_WAIT_NS (1 * NS_PER_S)
 /* More urgent than regha-net (-10): its work on thousands of addresses must not delay the adverts
@@ -136,9 +136,10 @@ static int find_neighbours(struct neighbours *neighbours, struct err *err)
 {
     gid_t group;
     const int failed =
-        confine_user(PROCESS_REGHAD_USER, &neighbours->reghad, &neighbours->group, err);
+        confine_lookup_user(PROCESS_REGHAD_USER, &neighbours->reghad, &neighbours->group, err);
 
-    return failed < 0 ? failed : confine_user(PROCESS_NET_USER, &neighbours->net, &group, err);
+    return failed < 0 ? failed
+                      : confine_lookup_user(PROCESS_NET_USER, &neighbours->net, &group, err);
 }
 
 static int confine(struct err *err)
@@ -175,8 +176,8 @@ static int start(struct program *program, struct err *err)
     struct neighbours neighbours;
     int failed = find_neighbours(&neighbours, err);
 
-    process_hurry(NICE);
-    process_leave_by(SIGUSR2);
+    process_raise_priority(NICE);
+    process_exit_on_signal(SIGUSR2);
     if (failed == 0)
         failed = confine(err);
     if (failed == 0)

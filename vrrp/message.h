@@ -11,7 +11,7 @@
 #ifndef VRRP_MESSAGE_H
 #define VRRP_MESSAGE_H
 
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/params.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/neighbour.h"
 
-#include "base/checksum.h"
+#include "base/net/checksum.h"
 
 #define ARP_BYTES          28
 #define ARP_OPERATION_LOW  7

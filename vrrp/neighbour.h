@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "vrrp/kernel/message.h"
 
 struct vrrp_neighbour {

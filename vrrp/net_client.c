@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/net_client.h"
 
-#include "base/process.h"
+#include "base/os/process.h"
 
 #define LIFE_NS NS_PER_S
 #define SOON_NS (10 * NS_PER_MS)
@@ -63,8 +63,8 @@ static void handle_life(struct loop_timer *timer, struct monotime now)
 
     client->lived = now;
     if (!stood_still && client->routers->goals_known && channel_client_is_ready(client->channel))
-        (void)channel_client_end(client->channel,
-                                 true); /* a broken connection sends all goals again */
+        (void)channel_client_commit(client->channel,
+                                    true); /* a broken connection sends all goals again */
     vrrp_conflicts_look(&client->conflicts, now);
     /* -ENOMEM: goals that change are signs of life, too. */
     (void)loop_timer_set(client->routers->shared.loop, timer,
@@ -116,13 +116,14 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
         if (!router->begun || !(whole || router->kernel_dirty))
             continue;
-        if (channel_client_want(client->channel, &kernel_message_goal, &router->kernel_goal) < 0)
+        if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
+            0)
             return; /* a broken connection sends all goals again */
         router->kernel_dirty = false;
         count++;
     }
     if (count == 0 && !whole)
         return;
-    if (channel_client_end(client->channel, !whole) == 0)
+    if (channel_client_commit(client->channel, !whole) == 0)
         routers->set_changed = false;
 }

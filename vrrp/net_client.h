@@ -9,7 +9,7 @@
 #ifndef VRRP_NET_CLIENT_H
 #define VRRP_NET_CLIENT_H
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "vrrp/conflicts.h"
 
 struct vrrp_net_client {

@@ -10,7 +10,7 @@
 #ifndef VRRP_ORPHAN_H
 #define VRRP_ORPHAN_H
 
-#include "base/segment.h"
+#include "base/net/segment.h"
 
 #define VRRP_ORPHANS 2048
 

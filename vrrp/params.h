@@ -14,8 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/address.h"
 #include "base/monotime.h"
+#include "base/net/address.h"
 
 #define VRRP_PARAMS_NAME_BYTES 32
 #define VRRP_PARAMS_ADDRESSES  20

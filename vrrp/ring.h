@@ -18,7 +18,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/raw.h"
+#include "base/net/raw.h"
 #include "vrrp/message.h"
 #include "vrrp/orphan.h"
 #include "vrrp/peers.h"

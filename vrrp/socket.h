@@ -23,8 +23,8 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "base/address.h"
 #include "base/err.h"
+#include "base/net/address.h"
 #include "vrrp/filter.h"
 #include "vrrp/packet.h"
 

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-regha_pure(supervisord/base bundle certificate checksum duration edit event_id field heap histogram registry_environment segment strbuf url wire)
-add_library(base STATIC address.c arena.c channel.c confine.c digest.c err.c file.c log.c loop.c monotime.c options.c
-  process.c proxy.c raw.c registry_environment_file.c sealed.c service.c wall_clock.c work.c)
+regha_pure(supervisord/base bundle net/certificate net/checksum duration edit event_id field heap
+  histogram registry_environment net/segment strbuf net/url ipc/wire)
+add_library(base STATIC net/address.c arena.c ipc/channel.c os/confine.c digest.c err.c file.c log.c
+  loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw.c registry_environment_file.c
+  ipc/sealed.c os/service.c wall_clock.c os/work.c)
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})
 target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)
 # Separate, so that only the programs that send S3 requests link libcurl.
-add_library(s3 STATIC s3.c)
+add_library(s3 STATIC net/s3.c)
 target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::MD PkgConfig::SODIUM)

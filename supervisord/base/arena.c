@@ -38,9 +38,9 @@ void arena_free(struct arena *arena)
     free(arena);
 }
 
-static struct block *add_block(struct arena *arena, size_t least_bytes)
+static struct block *add_block(struct arena *arena, size_t min_bytes)
 {
-    const size_t size_bytes = MAX(least_bytes, BLOCK_BYTES);
+    const size_t size_bytes = MAX(min_bytes, BLOCK_BYTES);
     struct block *block = calloc(1, sizeof(*block) + size_bytes);
 
     if (!block)
@@ -53,25 +53,25 @@ static struct block *add_block(struct arena *arena, size_t least_bytes)
 
 void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes)
 {
-    const size_t step = alignof(max_align_t);
+    const size_t alignment = alignof(max_align_t);
     size_t wanted_bytes;
 
     if (__builtin_mul_overflow(count, size_bytes, &wanted_bytes) ||
-        wanted_bytes > SIZE_MAX / 2 - step)
+        wanted_bytes > SIZE_MAX / 2 - alignment)
         return NULL;
-    wanted_bytes = (wanted_bytes + step - 1) / step * step;
+    wanted_bytes = (wanted_bytes + alignment - 1) / alignment * alignment;
 
     struct block *block = arena->blocks;
     if (!block || block->size_bytes - block->used_bytes < wanted_bytes)
         block = add_block(arena, wanted_bytes);
     if (!block)
         return NULL;
-    void *piece = block->bytes + block->used_bytes;
+    void *memory = block->bytes + block->used_bytes;
     block->used_bytes += wanted_bytes;
-    return piece;
+    return memory;
 }
 
-char *arena_text(struct arena *arena, const char *text)
+char *arena_strdup(struct arena *arena, const char *text)
 {
     const size_t size_bytes = strlen(text) + 1;
     char *copy = arena_allocate(arena, 1, size_bytes);

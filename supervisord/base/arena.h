@@ -19,6 +19,6 @@ void arena_free(struct arena *arena); /* with all its pieces; NULL is fine */
 void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes);
 
 /* A copy of `text`; NULL: no memory. */
-char *arena_text(struct arena *arena, const char *text);
+char *arena_strdup(struct arena *arena, const char *text);
 
 #endif

@@ -10,16 +10,16 @@
  * "RGHA", the version, the number of items in 16 bits; then each item: its kind, 16 bits of the
  * length of its name, 32 bits of that of its data, name and NUL, data and NUL. Little endian.
  */
-#define VERSION     1
-#define HEAD_BYTES  7
-#define ITEM_BYTES  7
-#define DATA_OFFSET 3
+#define VERSION           1
+#define HEADER_BYTES      7
+#define ITEM_HEADER_BYTES 7
+#define DATA_OFFSET       3
 
 static const uint8_t magic[] = {'R', 'G', 'H', 'A', VERSION};
 
 bool bundle_is_file(enum bundle_kind kind)
 {
-    return kind == BUNDLE_FILE || kind == BUNDLE_ABSENT || kind == BUNDLE_FOLDER;
+    return kind == BUNDLE_FILE || kind == BUNDLE_ABSENT || kind == BUNDLE_DIR;
 }
 
 bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
@@ -31,14 +31,14 @@ bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
 }
 
 /* Items of one class are beside each other. */
-static int class_of(enum bundle_kind kind)
+static int sort_class(enum bundle_kind kind)
 {
     return bundle_is_file(kind) ? BUNDLE_FILE : (int)kind;
 }
 
-static int compare(const struct bundle_item *a, const struct bundle_item *b)
+static int compare_items(const struct bundle_item *a, const struct bundle_item *b)
 {
-    const int a_class = class_of(a->kind), b_class = class_of(b->kind);
+    const int a_class = sort_class(a->kind), b_class = sort_class(b->kind);
 
     return a_class != b_class ? a_class - b_class : strcmp(a->name, b->name);
 }
@@ -46,25 +46,25 @@ static int compare(const struct bundle_item *a, const struct bundle_item *b)
 /* Stable, and there are few: nameless arguments keep their order. */
 void bundle_sort(struct bundle *bundle)
 {
-    for (size_t at = 1; at < bundle->count; at++) {
-        const struct bundle_item item = bundle->items[at];
-        size_t place = at;
+    for (size_t i = 1; i < bundle->count; i++) {
+        const struct bundle_item item = bundle->items[i];
+        size_t j = i;
 
-        for (; place > 0 && compare(&bundle->items[place - 1], &item) > 0; place--)
-            bundle->items[place] = bundle->items[place - 1];
-        bundle->items[place] = item;
+        for (; j > 0 && compare_items(&bundle->items[j - 1], &item) > 0; j--)
+            bundle->items[j] = bundle->items[j - 1];
+        bundle->items[j] = item;
     }
 }
 
 static bool is_text(const struct bundle_item *item)
 {
-    for (size_t at = 0; at < item->data_bytes; at++)
-        if (item->data[at] == '\0')
+    for (size_t i = 0; i < item->data_bytes; i++)
+        if (item->data[i] == '\0')
             return false;
     return true;
 }
 
-static bool is_variable(const char *name)
+static bool is_variable_name(const char *name)
 {
     if (name[0] == '\0')
         return false;
@@ -74,7 +74,7 @@ static bool is_variable(const char *name)
     return true;
 }
 
-static bool is_item(const struct bundle_item *item)
+static bool is_valid_item(const struct bundle_item *item)
 {
     const size_t name_bytes = strlen(item->name);
 
@@ -86,12 +86,12 @@ static bool is_item(const struct bundle_item *item)
     case BUNDLE_FILE:
         return item->name[0] == '/';
     case BUNDLE_ABSENT:
-    case BUNDLE_FOLDER:
+    case BUNDLE_DIR:
         return item->name[0] == '/' && item->data_bytes == 0;
     case BUNDLE_ARGUMENT:
         return name_bytes == 0 && is_text(item);
     case BUNDLE_ENVIRONMENT:
-        return is_variable(item->name) && is_text(item);
+        return is_variable_name(item->name) && is_text(item);
     }
     return false;
 }
@@ -102,13 +102,13 @@ bool bundle_is_canonical(const struct bundle *bundle)
 
     if (bundle->count == 0 || bundle->items[0].kind != BUNDLE_CONFIG)
         return false;
-    for (size_t at = 0; at < bundle->count; at++) {
-        const struct bundle_item *item = &bundle->items[at];
+    for (size_t i = 0; i < bundle->count; i++) {
+        const struct bundle_item *item = &bundle->items[i];
         const bool is_argument = item->kind == BUNDLE_ARGUMENT;
 
-        if (!is_item(item))
+        if (!is_valid_item(item))
             return false;
-        if (at > 0 && compare(item - 1, item) > (is_argument ? 0 : -1))
+        if (i > 0 && compare_items(item - 1, item) > (is_argument ? 0 : -1))
             return false;
         arguments += is_argument;
     }
@@ -117,21 +117,22 @@ bool bundle_is_canonical(const struct bundle *bundle)
 
 size_t bundle_encoded_bytes(const struct bundle *bundle)
 {
-    size_t bytes = HEAD_BYTES;
+    size_t bytes = HEADER_BYTES;
 
-    for (size_t at = 0; at < bundle->count; at++)
-        bytes += ITEM_BYTES + strlen(bundle->items[at].name) + 1 + bundle->items[at].data_bytes + 1;
+    for (size_t i = 0; i < bundle->count; i++)
+        bytes +=
+            ITEM_HEADER_BYTES + strlen(bundle->items[i].name) + 1 + bundle->items[i].data_bytes + 1;
     return bytes;
 }
 
-static uint8_t *put_item(uint8_t *bytes, const struct bundle_item *item)
+static uint8_t *encode_item(uint8_t *bytes, const struct bundle_item *item)
 {
     const size_t name_bytes = strlen(item->name);
 
     bytes[0] = (uint8_t)item->kind;
-    integer_put(bytes + 1, 2, name_bytes);
-    integer_put(bytes + DATA_OFFSET, 4, item->data_bytes);
-    bytes += ITEM_BYTES;
+    integer_put_le(bytes + 1, 2, name_bytes);
+    integer_put_le(bytes + DATA_OFFSET, 4, item->data_bytes);
+    bytes += ITEM_HEADER_BYTES;
     memcpy(bytes, item->name, name_bytes + 1);
     bytes += name_bytes + 1;
     if (item->data_bytes > 0)
@@ -142,7 +143,7 @@ static uint8_t *put_item(uint8_t *bytes, const struct bundle_item *item)
 
 int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_bytes)
 {
-    uint8_t *at = bytes + HEAD_BYTES;
+    uint8_t *out = bytes + HEADER_BYTES;
 
     if (!bundle_is_canonical(bundle))
         return -EINVAL;
@@ -150,53 +151,54 @@ int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_b
     if (length_bytes > size_bytes || length_bytes > BUNDLE_BYTES_MAX)
         return -EMSGSIZE;
     memcpy(bytes, magic, sizeof(magic));
-    integer_put(bytes + sizeof(magic), 2, bundle->count);
-    for (size_t item = 0; item < bundle->count; item++)
-        at = put_item(at, &bundle->items[item]);
+    integer_put_le(bytes + sizeof(magic), 2, bundle->count);
+    for (size_t i = 0; i < bundle->count; i++)
+        out = encode_item(out, &bundle->items[i]);
     return (int64_t)length_bytes;
 }
 
 /* Returns how many bytes it took; 0: it is none. */
-static size_t get_item(const uint8_t *bytes, size_t left_bytes, struct bundle_item *ret_item)
+static size_t decode_item(const uint8_t *bytes, size_t left_bytes, struct bundle_item *ret_item)
 {
-    if (left_bytes < ITEM_BYTES + 2)
+    if (left_bytes < ITEM_HEADER_BYTES + 2)
         return 0;
-    const size_t name_bytes = (size_t)integer_get(bytes + 1, 2);
-    const size_t data_bytes = (size_t)integer_get(bytes + DATA_OFFSET, 4);
+    const size_t name_bytes = (size_t)integer_get_le(bytes + 1, 2);
+    const size_t data_bytes = (size_t)integer_get_le(bytes + DATA_OFFSET, 4);
     if (name_bytes > left_bytes || data_bytes > left_bytes ||
-        ITEM_BYTES + name_bytes + 1 + data_bytes + 1 > left_bytes)
+        ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 > left_bytes)
         return 0;
-    const char *name = (const char *)bytes + ITEM_BYTES;
+    const char *name = (const char *)bytes + ITEM_HEADER_BYTES;
     const char *data = name + name_bytes + 1;
     if (name[name_bytes] != '\0' || data[data_bytes] != '\0')
         return 0;
     *ret_item = (struct bundle_item){(enum bundle_kind)bytes[0], name, data, data_bytes};
-    return strlen(name) == name_bytes ? ITEM_BYTES + name_bytes + 1 + data_bytes + 1 : 0;
+    return strlen(name) == name_bytes ? ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 : 0;
 }
 
-static bool get_items(const uint8_t *bytes, size_t length_bytes, struct bundle *bundle)
+static bool decode_items(const uint8_t *bytes, size_t length_bytes, struct bundle *bundle)
 {
-    size_t at = HEAD_BYTES;
+    size_t offset = HEADER_BYTES;
 
-    if (length_bytes < HEAD_BYTES || length_bytes > BUNDLE_BYTES_MAX ||
+    if (length_bytes < HEADER_BYTES || length_bytes > BUNDLE_BYTES_MAX ||
         memcmp(bytes, magic, sizeof(magic)) != 0)
         return false;
-    const size_t count = (size_t)integer_get(bytes + sizeof(magic), 2);
+    const size_t count = (size_t)integer_get_le(bytes + sizeof(magic), 2);
     if (count > BUNDLE_ITEMS_MAX)
         return false;
     for (; bundle->count < count; bundle->count++) {
-        const size_t taken = get_item(bytes + at, length_bytes - at, &bundle->items[bundle->count]);
-        if (taken == 0)
+        const size_t consumed =
+            decode_item(bytes + offset, length_bytes - offset, &bundle->items[bundle->count]);
+        if (consumed == 0)
             return false;
-        at += taken;
+        offset += consumed;
     }
-    return at == length_bytes;
+    return offset == length_bytes;
 }
 
 int bundle_decode(const uint8_t *bytes, size_t length_bytes, struct bundle *ret_bundle)
 {
     ret_bundle->count = 0;
-    if (get_items(bytes, length_bytes, ret_bundle) && bundle_is_canonical(ret_bundle))
+    if (decode_items(bytes, length_bytes, ret_bundle) && bundle_is_canonical(ret_bundle))
         return 0;
     ret_bundle->count = 0;
     return -EPROTO;

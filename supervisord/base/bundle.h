@@ -24,7 +24,7 @@ enum bundle_kind {
     BUNDLE_CONFIG = 1,  /* the configuration file; exactly one, without a name */
     BUNDLE_FILE,        /* one it refers to; FILE, ABSENT, FOLDER: by name, each name once */
     BUNDLE_ABSENT,      /* one that is not there: that decides, too */
-    BUNDLE_FOLDER,      /* one that is a folder, of which nothing is kept */
+    BUNDLE_DIR,         /* one that is a folder, of which nothing is kept */
     BUNDLE_ARGUMENT,    /* a text, without a name; in their order, at least one */
     BUNDLE_ENVIRONMENT, /* NAME and a text; by name, each name once */
 };

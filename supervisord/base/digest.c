@@ -13,7 +13,7 @@ void digest_of(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT
     sodium_bin2hex(ret_text, DIGEST_TEXT_BYTES, hash, sizeof(hash));
 }
 
-bool digest_is_text(const char *text)
+bool digest_is_valid(const char *text)
 {
     return strlen(text) == DIGEST_TEXT_BYTES - 1 &&
            strspn(text, "0123456789abcdef") == DIGEST_TEXT_BYTES - 1;

@@ -13,6 +13,6 @@
 void digest_of(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 
 /* 64 lower case hexadecimal digits: fit for the name of a file. */
-bool digest_is_text(const char *text);
+bool digest_is_valid(const char *text);
 
 #endif

@@ -21,9 +21,9 @@ static const struct unit {
 
 static const struct unit *find_unit(const char *name)
 {
-    for (size_t at = 0; at < UNIT_COUNT; at++)
-        if (strcmp(name, units[at].name) == 0)
-            return &units[at];
+    for (size_t i = 0; i < UNIT_COUNT; i++)
+        if (strcmp(name, units[i].name) == 0)
+            return &units[i];
     return NULL;
 }
 
@@ -34,28 +34,28 @@ static bool is_digit(char byte)
 
 int duration_parse(const char *text, int64_t *ret_ns)
 {
-    const char *at = text;
-    int64_t span_ns = 0;
+    const char *cursor = text;
+    int64_t duration_ns = 0;
 
-    for (; is_digit(*at); at++)
-        if (__builtin_mul_overflow(span_ns, 10, &span_ns) ||
-            __builtin_add_overflow(span_ns, *at - '0', &span_ns))
+    for (; is_digit(*cursor); cursor++)
+        if (__builtin_mul_overflow(duration_ns, 10, &duration_ns) ||
+            __builtin_add_overflow(duration_ns, *cursor - '0', &duration_ns))
             return -ERANGE;
 
-    const struct unit *unit = find_unit(at);
-    if (at == text || !unit)
+    const struct unit *unit = find_unit(cursor);
+    if (cursor == text || !unit)
         return -EINVAL;
-    if (__builtin_mul_overflow(span_ns, unit->ns, &span_ns))
+    if (__builtin_mul_overflow(duration_ns, unit->ns, &duration_ns))
         return -ERANGE;
-    *ret_ns = span_ns;
+    *ret_ns = duration_ns;
     return 0;
 }
 
-struct duration duration_of(int64_t span_ns)
+struct duration duration_of(int64_t duration_ns)
 {
-    size_t at = 0;
+    size_t i = 0;
 
-    while (span_ns % units[at].ns != 0)
-        at++;
-    return (struct duration){span_ns / units[at].ns, units[at].name};
+    while (duration_ns % units[i].ns != 0)
+        i++;
+    return (struct duration){duration_ns / units[i].ns, units[i].name};
 }

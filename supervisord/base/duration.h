@@ -18,6 +18,6 @@ struct duration {
 int duration_parse(const char *text, int64_t *ret_ns);
 
 /* `span_ns` in the largest unit that leaves no remainder; print it as count, unit. */
-struct duration duration_of(int64_t span_ns);
+struct duration duration_of(int64_t duration_ns);
 
 #endif

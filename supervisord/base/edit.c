@@ -30,7 +30,7 @@ size_t edit_distance(const char *from, const char *to)
 
 const char *edit_nearer(const char *wanted, const char *best, const char *name)
 {
-    const size_t most = best ? edit_distance(wanted, best) : 4;
+    const size_t limit = best ? edit_distance(wanted, best) : 4;
 
-    return edit_distance(wanted, name) < most ? name : best;
+    return edit_distance(wanted, name) < limit ? name : best;
 }

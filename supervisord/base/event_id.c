@@ -11,22 +11,22 @@ __extension__ typedef unsigned __int128 uint128;
 #define FNV_OFFSET (((uint128)0x6c62272e07bb0142 << 64) | 0x62b821756295c58d)
 #define FNV_PRIME  (((uint128)1 << 88) | 0x13b)
 
-int event_id_text_bytes(const char *sentence)
+int event_id_text_bytes(const char *message)
 {
-    return (int)strcspn(sentence, "\n");
+    return (int)strcspn(message, "\n");
 }
 
-const char *event_id_format(const char *sentence, char text[EVENT_ID_BYTES])
+const char *event_id_format(const char *message, char text[EVENT_ID_BYTES])
 {
-    const char *first_wording = strchr(sentence, '\n');
+    const char *original_wording = strchr(message, '\n');
     uint128 hash = FNV_OFFSET;
 
-    for (sentence = first_wording ? first_wording + 1 : sentence; *sentence != '\0'; sentence++) {
-        hash ^= (unsigned char)*sentence;
+    for (message = original_wording ? original_wording + 1 : message; *message != '\0'; message++) {
+        hash ^= (unsigned char)*message;
         hash *= FNV_PRIME;
     }
-    for (size_t at = EVENT_ID_BYTES - 1; at-- > 0; hash >>= 4)
-        text[at] = "0123456789abcdef"[hash & 0xf];
+    for (size_t i = EVENT_ID_BYTES - 1; i-- > 0; hash >>= 4)
+        text[i] = "0123456789abcdef"[hash & 0xf];
     text[EVENT_ID_BYTES - 1] = '\0';
     return text;
 }

@@ -12,13 +12,13 @@
 #ifndef BASE_EVENT_ID_H
 #define BASE_EVENT_ID_H
 
-#define LOG_ID(first_wording) "\n" first_wording
+#define LOG_ID(original_wording) "\n" original_wording
 
 #define EVENT_ID_BYTES 33 /* 32 hexadecimal digits and NUL */
 
 /* The bytes of `sentence` that people read: all before its LOG_ID(). */
-int event_id_text_bytes(const char *sentence);
+int event_id_text_bytes(const char *message);
 
-const char *event_id_format(const char *sentence, char text[EVENT_ID_BYTES]);
+const char *event_id_format(const char *message, char text[EVENT_ID_BYTES]);
 
 #endif

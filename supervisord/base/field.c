@@ -14,7 +14,7 @@ static bool is_name_byte(char byte)
            (byte >= '0' && byte <= '9') || byte == '_';
 }
 
-static char upper(char byte)
+static char ascii_upper(char byte)
 {
     return byte >= 'a' && byte <= 'z' ? (char)(byte - 'a' + 'A') : byte;
 }
@@ -39,16 +39,16 @@ static size_t value_length(const char *value, char end)
     return length;
 }
 
-static void compose(const char *name, size_t name_bytes, const char *value, size_t value_bytes,
-                    char text[FIELD_BYTES])
+static void format_field(const char *name, size_t name_bytes, const char *value, size_t value_bytes,
+                         char text[FIELD_BYTES])
 {
     const size_t value_max = FIELD_BYTES - PREFIX_BYTES - name_bytes - sizeof("=\n");
     char *to = text;
 
     memcpy(to, PREFIX, PREFIX_BYTES);
     to += PREFIX_BYTES;
-    for (size_t at = 0; at < name_bytes; at++)
-        *to++ = upper(name[at]);
+    for (size_t i = 0; i < name_bytes; i++)
+        *to++ = ascii_upper(name[i]);
     *to++ = '=';
     if (value_bytes > value_max)
         value_bytes = value_max;
@@ -70,7 +70,7 @@ bool field_next(const char **pairs, char text[FIELD_BYTES])
     const bool is_quoted = *value == '"';
     value += is_quoted;
     const size_t value_bytes = value_length(value, is_quoted ? '"' : ' ');
-    compose(name, name_bytes, value, value_bytes, text);
+    format_field(name, name_bytes, value, value_bytes, text);
     *pairs = value + value_bytes;
     if (is_quoted && **pairs == '"')
         (*pairs)++;

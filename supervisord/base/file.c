@@ -12,7 +12,7 @@
 
 #include "base/cleanup.h"
 
-static int refuse_kind(mode_t mode, struct err *err)
+static int reject_file_type(mode_t mode, struct err *err)
 {
     if (S_ISDIR(mode))
         return err_set(err, EISDIR, "is a folder, must be a file");
@@ -22,12 +22,12 @@ static int refuse_kind(mode_t mode, struct err *err)
 }
 
 /* Up to `room_bytes`; a file that grows meanwhile is noticed by one byte too many. */
-static ssize_t read_all(int fd, char *bytes, size_t room_bytes)
+static ssize_t read_all(int fd, char *bytes, size_t capacity_bytes)
 {
     size_t used_bytes = 0;
 
-    while (used_bytes < room_bytes) {
-        const ssize_t got = read(fd, bytes + used_bytes, room_bytes - used_bytes);
+    while (used_bytes < capacity_bytes) {
+        const ssize_t got = read(fd, bytes + used_bytes, capacity_bytes - used_bytes);
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
@@ -39,27 +39,27 @@ static ssize_t read_all(int fd, char *bytes, size_t room_bytes)
     return (ssize_t)used_bytes;
 }
 
-static int take(int fd, size_t most_bytes, struct file *file, struct err *err)
+static int read_contents(int fd, size_t max_bytes, struct file *file, struct err *err)
 {
-    const size_t room_bytes = (size_t)file->stat.st_size + 1;
+    const size_t capacity_bytes = (size_t)file->stat.st_size + 1;
 
-    if ((size_t)file->stat.st_size > most_bytes)
+    if ((size_t)file->stat.st_size > max_bytes)
         return err_set(err, EFBIG, "has %jd bytes, must have at most %zu",
-                       (intmax_t)file->stat.st_size, most_bytes);
-    file->bytes = malloc(room_bytes + 1);
+                       (intmax_t)file->stat.st_size, max_bytes);
+    file->bytes = malloc(capacity_bytes + 1);
     if (!file->bytes)
         return err_set(err, ENOMEM, "cannot be read: no memory");
-    const ssize_t got = read_all(fd, file->bytes, room_bytes);
+    const ssize_t got = read_all(fd, file->bytes, capacity_bytes);
     if (got < 0)
         return err_errno(err, "cannot be read");
-    if ((size_t)got >= room_bytes)
+    if ((size_t)got >= capacity_bytes)
         return err_set(err, EBUSY, "grew while it was read");
     file->length_bytes = (size_t)got;
     file->bytes[got] = '\0';
     return 0;
 }
 
-int file_read(const char *path, size_t most_bytes, struct file *ret_file, struct err *err)
+int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct err *err)
 {
     struct file file = {.bytes = NULL};
 
@@ -71,9 +71,9 @@ int file_read(const char *path, size_t most_bytes, struct file *ret_file, struct
     if (fstat(fd, &file.stat) < 0)
         return err_errno(err, "cannot be read");
     if (!S_ISREG(file.stat.st_mode))
-        return refuse_kind(file.stat.st_mode, err);
+        return reject_file_type(file.stat.st_mode, err);
 
-    const int result = take(fd, most_bytes, &file, err);
+    const int result = read_contents(fd, max_bytes, &file, err);
     if (result < 0) {
         file_free(&file);
         return result;
@@ -103,7 +103,8 @@ static int write_all(int fd, const char *bytes, size_t length)
     return 0;
 }
 
-static int fill(int fd, const struct file_target *target, const void *bytes, size_t length)
+static int write_contents(int fd, const struct file_target *target, const void *bytes,
+                          size_t length)
 {
     if ((target->flags & FILE_SET_OWNER) && fchown(fd, target->owner, target->group) < 0)
         return -errno;
@@ -139,7 +140,7 @@ int file_replace(int directory, const struct file_target *target, const void *by
         openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd < 0)
         return -errno;
-    int r = fill(fd, target, bytes, length);
+    int r = write_contents(fd, target, bytes, length);
     if (r == 0 && renameat(directory, temporary, directory, target->path) < 0)
         r = -errno;
     if (r < 0) {

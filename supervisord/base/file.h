@@ -22,7 +22,7 @@ struct file {
  * Read all of `path`. Returns 0, or a negative errno and why in words, without the path: "is a
  * folder", "cannot be opened: No such file or directory". -EFBIG: more than `most_bytes`.
  */
-int file_read(const char *path, size_t most_bytes, struct file *ret_file, struct err *err);
+int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct err *err);
 void file_free(struct file *file);
 
 enum file_flag {

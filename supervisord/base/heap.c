@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-static void place(struct heap *heap, struct heap_entry entry, size_t slot)
+static void set_slot(struct heap *heap, struct heap_entry entry, size_t slot)
 {
     heap->entries[slot] = entry;
     entry.timer->slot = slot;
@@ -15,32 +15,32 @@ static bool is_earlier(const struct heap_entry *a, const struct heap_entry *b)
 }
 
 /* From the free `slot` up, for as long as those above are later. Returns which is free then. */
-static size_t rise(struct heap *heap, const struct heap_entry *entry, size_t slot)
+static size_t sift_up(struct heap *heap, const struct heap_entry *entry, size_t slot)
 {
     while (slot > 0 && is_earlier(entry, &heap->entries[(slot - 1) / 2])) {
-        place(heap, heap->entries[(slot - 1) / 2], slot);
+        set_slot(heap, heap->entries[(slot - 1) / 2], slot);
         slot = (slot - 1) / 2;
     }
     return slot;
 }
 
 /* The same down, for as long as one of those below is earlier. */
-static size_t sink(struct heap *heap, const struct heap_entry *entry, size_t slot)
+static size_t sift_down(struct heap *heap, const struct heap_entry *entry, size_t slot)
 {
     for (size_t child = 2 * slot + 1; child < heap->count; child = 2 * slot + 1) {
         if (child + 1 < heap->count && is_earlier(&heap->entries[child + 1], &heap->entries[child]))
             child++;
         if (!is_earlier(&heap->entries[child], entry))
             break;
-        place(heap, heap->entries[child], slot);
+        set_slot(heap, heap->entries[child], slot);
         slot = child;
     }
     return slot;
 }
 
-static void settle(struct heap *heap, struct heap_entry entry, size_t slot)
+static void reposition(struct heap *heap, struct heap_entry entry, size_t slot)
 {
-    place(heap, entry, sink(heap, &entry, rise(heap, &entry, slot)));
+    set_slot(heap, entry, sift_down(heap, &entry, sift_up(heap, &entry, slot)));
 }
 
 void heap_put(struct heap *heap, struct loop_timer *timer)
@@ -48,7 +48,7 @@ void heap_put(struct heap *heap, struct loop_timer *timer)
     const struct heap_entry entry = {timer->deadline, timer};
 
     assert(timer->slot != HEAP_NO_SLOT || heap->count < heap->capacity);
-    settle(heap, entry, timer->slot != HEAP_NO_SLOT ? timer->slot : heap->count++);
+    reposition(heap, entry, timer->slot != HEAP_NO_SLOT ? timer->slot : heap->count++);
 }
 
 void heap_remove(struct heap *heap, struct loop_timer *timer)
@@ -59,7 +59,7 @@ void heap_remove(struct heap *heap, struct loop_timer *timer)
     heap->count--;
     timer->slot = HEAP_NO_SLOT;
     if (slot < heap->count)
-        settle(heap, heap->entries[heap->count], slot);
+        reposition(heap, heap->entries[heap->count], slot);
 }
 
 struct loop_timer *heap_first(const struct heap *heap)

@@ -10,15 +10,15 @@ const int64_t histogram_bounds_ns[HISTOGRAM_BUCKETS] = {
     10 * MS, 25 * MS,  50 * MS,  100 * MS, 250 * MS, 1 * S,     10 * S,
 };
 
-void histogram_add(struct histogram *histogram, int64_t span_ns)
+void histogram_add(struct histogram *histogram, int64_t duration_ns)
 {
-    int at = 0;
+    int i = 0;
 
-    while (at < HISTOGRAM_BUCKETS && span_ns > histogram_bounds_ns[at])
-        at++;
-    histogram->counts[at]++;
+    while (i < HISTOGRAM_BUCKETS && duration_ns > histogram_bounds_ns[i])
+        i++;
+    histogram->counts[i]++;
     histogram->count++;
-    histogram->sum_ns += span_ns;
+    histogram->sum_ns += duration_ns;
 }
 
 int64_t histogram_quantile_ns(const struct histogram *histogram, int percent)
@@ -28,10 +28,10 @@ int64_t histogram_quantile_ns(const struct histogram *histogram, int percent)
 
     if (histogram->count == 0)
         return 0;
-    for (int at = 0; at < HISTOGRAM_BUCKETS; at++) {
-        seen += histogram->counts[at];
+    for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
+        seen += histogram->counts[i];
         if (seen >= wanted)
-            return histogram_bounds_ns[at];
+            return histogram_bounds_ns[i];
     }
     return INT64_MAX;
 }

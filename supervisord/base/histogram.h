@@ -22,7 +22,7 @@ struct histogram {
  */
 extern const int64_t histogram_bounds_ns[HISTOGRAM_BUCKETS];
 
-void histogram_add(struct histogram *histogram, int64_t span_ns);
+void histogram_add(struct histogram *histogram, int64_t duration_ns);
 
 /* The bound below which `percent` of the counts lie; 0 if empty, INT64_MAX above the last bound. */
 int64_t histogram_quantile_ns(const struct histogram *histogram, int percent);

@@ -28,18 +28,18 @@ static inline void integer_store(void *field, size_t size_bytes, uint64_t number
     memcpy(field, (const uint8_t *)&number + integer_offset(size_bytes), size_bytes);
 }
 
-static inline void integer_put(uint8_t *bytes, size_t count, uint64_t number)
+static inline void integer_put_le(uint8_t *bytes, size_t count, uint64_t number)
 {
-    for (size_t at = 0; at < count; at++)
-        bytes[at] = (uint8_t)(number >> (8 * at));
+    for (size_t i = 0; i < count; i++)
+        bytes[i] = (uint8_t)(number >> (8 * i));
 }
 
-static inline uint64_t integer_get(const uint8_t *bytes, size_t count)
+static inline uint64_t integer_get_le(const uint8_t *bytes, size_t count)
 {
     uint64_t number = 0;
 
-    for (size_t at = 0; at < count; at++)
-        number |= (uint64_t)bytes[at] << (8 * at);
+    for (size_t i = 0; i < count; i++)
+        number |= (uint64_t)bytes[i] << (8 * i);
     return number;
 }
 

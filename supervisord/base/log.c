@@ -25,9 +25,9 @@
  */
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
-#define FIELDS_MAX     24
-#define LINE_BYTES     PIPE_BUF /* written whole or not at all */
-#define SENTENCE_BYTES 1024
+#define FIELDS_MAX    24
+#define LINE_BYTES    PIPE_BUF /* written whole or not at all */
+#define MESSAGE_BYTES 1024
 
 enum sink {
     SINK_LINES_SOCKET, /* sent without waiting */
@@ -40,16 +40,16 @@ enum sink {
 static struct {
     const char *program;
     char node[LOG_NODE_BYTES];
-    enum log_level most;
+    enum log_level max_level;
     enum sink sink;
     int fd;
     uint64_t dropped;
     uint64_t reported; /* of the dropped ones */
-} log_state = {.most = LOG_LEVEL_INFO, .sink = SINK_LINES_SHARED, .fd = STDERR_FILENO};
+} log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_LINES_SHARED, .fd = STDERR_FILENO};
 
 /* One line on its way, cut where it is too long. */
 struct line {
-    char text[SENTENCE_BYTES + LINE_BYTES];
+    char text[MESSAGE_BYTES + LINE_BYTES];
     size_t length_bytes;
 };
 
@@ -75,7 +75,7 @@ static int reopen_stderr(void)
     return open("/proc/self/fd/2", O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 }
 
-static void use(enum sink sink, int fd)
+static void set_sink(enum sink sink, int fd)
 {
     log_state.sink = sink;
     log_state.fd = fd;
@@ -86,18 +86,18 @@ static void choose_sink(void)
     struct stat stat;
     int fd;
 
-    use(SINK_LINES_SHARED, STDERR_FILENO);
+    set_sink(SINK_LINES_SHARED, STDERR_FILENO);
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
     if (is_journal(&stat) && (fd = open_journal()) >= 0)
-        use(SINK_JOURNAL, fd);
+        set_sink(SINK_JOURNAL, fd);
     else if (S_ISSOCK(stat.st_mode))
-        use(SINK_LINES_SOCKET, STDERR_FILENO);
+        set_sink(SINK_LINES_SOCKET, STDERR_FILENO);
     else if ((S_ISFIFO(stat.st_mode) || S_ISCHR(stat.st_mode)) && (fd = reopen_stderr()) >= 0)
-        use(SINK_LINES_OWN, fd);
+        set_sink(SINK_LINES_OWN, fd);
 }
 
-void log_open(const char *program, enum log_level most)
+void log_open(const char *program, enum log_level max_level)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
 
@@ -106,13 +106,13 @@ void log_open(const char *program, enum log_level most)
     if (log_state.fd != STDERR_FILENO)
         close(log_state.fd);
     log_state.program = program;
-    log_state.most = most;
+    log_state.max_level = max_level;
     choose_sink();
 }
 
-void log_set_level(enum log_level most)
+void log_set_level(enum log_level max_level)
 {
-    log_state.most = most;
+    log_state.max_level = max_level;
 }
 
 void log_set_node(const char *name)
@@ -147,7 +147,7 @@ __attribute__((format(printf, 2, 3))) static void append(struct line *line, cons
 }
 
 /* A line break in a field would let a peer write log lines of its own. */
-static void flatten(char *text)
+static void replace_control_chars(char *text)
 {
     for (; *text != '\0'; text++)
         if ((unsigned char)*text < ' ' || *text == 0x7f)
@@ -159,7 +159,7 @@ static struct iovec text_vector(char *text)
     return (struct iovec){text, strlen(text)};
 }
 
-static bool send_journal(enum log_level level, const char *sentence, const char *pairs)
+static bool send_journal(enum log_level level, const char *message, const char *pairs)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET};
     struct line head = {.length_bytes = 0};
@@ -171,8 +171,8 @@ static bool send_journal(enum log_level level, const char *sentence, const char 
     if (log_state.node[0] != '\0')
         append(&head, "REGHA_NODE=%s\n", log_state.node);
     append(&head, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
-           (int)level, program_name(), event_id_format(sentence, id), event_id_text_bytes(sentence),
-           sentence, *pairs == '\0' ? "" : " ", pairs);
+           (int)level, program_name(), event_id_format(message, id), event_id_text_bytes(message),
+           message, *pairs == '\0' ? "" : " ", pairs);
     head.text[head.length_bytes - 1] = '\n'; /* also of one that was cut */
     parts[0] = (struct iovec){head.text, head.length_bytes};
     while (count < FIELDS_MAX && field_next(&pairs, fields[count])) {
@@ -180,28 +180,28 @@ static bool send_journal(enum log_level level, const char *sentence, const char 
         count++;
     }
 
-    struct msghdr message = {
+    struct msghdr header = {
         .msg_name = &address,
         .msg_namelen = sizeof(address),
         .msg_iov = parts,
         .msg_iovlen = count + 1,
     };
-    return sendmsg(log_state.fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+    return sendmsg(log_state.fd, &header, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
 }
 
 static bool is_writable(int fd)
 {
-    struct pollfd asked = {.fd = fd, .events = POLLOUT};
+    struct pollfd poll_fd = {.fd = fd, .events = POLLOUT};
 
-    return poll(&asked, 1, 0) == 1 && (asked.revents & POLLOUT) != 0;
+    return poll(&poll_fd, 1, 0) == 1 && (poll_fd.revents & POLLOUT) != 0;
 }
 
-static bool write_line(enum log_level level, const char *sentence, const char *pairs)
+static bool write_line(enum log_level level, const char *message, const char *pairs)
 {
     struct line line = {.length_bytes = 0};
 
     append(&line, "%s %s: %.*s%s%s\n", level_names[level], program_name(),
-           event_id_text_bytes(sentence), sentence, *pairs == '\0' ? "" : " ", pairs);
+           event_id_text_bytes(message), message, *pairs == '\0' ? "" : " ", pairs);
     if (line.length_bytes > LINE_BYTES)
         line.length_bytes = LINE_BYTES;
     line.text[line.length_bytes - 1] = '\n'; /* also of one that was cut */
@@ -216,14 +216,14 @@ static bool write_line(enum log_level level, const char *sentence, const char *p
     return write(fd, line.text, line.length_bytes) >= 0;
 }
 
-static bool emit(enum log_level level, const char *sentence, const char *pairs)
+static bool emit(enum log_level level, const char *message, const char *pairs)
 {
-    if (log_state.sink == SINK_JOURNAL && send_journal(level, sentence, pairs))
+    if (log_state.sink == SINK_JOURNAL && send_journal(level, message, pairs))
         return true;
     /* A full queue is no reason to try the stream, which ends in the same daemon. */
     if (log_state.sink == SINK_JOURNAL && errno == EAGAIN)
         return false;
-    return write_line(level, sentence, pairs);
+    return write_line(level, message, pairs);
 }
 
 static void report_dropped(void)
@@ -241,22 +241,22 @@ static void report_dropped(void)
         log_state.reported = log_state.dropped;
 }
 
-void log_write(enum log_level level, const char *sentence, const char *fields, ...)
+void log_write(enum log_level level, const char *message, const char *fields, ...)
 {
-    const int kept_errno = errno;
+    const int saved_errno = errno;
     char pairs[LINE_BYTES];
     va_list args;
 
-    if (level > log_state.most)
+    if (level > log_state.max_level)
         return;
     va_start(args, fields);
     vsnprintf(pairs, sizeof(pairs), fields, args);
     va_end(args);
-    flatten(pairs);
+    replace_control_chars(pairs);
     report_dropped();
-    if (!emit(level, sentence, pairs))
+    if (!emit(level, message, pairs))
         log_state.dropped++;
-    errno = kept_errno;
+    errno = saved_errno;
 }
 
 /* `byte` as a person may see it and no terminal or parser obeys it. */
@@ -302,7 +302,7 @@ uint64_t log_dropped(void)
     return log_state.dropped;
 }
 
-bool log_limit_pass(struct log_limit *limit, int64_t every_ns, struct monotime now,
+bool log_limit_pass(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                     uint64_t *ret_suppressed)
 {
     if (!monotime_reached(limit->next, now)) {
@@ -311,6 +311,6 @@ bool log_limit_pass(struct log_limit *limit, int64_t every_ns, struct monotime n
     }
     *ret_suppressed = limit->suppressed;
     limit->suppressed = 0;
-    limit->next = monotime_add(now, every_ns);
+    limit->next = monotime_add(now, interval_ns);
     return true;
 }

@@ -27,8 +27,8 @@ enum log_level {
  * `program` is named in each line; it lives as long as the process. Call it first of all, still as
  * root. Ignores SIGPIPE; loop_signals_reset() gives it back to children.
  */
-void log_open(const char *program, enum log_level most);
-void log_set_level(enum log_level most);
+void log_open(const char *program, enum log_level max_level);
+void log_set_level(enum log_level max_level);
 
 /* In the journal each line then has REGHA_NODE; "": none. Cut to LOG_NODE_BYTES. */
 #define LOG_NODE_BYTES 32
@@ -43,13 +43,13 @@ int log_level_parse(const char *text, enum log_level *ret_level);
  * that varies belongs into it; one that is worded anew keeps its number by LOG_ID() of event_id.h.
  * Use log_quote() for text of peers.
  */
-__attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const char *sentence,
+__attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const char *message,
                                                      const char *fields, ...);
 
-#define log_err(sentence, ...)     log_write(LOG_LEVEL_ERR, sentence, __VA_ARGS__)
-#define log_warning(sentence, ...) log_write(LOG_LEVEL_WARNING, sentence, __VA_ARGS__)
-#define log_info(sentence, ...)    log_write(LOG_LEVEL_INFO, sentence, __VA_ARGS__)
-#define log_debug(sentence, ...)   log_write(LOG_LEVEL_DEBUG, sentence, __VA_ARGS__)
+#define log_err(message, ...)     log_write(LOG_LEVEL_ERR, message, __VA_ARGS__)
+#define log_warning(message, ...) log_write(LOG_LEVEL_WARNING, message, __VA_ARGS__)
+#define log_info(message, ...)    log_write(LOG_LEVEL_INFO, message, __VA_ARGS__)
+#define log_debug(message, ...)   log_write(LOG_LEVEL_DEBUG, message, __VA_ARGS__)
 
 /* `text` with control bytes, quotes and non-ASCII escaped, cut to the buffer. Returns `quoted`. */
 const char *log_quote(const char *text, char *quoted, size_t size_bytes);
@@ -64,7 +64,7 @@ struct log_limit {
 };
 
 /* Whether to log now; `ret_suppressed` then says how many were left out since the last line. */
-bool log_limit_pass(struct log_limit *limit, int64_t every_ns, struct monotime now,
+bool log_limit_pass(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                     uint64_t *ret_suppressed);
 
 #endif

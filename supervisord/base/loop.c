@@ -34,8 +34,8 @@ struct loop {
     int timer_fd;
     struct loop_io timer_io;
     struct monotime armed;
-    struct monotime due;  /* deadlines up to here had passed when the descriptors were asked */
-    struct monotime pass; /* while deadlines run: those up to here do */
+    struct monotime due; /* deadlines up to here had passed when the descriptors were asked */
+    struct monotime pass_cutoff; /* while deadlines run: those up to here do */
     int status;
     struct histogram lag;
     struct loop_stalls stalls;
@@ -49,33 +49,33 @@ struct loop {
 
 static void count_name(struct loop_stalls *stalls, const char *name)
 {
-    uint8_t at = 0;
+    uint8_t i = 0;
 
-    while (at < stalls->name_count && strcmp(stalls->by_name[at].name, name) != 0)
-        at++;
-    if (at == LOOP_STALL_NAMES)
+    while (i < stalls->name_count && strcmp(stalls->by_name[i].name, name) != 0)
+        i++;
+    if (i == LOOP_STALL_NAMES)
         return;
-    if (at == stalls->name_count)
+    if (i == stalls->name_count)
         stalls->by_name[stalls->name_count++].name = name;
-    stalls->by_name[at].count++;
+    stalls->by_name[i].count++;
 }
 
-static void count_stall(struct loop *loop, const char *name, struct monotime began)
+static void count_stall(struct loop *loop, const char *name, struct monotime started_at)
 {
-    const int64_t took_ns = monotime_since(began, monotime_now());
+    const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
 
-    if (took_ns <= loop->stall_ns)
+    if (elapsed_ns <= loop->stall_ns)
         return;
     loop->stalls.count++;
     count_name(&loop->stalls, name);
-    if (took_ns > loop->stalls.worst_ns) {
-        loop->stalls.worst_ns = took_ns;
+    if (elapsed_ns > loop->stalls.worst_ns) {
+        loop->stalls.worst_ns = elapsed_ns;
         loop->stalls.worst_name = name;
     }
 }
 
 /* A deadline that has passed meanwhile counts as due now: it runs after the next look. */
-static void arm(struct loop *loop)
+static void arm_timerfd(struct loop *loop)
 {
     const struct loop_timer *first = heap_first(&loop->deadlines);
     struct monotime deadline = first ? first->deadline : MONOTIME_NEVER;
@@ -93,9 +93,9 @@ static void arm(struct loop *loop)
         when.it_value.tv_sec = ns / NS_PER_S;
         when.it_value.tv_nsec = ns % NS_PER_S;
     }
-    const int failed = timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
-    assert(failed == 0);
-    (void)failed;
+    const int r = timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
+    assert(r == 0);
+    (void)r;
     loop->armed = deadline;
 }
 
@@ -109,10 +109,10 @@ static void run_deadlines(struct loop *loop)
 {
     struct loop_timer *timer;
 
-    loop->pass = loop->due;
+    loop->pass_cutoff = loop->due;
     loop->due = NO_PASS;
     while ((timer = heap_first(&loop->deadlines)) &&
-           monotime_reached(timer->deadline, loop->pass)) {
+           monotime_reached(timer->deadline, loop->pass_cutoff)) {
         const struct monotime now = monotime_now();
         const char *name = timer->name;
 
@@ -122,7 +122,7 @@ static void run_deadlines(struct loop *loop)
         timer->handle(timer, now);
         count_stall(loop, name, now);
     }
-    loop->pass = NO_PASS;
+    loop->pass_cutoff = NO_PASS;
 }
 
 /* Before the loop waits again: every descriptor of the pass has been handled by now. */
@@ -137,7 +137,7 @@ static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
         loop->pass_end(loop->pass_end_owner, now);
         count_stall(loop, "pass end", now);
     }
-    arm(loop);
+    arm_timerfd(loop);
     if (loop->status >= 0)
         ev_break(ev, EVBREAK_ALL);
 }
@@ -181,7 +181,7 @@ int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err)
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
         .armed = MONOTIME_NEVER,
         .due = NO_PASS,
-        .pass = NO_PASS,
+        .pass_cutoff = NO_PASS,
         .status = -1,
         .stall_ns = stall_ns,
         .signal_io.fd = -1,
@@ -202,10 +202,10 @@ int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err)
     ev_prepare_start(loop->ev, &loop->prepare);
     loop->timer_io = (struct loop_io){
         .name = "deadlines", .fd = loop->timer_fd, .handle = handle_timer_fd, .owner = loop};
-    const int failed = loop_io_start(loop, &loop->timer_io, LOOP_READ);
-    if (failed < 0) {
+    const int r = loop_io_start(loop, &loop->timer_io, LOOP_READ);
+    if (r < 0) {
         loop_free(loop);
-        return err_set(err, -failed, "no memory for the event loop");
+        return err_set(err, -r, "no memory for the event loop");
     }
     *ret_loop = loop;
     return 0;
@@ -282,7 +282,7 @@ void loop_timer_init(struct loop_timer *timer, const char *name,
     };
 }
 
-static int make_room(struct heap *heap)
+static int grow_heap(struct heap *heap)
 {
     if (heap->count < heap->capacity)
         return 0;
@@ -301,9 +301,10 @@ int loop_timer_set(struct loop *loop, struct loop_timer *timer, struct monotime 
         loop_timer_cancel(loop, timer);
         return 0;
     }
-    if (timer->slot == HEAP_NO_SLOT && make_room(&loop->deadlines) < 0)
+    if (timer->slot == HEAP_NO_SLOT && grow_heap(&loop->deadlines) < 0)
         return -ENOMEM;
-    timer->deadline = deadline.ns > loop->pass.ns ? deadline : monotime_add(loop->pass, 1);
+    timer->deadline =
+        deadline.ns > loop->pass_cutoff.ns ? deadline : monotime_add(loop->pass_cutoff, 1);
     heap_put(&loop->deadlines, timer);
     return 0;
 }
@@ -355,12 +356,12 @@ int loop_signals(struct loop *loop, const int *signals, loop_signal_handler *han
 
 void loop_signals_reset(void)
 {
-    const struct sigaction fallback = {.sa_handler = SIG_DFL};
+    const struct sigaction default_action = {.sa_handler = SIG_DFL};
     sigset_t none;
 
     /* Those that cannot be set fail, and need not be. */
-    for (int number = 1; number < SIGRTMAX; number++)
-        (void)sigaction(number, &fallback, NULL);
+    for (int signo = 1; signo < SIGRTMAX; signo++)
+        (void)sigaction(signo, &default_action, NULL);
     sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
 }

@@ -77,7 +77,7 @@ void loop_timer_cancel(struct loop *loop, struct loop_timer *timer);
 void loop_set_pass_end(struct loop *loop, void (*handle)(void *owner, struct monotime now),
                        void *owner);
 
-typedef void loop_signal_handler(void *owner, int number, struct monotime now);
+typedef void loop_signal_handler(void *owner, int signo, struct monotime now);
 
 /*
  * Handle these signals (a list ended by 0) through a signalfd; blocks them. One handler per loop.

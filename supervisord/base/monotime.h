@@ -28,11 +28,11 @@ struct monotime {
 struct monotime monotime_now(void);
 
 /* A sum beyond the end of time is MONOTIME_NEVER. */
-static inline struct monotime monotime_add(struct monotime at, int64_t span_ns)
+static inline struct monotime monotime_add(struct monotime start, int64_t duration_ns)
 {
     int64_t ns;
 
-    if (__builtin_add_overflow(at.ns, span_ns, &ns))
+    if (__builtin_add_overflow(start.ns, duration_ns, &ns))
         return MONOTIME_NEVER;
     return (struct monotime){ns};
 }

@@ -17,7 +17,7 @@ static size_t name_length(const char *text)
     return length;
 }
 
-bool registry_environment_is_text(const char *text)
+bool registry_environment_is_valid(const char *text)
 {
     const size_t length = name_length(text);
 
@@ -31,19 +31,20 @@ static bool is_same_name(const char *a, const char *b)
     return length == name_length(b) && memcmp(a, b, length) == 0;
 }
 
-static size_t find(const struct registry_environment *environment, const char *text)
+static size_t find_variable(const struct registry_environment *environment, const char *text)
 {
-    size_t at = 0;
+    size_t i = 0;
 
-    while (at < environment->count && !is_same_name(environment->texts[at], text))
-        at++;
-    return at;
+    while (i < environment->count && !is_same_name(environment->variables[i], text))
+        i++;
+    return i;
 }
 
-bool registry_environment_has(const struct registry_environment *environment, const char *prefix)
+bool registry_environment_has_prefix(const struct registry_environment *environment,
+                                     const char *prefix)
 {
-    for (size_t at = 0; at < environment->count; at++)
-        if (strncmp(environment->texts[at], prefix, strlen(prefix)) == 0)
+    for (size_t i = 0; i < environment->count; i++)
+        if (strncmp(environment->variables[i], prefix, strlen(prefix)) == 0)
             return true;
     return false;
 }
@@ -51,15 +52,15 @@ bool registry_environment_has(const struct registry_environment *environment, co
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
                                                           const char *text)
 {
-    if (!registry_environment_is_text(text))
+    if (!registry_environment_is_valid(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
-    if (find(environment, text) < environment->count)
-        return REGISTRY_ENVIRONMENT_TWICE;
-    if (environment->count == REGISTRY_GOAL_TEXTS_MAX)
+    if (find_variable(environment, text) < environment->count)
+        return REGISTRY_ENVIRONMENT_DUPLICATE;
+    if (environment->count == REGISTRY_GOAL_STRINGS_MAX)
         return REGISTRY_ENVIRONMENT_TOO_MANY;
-    environment->texts[environment->count++] = text;
-    environment->texts[environment->count] = NULL;
-    return REGISTRY_ENVIRONMENT_FINE;
+    environment->variables[environment->count++] = text;
+    environment->variables[environment->count] = NULL;
+    return REGISTRY_ENVIRONMENT_OK;
 }
 
 /* The registry also accepts the key in lower case. */
@@ -79,44 +80,44 @@ registry_environment_disable_cache(struct registry_environment *environment)
     size_t kept = 0;
 
     for (size_t i = 0; i < environment->count; i++)
-        if (!is_cache_variable(environment->texts[i]))
-            environment->texts[kept++] = environment->texts[i];
+        if (!is_cache_variable(environment->variables[i]))
+            environment->variables[kept++] = environment->variables[i];
     environment->count = kept;
     return registry_environment_add(environment, "REGISTRY_STORAGE_CACHE={}");
 }
 
 /* Ends the line that begins at `line`; false: a byte that no text has. */
-static bool cut(char *line, char *end, char **ret_next)
+static bool terminate_line(char *line, char *end, char **ret_next)
 {
-    char *at = line;
+    char *cursor = line;
 
-    for (; at < end && *at != '\n'; at++) {
-        if (*at == '\r' && (at + 1 == end || at[1] == '\n'))
-            *at = '\0';
-        else if ((unsigned char)*at < ' ' && *at != '\t')
+    for (; cursor < end && *cursor != '\n'; cursor++) {
+        if (*cursor == '\r' && (cursor + 1 == end || cursor[1] == '\n'))
+            *cursor = '\0';
+        else if ((unsigned char)*cursor < ' ' && *cursor != '\t')
             return false;
     }
-    *at = '\0';
-    *ret_next = at + 1;
+    *cursor = '\0';
+    *ret_next = cursor + 1;
     return true;
 }
 
 static enum registry_environment_result add_line(struct registry_environment *environment,
                                                  const char *text, const char *file)
 {
-    static const char prefix[] = REGISTRY_ENVIRONMENT_PREFIX;
-    const size_t at = registry_environment_is_text(text) ? find(environment, text) : 0;
+    static const char prefix[] = REGISTRY_ENVIRONMENT_RESERVED_PREFIX;
+    const size_t i = registry_environment_is_valid(text) ? find_variable(environment, text) : 0;
 
-    if (!registry_environment_is_text(text))
+    if (!registry_environment_is_valid(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
     if (name_length(text) >= sizeof(prefix) - 1 && memcmp(text, prefix, sizeof(prefix) - 1) == 0)
         return REGISTRY_ENVIRONMENT_RESERVED;
-    if (at == environment->count)
+    if (i == environment->count)
         return registry_environment_add(environment, text);
-    if (environment->texts[at] >= file && environment->texts[at] < text)
-        return REGISTRY_ENVIRONMENT_TWICE;
-    environment->texts[at] = text;
-    return REGISTRY_ENVIRONMENT_FINE;
+    if (environment->variables[i] >= file && environment->variables[i] < text)
+        return REGISTRY_ENVIRONMENT_DUPLICATE;
+    environment->variables[i] = text;
+    return REGISTRY_ENVIRONMENT_OK;
 }
 
 static bool is_blank_or_comment(const char *line)
@@ -125,26 +126,26 @@ static bool is_blank_or_comment(const char *line)
     return *line == '\0' || *line == '#';
 }
 
-enum registry_environment_result registry_environment_add_file(struct registry_environment *to,
-                                                               char *bytes, size_t length_bytes,
-                                                               size_t *ret_line)
+enum registry_environment_result
+registry_environment_add_file(struct registry_environment *environment, char *bytes,
+                              size_t length_bytes, size_t *ret_line)
 {
     static const char bom[] = "\xef\xbb\xbf";
     const bool has_bom = length_bytes >= strlen(bom) && memcmp(bytes, bom, strlen(bom)) == 0;
     char *const first = has_bom ? bytes + strlen(bom) : bytes;
     char *const end = bytes + length_bytes;
-    enum registry_environment_result result = REGISTRY_ENVIRONMENT_FINE;
-    size_t number = 0;
+    enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
+    size_t line_number = 0;
     char *next;
 
-    for (char *line = first; line < end && result == REGISTRY_ENVIRONMENT_FINE; line = next) {
-        number++;
-        if (!cut(line, end, &next))
+    for (char *line = first; line < end && result == REGISTRY_ENVIRONMENT_OK; line = next) {
+        line_number++;
+        if (!terminate_line(line, end, &next))
             result = REGISTRY_ENVIRONMENT_BAD_LINE;
         else if (!is_blank_or_comment(line))
-            result = add_line(to, line, bytes);
+            result = add_line(environment, line, bytes);
     }
-    if (result != REGISTRY_ENVIRONMENT_FINE)
-        *ret_line = number;
+    if (result != REGISTRY_ENVIRONMENT_OK)
+        *ret_line = line_number;
     return result;
 }

@@ -13,23 +13,23 @@
 #include <stddef.h>
 
 /* Texts of one list; more are refused. */
-#define REGISTRY_GOAL_TEXTS_MAX 128
+#define REGISTRY_GOAL_STRINGS_MAX 128
 
 #define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
 
 /* NAME=value with a name of letters, digits and '_' that is not the dynamic loader's. */
-bool registry_environment_is_text(const char *text);
+bool registry_environment_is_valid(const char *text);
 
 /* The texts of one environment, no name twice; they lie elsewhere. */
 struct registry_environment {
-    const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1]; /* behind the last one NULL */
+    const char *variables[REGISTRY_GOAL_STRINGS_MAX + 1]; /* behind the last one NULL */
     size_t count;
 };
 
 enum registry_environment_result {
-    REGISTRY_ENVIRONMENT_FINE,
+    REGISTRY_ENVIRONMENT_OK,
     REGISTRY_ENVIRONMENT_BAD_LINE, /* no NAME=value, or control bytes in it */
-    REGISTRY_ENVIRONMENT_TWICE,
+    REGISTRY_ENVIRONMENT_DUPLICATE,
     REGISTRY_ENVIRONMENT_TOO_MANY,
     REGISTRY_ENVIRONMENT_RESERVED, /* a name that only a start gives */
 };
@@ -42,7 +42,8 @@ enum registry_environment_result
 registry_environment_disable_cache(struct registry_environment *environment);
 
 /* Whether there is a variable whose name begins so. */
-bool registry_environment_has(const struct registry_environment *environment, const char *prefix);
+bool registry_environment_has_prefix(const struct registry_environment *environment,
+                                     const char *prefix);
 
 /*
  * Adds the NAME=value lines of a file, without unquoting. Blank lines, '#' comments, a UTF-8 byte
@@ -50,9 +51,9 @@ bool registry_environment_has(const struct registry_environment *environment, co
  * split in place and must stay valid; `bytes[length_bytes]` is written, too. `ret_line` is the line
  * of an error, counted from 1.
  */
-enum registry_environment_result registry_environment_add_file(struct registry_environment *to,
-                                                               char *bytes, size_t length_bytes,
-                                                               size_t *ret_line);
+enum registry_environment_result
+registry_environment_add_file(struct registry_environment *environment, char *bytes,
+                              size_t length_bytes, size_t *ret_line);
 
 /*
  * A start adds these, as its goal says; they are no part of the registry's identity. The one form
@@ -67,11 +68,11 @@ enum registry_environment_result registry_environment_add_file(struct registry_e
  * Distribution 3 sends traces to a collector on its own machine unless told otherwise, and logs an
  * error each few seconds where there is none. A start adds this if nothing is said of it.
  */
-#define REGISTRY_ENVIRONMENT_TRACES    "OTEL_"
-#define REGISTRY_ENVIRONMENT_NO_TRACES REGISTRY_ENVIRONMENT_TRACES "TRACES_EXPORTER=none"
+#define REGISTRY_ENVIRONMENT_OTEL_PREFIX "OTEL_"
+#define REGISTRY_ENVIRONMENT_NO_TRACES   REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
 /* Tells regha-gc the path of the registry's program, from which it learns the version. */
 #define REGISTRY_ENVIRONMENT_PROGRAM "REGHA_REGISTRY_PROGRAM"
 /* Names that begin so are reserved for read-only and purging. */
-#define REGISTRY_ENVIRONMENT_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
+#define REGISTRY_ENVIRONMENT_RESERVED_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
 
 #endif

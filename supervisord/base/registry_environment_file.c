@@ -30,18 +30,18 @@ static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMEN
     return length;
 }
 
-const char *registry_environment_file_explain(enum registry_environment_result result)
+const char *registry_environment_file_strerror(enum registry_environment_result result)
 {
-    static const char *const texts[] = {
-        [REGISTRY_ENVIRONMENT_FINE] = "",
+    static const char *const messages[] = {
+        [REGISTRY_ENVIRONMENT_OK] = "",
         [REGISTRY_ENVIRONMENT_BAD_LINE] =
             "must be NAME=value without control characters, ended by LF or CRLF",
-        [REGISTRY_ENVIRONMENT_TWICE] = "names a variable again",
+        [REGISTRY_ENVIRONMENT_DUPLICATE] = "names a variable again",
         [REGISTRY_ENVIRONMENT_TOO_MANY] = "is one variable too many",
         [REGISTRY_ENVIRONMENT_RESERVED] = "is for regha to say",
     };
 
-    return texts[result];
+    return messages[result];
 }
 
 /* A mistake is named by its line, and its text is not shown: it may be a secret. */
@@ -59,9 +59,9 @@ static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES
         return err_set(err, EINVAL, "%.120s:1: is UTF-16; save the file as UTF-8", path);
     const enum registry_environment_result result =
         registry_environment_add_file(environment, bytes, (size_t)length, &line);
-    if (result != REGISTRY_ENVIRONMENT_FINE)
+    if (result != REGISTRY_ENVIRONMENT_OK)
         return err_set(err, EINVAL, "%.120s:%zu: %s", path, line,
-                       registry_environment_file_explain(result));
+                       registry_environment_file_strerror(result));
     return 0;
 }
 
@@ -70,13 +70,13 @@ int registry_environment_file_compose(struct registry_environment_source source,
                                       struct registry_environment *ret_environment, struct err *err)
 {
     ret_environment->count = 0;
-    ret_environment->texts[0] = NULL;
+    ret_environment->variables[0] = NULL;
     for (size_t i = 0; i < source.variables_bytes; i += strlen(source.variables + i) + 1) {
         const enum registry_environment_result result =
             registry_environment_add(ret_environment, source.variables + i);
-        if (result != REGISTRY_ENVIRONMENT_FINE)
+        if (result != REGISTRY_ENVIRONMENT_OK)
             return err_set(err, EINVAL, "its environment %s",
-                           registry_environment_file_explain(result));
+                           registry_environment_file_strerror(result));
     }
     return add_file(source.path, lines, ret_environment, err);
 }

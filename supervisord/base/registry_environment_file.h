@@ -26,6 +26,6 @@ int registry_environment_file_compose(struct registry_environment_source source,
                                       struct registry_environment *ret_environment,
                                       struct err *err);
 
-const char *registry_environment_file_explain(enum registry_environment_result result);
+const char *registry_environment_file_strerror(enum registry_environment_result result);
 
 #endif

@@ -9,23 +9,23 @@
 #include <stdint.h>
 #include <string.h>
 
-static inline bool texts_have(const char *texts, size_t texts_bytes, const char *text)
+static inline bool texts_contain(const char *texts, size_t texts_bytes, const char *text)
 {
-    for (size_t at = 0; at < texts_bytes; at += strlen(texts + at) + 1)
-        if (strcmp(texts + at, text) == 0)
+    for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
+        if (strcmp(texts + i, text) == 0)
             return true;
     return false;
 }
 
 /* Put `text` behind the others, unless it is there; false: it has no room. */
-static inline bool texts_add(char *texts, uint16_t *texts_bytes, size_t room_bytes,
+static inline bool texts_add(char *texts, uint16_t *texts_bytes, size_t capacity_bytes,
                              const char *text)
 {
     const size_t size_bytes = strlen(text) + 1;
 
-    if (texts_have(texts, *texts_bytes, text))
+    if (texts_contain(texts, *texts_bytes, text))
         return true;
-    if (size_bytes > room_bytes - *texts_bytes)
+    if (size_bytes > capacity_bytes - *texts_bytes)
         return false;
     memcpy(texts + *texts_bytes, text, size_bytes);
     *texts_bytes = (uint16_t)(*texts_bytes + size_bytes);

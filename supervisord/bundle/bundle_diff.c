@@ -15,7 +15,7 @@ static const char *kind_text(enum bundle_kind kind)
         return "configuration";
     case BUNDLE_FILE:
     case BUNDLE_ABSENT:
-    case BUNDLE_FOLDER:
+    case BUNDLE_DIR:
         return "file";
     case BUNDLE_ARGUMENT:
         return "argument";

@@ -59,7 +59,7 @@ static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_me
 
 static bool is_version(const struct bundle_order_version *version)
 {
-    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_text(version->digest);
+    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
 /* The reason is shown to people. */
@@ -118,15 +118,15 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     if (failed == 0 && state_bytes < length_bytes)
         failed = decode_trials(bytes + state_bytes, length_bytes - state_bytes, ret_state);
 
-    if (failed == 0 && !digest_is_text(ret_state->nodes))
+    if (failed == 0 && !digest_is_valid(ret_state->nodes))
         return -EPROTO;
     for (size_t at = 0; failed == 0 && at < ret_state->count; at++) {
         const struct bundle_order_report *report = &ret_state->registries[at].report;
 
         if (report->store_id == 0 || !is_version(&report->acknowledged) ||
             !is_version(&report->current) ||
-            (report->files[0] != '\0' && !digest_is_text(report->files)) ||
-            (report->binary[0] != '\0' && !digest_is_text(report->binary)))
+            (report->files[0] != '\0' && !digest_is_valid(report->files)) ||
+            (report->binary[0] != '\0' && !digest_is_valid(report->binary)))
             return -EPROTO;
     }
     return failed;
@@ -147,7 +147,7 @@ int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
     if (failed < 0)
         return failed;
     if (ret_version->version.generation == 0 || !is_version(&ret_version->version) ||
-        ret_version->store_id == 0 || !digest_is_text(ret_version->nodes))
+        ret_version->store_id == 0 || !digest_is_valid(ret_version->nodes))
         return -EPROTO;
     return (int)head_bytes;
 }

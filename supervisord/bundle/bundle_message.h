@@ -10,7 +10,7 @@
 #ifndef SUPERVISORD_BUNDLE_MESSAGE_H
 #define SUPERVISORD_BUNDLE_MESSAGE_H
 
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_order.h"
 
 #define BUNDLE_MESSAGE_NAME_BYTES   32

@@ -11,7 +11,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 
 #define STATE       "state"
 #define STATE_OLD   "state.old"
@@ -52,7 +52,7 @@ static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_stor
 
 static bool is_version(const struct bundle_order_version *version)
 {
-    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_text(version->digest);
+    return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
 /* The digest of what comes before it is the end of the file. */

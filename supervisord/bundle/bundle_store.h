@@ -10,7 +10,7 @@
 #define SUPERVISORD_BUNDLE_STORE_H
 
 #include "base/err.h"
-#include "base/work.h"
+#include "base/os/work.h"
 #include "supervisord/bundle/blob.h"
 #include "supervisord/policy/bundle_order.h"
 #include "supervisord/world/world.h"

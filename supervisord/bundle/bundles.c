@@ -10,7 +10,7 @@
 
 #include "base/bundle.h"
 #include "base/cleanup.h"
-#include "base/sealed.h"
+#include "base/ipc/sealed.h"
 #include "base/texts.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/bundle_answer.h"
@@ -326,8 +326,8 @@ static bool lacks_file(const struct agreement *agreement)
         return false;
     for (size_t at = 0; at < entry->facts.files_bytes; at += strlen(entry->facts.files + at) + 1)
         if (!has_file(&bundle, entry->facts.files + at) &&
-            !texts_have(settings->local_files, settings->local_files_bytes,
-                        entry->facts.files + at))
+            !texts_contain(settings->local_files, settings->local_files_bytes,
+                           entry->facts.files + at))
             return true;
     return false;
 }
@@ -642,7 +642,7 @@ struct bundles *bundles_new(struct loop *loop, struct world *world, struct reque
     bundles->world = world;
     bundles->requests = requests;
     bundles->facts = facts;
-    bundles->folder = PROCESS_STATE_FOLDER "/bundles";
+    bundles->folder = PROCESS_STATE_DIR "/bundles";
     bundles->settle_ns = SETTLE_NS;
     loop_timer_init(&bundles->poll, "bundles", handle_poll, bundles);
     return bundles;
@@ -692,5 +692,5 @@ int bundles_send(const struct world_registry *registry, struct channel_client *l
     memcpy(message.name, registry->settings.params.name, sizeof(message.name));
     memcpy(message.digest, blob->digest, sizeof(message.digest));
     message.bundle_bytes = (uint32_t)blob->length_bytes;
-    return channel_client_want_file(launcher, &registry_message_bundle, &message, fd);
+    return channel_client_send_goal_fd(launcher, &registry_message_bundle, &message, fd);
 }

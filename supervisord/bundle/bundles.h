@@ -40,7 +40,7 @@
 #ifndef SUPERVISORD_BUNDLES_H
 #define SUPERVISORD_BUNDLES_H
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "supervisord/cluster/requests.h"
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/world.h"

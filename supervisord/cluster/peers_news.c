@@ -4,10 +4,10 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "base/address.h"
 #include "base/fnv.h"
 #include "base/integer.h"
 #include "base/monotime.h"
+#include "base/net/address.h"
 #include "probes/message.h"
 
 /*
@@ -35,7 +35,7 @@ static void item_put_number(struct item *item, uint64_t number, size_t length_by
 {
     uint8_t bytes[8];
 
-    integer_put(bytes, sizeof(bytes), number);
+    integer_put_le(bytes, sizeof(bytes), number);
     item_put(item, bytes, length_bytes);
 }
 

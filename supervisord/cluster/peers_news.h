@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 #define PEERS_NEWS_VERSION_BYTES 32
 #define PEERS_NEWS_DIGEST_BYTES  13 /* its first digits, which tell it from others */

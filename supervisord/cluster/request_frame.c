@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/integer.h"
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 
 static const uint8_t magic[4] = {'R', 'G', 'R', 'Q'};
 
@@ -82,12 +82,12 @@ enum request_frame_drop request_frame_take_head(const uint8_t *bytes, size_t len
 
 void request_frame_put_length(size_t plain_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES])
 {
-    integer_put(bytes, REQUEST_FRAME_LENGTH_BYTES, plain_bytes);
+    integer_put_le(bytes, REQUEST_FRAME_LENGTH_BYTES, plain_bytes);
 }
 
 size_t request_frame_take_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t most)
 {
-    const uint64_t length = integer_get(bytes, REQUEST_FRAME_LENGTH_BYTES);
+    const uint64_t length = integer_get_le(bytes, REQUEST_FRAME_LENGTH_BYTES);
 
     return length <= most && length <= REQUEST_FRAME_RECORD_BYTES ? (size_t)length : 0;
 }

@@ -94,7 +94,7 @@ struct request_seal_session request_seal_session(const struct request_seal_key *
 static void put_nonce(uint64_t number, uint8_t nonce[NONCE_BYTES])
 {
     memset(nonce, 0, NONCE_BYTES);
-    integer_put(nonce, sizeof(number), number);
+    integer_put_le(nonce, sizeof(number), number);
 }
 
 void request_seal_wrap(const struct request_seal_key *key, uint64_t number, const uint8_t *plain,

@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "supervisord/cluster/request_frame.h"
 
 #define REQUEST_SEAL_KEY_BYTES 32

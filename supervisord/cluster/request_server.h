@@ -9,9 +9,9 @@
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
 
-#include "base/address.h"
 #include "base/log.h"
 #include "base/monotime.h"
+#include "base/net/address.h"
 #include "supervisord/cluster/request_frame.h"
 #include "supervisord/cluster/request_party.h"
 

@@ -12,9 +12,9 @@
 #ifndef SUPERVISORD_HTTP_SERVER_H
 #define SUPERVISORD_HTTP_SERVER_H
 
-#include "base/address.h"
 #include "base/err.h"
 #include "base/loop.h"
+#include "base/net/address.h"
 #include "supervisord/world/world.h"
 
 #define HTTP_SERVER_CONNECTIONS   64              /* on each address */

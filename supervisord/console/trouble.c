@@ -46,7 +46,7 @@ static void operator(struct trouble_report *report)
                            "what operators said of this node before could not be read, so it takes "
                            "part, whether or not it was drained");
     if (report->world->operator_unsaved)
-        trouble_report_add(report, TROUBLE_NOTE, "the disk of " PROCESS_STATE_FOLDER,
+        trouble_report_add(report, TROUBLE_NOTE, "the disk of " PROCESS_STATE_DIR,
                            "the operator's settings for this node are not saved on the disk");
 }
 

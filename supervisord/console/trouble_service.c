@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 #include "supervisord/world/world_clients.h"
 #include "supervisord/world/world_ready.h"
 

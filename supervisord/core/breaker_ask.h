@@ -9,8 +9,8 @@
 #ifndef SUPERVISORD_BREAKER_ASK_H
 #define SUPERVISORD_BREAKER_ASK_H
 
-#include "base/address.h"
 #include "base/loop.h"
+#include "base/net/address.h"
 
 #define BREAKER_ASK_MAX 8 /* connections at a time; one more ends the second oldest */
 

@@ -376,8 +376,8 @@ static void send_goal(struct breakers *breakers, size_t open_count, struct monot
             .port = breakers->peers[at]->ask.port,
             .open = breakers->breaker.peers[at].state == BREAKER_OPEN,
         };
-    if (channel_client_want(client, &kernel_message_breaker_goal, &goal) < 0 ||
-        channel_client_end(client, false) < 0)
+    if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
+        channel_client_commit(client, false) < 0)
         return;
     breakers->sent = now;
     breakers->is_unsent = false;

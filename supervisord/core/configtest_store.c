@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/loop.h"
-#include "base/url.h"
+#include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/setup_reach.h"
@@ -74,7 +74,7 @@ static void warn_of_store(const struct settings *settings, const struct settings
     struct url url;
 
     if (host->find_facts(host->owner, &registry->params, &facts) < 0 ||
-        url_parse(facts->endpoint, &url) != URL_FINE || address_parse(url.host, &address) < 0 ||
+        url_parse(facts->endpoint, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_address(host->owner, &address, interface) < 0)
         return;
     if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)

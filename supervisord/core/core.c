@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/confine.h"
 #include "base/macro.h"
+#include "base/os/confine.h"
 #include "base/wall_clock.h"
 #include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundles.h"
@@ -348,7 +348,7 @@ static int open_channels(struct core *core, struct err *err)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct channel_client_params params = rows[at].params;
         gid_t group;
-        int failed = confine_user(rows[at].user, &params.server_user, &group, err);
+        int failed = confine_lookup_user(rows[at].user, &params.server_user, &group, err);
 
         params.owner = core;
         if (failed == 0)
@@ -447,7 +447,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *mist
     }
     maint_ask_init(&core->maint_ask, loop, &core->world.maint);
     saved_rules_init(&core->world.saved_rules, loop);
-    core_operator_open(core, PROCESS_STATE_FOLDER "/operator");
+    core_operator_open(core, PROCESS_STATE_DIR "/operator");
     peers_read_key(core);
     shares_apply(core, core->asked);
     breakers_apply(core, core->asked);

@@ -9,9 +9,9 @@
 #ifndef SUPERVISORD_CORE_CORE_STATE_H
 #define SUPERVISORD_CORE_CORE_STATE_H
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "base/monotime.h"
-#include "base/service.h"
+#include "base/os/service.h"
 #include "supervisord/cluster/requests.h"
 #include "supervisord/core/maint_ask.h"
 #include "supervisord/core/operator_save.h"

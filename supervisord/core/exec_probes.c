@@ -55,8 +55,8 @@ int exec_probes_send(struct core *core)
 
         if (serial == 0 || !make_goal(params, serial, &goal))
             continue;
-        if (channel_client_want(core->clients[WORLD_LAUNCHER], &registry_message_exec_goal, &goal) <
-            0)
+        if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_exec_goal,
+                                     &goal) < 0)
             return -1;
         sent++;
     }

@@ -265,7 +265,7 @@ int gc_lead_new(struct core *core, struct err *err)
     if (lead)
         *lead = (struct gc_lead){
             .core = core,
-            .gate = gc_gate_new(core, PROCESS_STATE_FOLDER, monotime_now()),
+            .gate = gc_gate_new(core, PROCESS_STATE_DIR, monotime_now()),
             .io = {.name = "collector", .fd = -1, .handle = handle_message, .owner = lead},
             .asker = {.done = answer, .owner = lead},
         };

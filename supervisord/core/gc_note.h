@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_CORE_GC_NOTE_H
 #define SUPERVISORD_CORE_GC_NOTE_H
 
-#include "base/work.h"
+#include "base/os/work.h"
 #include "supervisord/gc/gc_message.h"
 
 struct gc_note {

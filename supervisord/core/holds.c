@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/url.h"
+#include "base/net/url.h"
 #include "supervisord/core/shares.h"
 #include "supervisord/world/world_lead.h"
 
@@ -132,8 +132,8 @@ void holds_send(struct core *core, struct monotime now)
     }
     if (is_other || monotime_reached(next_goal(core), now)) {
         goal.serial = holds->sent.serial + 1;
-        if (channel_client_want(client, &kernel_message_hold_goal, &goal) < 0 ||
-            channel_client_end(client, true) < 0)
+        if (channel_client_send_goal(client, &kernel_message_hold_goal, &goal) < 0 ||
+            channel_client_commit(client, true) < 0)
             return;
         holds->sent = goal;
         holds->sent_at = now;

@@ -112,7 +112,8 @@ static int send_one(struct core *core, const struct registry_hook_goal *goal,
 {
     if (!all && memory->is_sent && memcmp(goal, &memory->sent, sizeof(*goal)) == 0)
         return 0;
-    if (channel_client_want(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) < 0)
+    if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) <
+        0)
         return -1;
     memory->sent = *goal;
     memory->is_sent = true;

@@ -14,9 +14,10 @@ int launcher_ask_with(struct core *core, const struct wire_layout *layout, const
     struct channel_client *client = core->clients[WORLD_LAUNCHER];
 
     if (!core->has_begun || core->is_new[WORLD_LAUNCHER] || !client ||
-        !channel_client_is_ready(client) || channel_client_want_file(client, layout, goal, fd) < 0)
+        !channel_client_is_ready(client) ||
+        channel_client_send_goal_fd(client, layout, goal, fd) < 0)
         return -ENOTCONN;
-    return channel_client_end(client, true);
+    return channel_client_commit(client, true);
 }
 
 int launcher_read_files(struct core *core, struct world_registry *registry, uint32_t *ret_serial,

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/url.h"
+#include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/probe_aim.h"
 
@@ -71,7 +71,7 @@ static bool is_here(const struct probe_params *minio)
 
     if (minio->scope == PROBE_SCOPE_LOCAL)
         return true;
-    if (url_parse(minio->url, &url) != URL_FINE)
+    if (url_parse(minio->url, &url) != URL_OK)
         return false;
     return strcmp(url.host, "localhost") == 0 ||
            (address_parse(url.host, &address) == 0 && address_is_loopback(&address));

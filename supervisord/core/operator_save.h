@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_OPERATOR_SAVE_H
 #define SUPERVISORD_OPERATOR_SAVE_H
 
-#include "base/work.h"
+#include "base/os/work.h"
 #include "supervisord/policy/operator.h"
 
 #define OPERATOR_SAVE_PATH_BYTES 256

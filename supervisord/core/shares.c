@@ -447,10 +447,11 @@ static void send_goals(struct core *core, enum world_process_kind kind)
     if (!world->processes[kind].connected)
         return;
     for (size_t at = 0; at < world->share_count || at == 0; at++)
-        if (channel_client_want(client, &kernel_message_share_goal,
-                                world->share_count > 0 ? &world->shares[at].sent : &nothing) < 0)
+        if (channel_client_send_goal(client, &kernel_message_share_goal,
+                                     world->share_count > 0 ? &world->shares[at].sent : &nothing) <
+            0)
             return;
-    (void)channel_client_end(client, true);
+    (void)channel_client_commit(client, true);
 }
 
 /* The port of a registry is in its own configuration, which regha-launcher reads, or in its bundle. */

@@ -54,7 +54,7 @@ static bool send_cluster(struct core *core, bool all, struct monotime now)
 
     if (!peers_goal(core, &goal, now) ||
         (!all && core->is_cluster_sent && memcmp(&goal, &core->cluster_sent, sizeof(goal)) == 0) ||
-        channel_client_want(core->clients[WORLD_VRRP], &vrrp_message_cluster, &goal) < 0)
+        channel_client_send_goal(core->clients[WORLD_VRRP], &vrrp_message_cluster, &goal) < 0)
         return false;
     core->cluster_sent = goal;
     core->is_cluster_sent = true;
@@ -77,14 +77,14 @@ static void send_routers(struct core *core, bool all, struct monotime now)
         if (router->settings.is_homeless ||
             (!all && router->is_sent && memcmp(&goal, &router->sent, sizeof(goal)) == 0))
             continue;
-        if (channel_client_want(client, &vrrp_message_goal, &goal) < 0)
+        if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
             return; /* lost: everything is sent again */
         router->sent = goal;
         router->is_sent = true;
         sent++;
     }
     if (sent > 0 || all)
-        (void)channel_client_end(client, !all);
+        (void)channel_client_commit(client, !all);
 }
 
 /*
@@ -120,7 +120,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
         if (!all && registry->is_sent && !send_bundle &&
             memcmp(&goal, &registry->sent, sizeof(goal)) == 0)
             continue;
-        if (channel_client_want(client, &registry_message_goal, &goal) < 0 ||
+        if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
             (send_bundle && bundles_send(registry, client) < 0))
             return;
         registry->needs_bundle &= !send_bundle;
@@ -132,7 +132,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
     if (hooks < 0 || (all && exec_probes_send(core) < 0))
         return;
     if (sent > 0 || hooks > 0 || all)
-        (void)channel_client_end(client, !all);
+        (void)channel_client_commit(client, !all);
     if (is_postponed)
         (void)loop_timer_set(core->loop, &core->again, now);
 }
@@ -146,7 +146,7 @@ static void send_nothing(struct core *core)
         struct channel_client *client = core->clients[kinds[at]];
 
         if (core->is_new[kinds[at]] && channel_client_is_ready(client))
-            core->is_new[kinds[at]] = channel_client_end(client, false) < 0;
+            core->is_new[kinds[at]] = channel_client_commit(client, false) < 0;
     }
 }
 

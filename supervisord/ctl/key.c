@@ -12,8 +12,8 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
-#include "base/confine.h"
-#include "base/process.h"
+#include "base/os/confine.h"
+#include "base/os/process.h"
 
 #define KEY_BYTES         32
 #define TEXT_BYTES        (2 * KEY_BYTES + 1) /* digits, and a newline in the file or a NUL */
@@ -48,7 +48,7 @@ static int give_to_daemon(int fd, struct err *err)
 
     if (geteuid() != 0)
         return 0;
-    if (confine_user(PROCESS_REGHAD_USER, &uid, &gid, &unused) < 0)
+    if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &unused) < 0)
         return 0; /* root's is fine, too: where regha is not installed there is no such user */
     if (fchown(fd, uid, gid) < 0)
         return err_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);

@@ -10,12 +10,12 @@
 #include "base/duration.h"
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "supervisord/ctl/answer.h"
 #include "supervisord/ctl/key.h"
 #include "supervisord/ctl/talk.h"
 
-#define SOCKET     PROCESS_RUNTIME_FOLDER "/control.sock"
+#define SOCKET     PROCESS_RUNTIME_DIR "/control.sock"
 #define SILENCE_NS (10 * NS_PER_S)
 #define EVERY_MOST (86400 * NS_PER_S)
 

@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_GC_GC_BUCKET_H
 #define SUPERVISORD_GC_GC_BUCKET_H
 
-#include "base/s3.h"
+#include "base/net/s3.h"
 #include "supervisord/gc/gc_store.h"
 
 /* `config` and `err` must outlive the store. */

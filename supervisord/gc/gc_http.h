@@ -7,8 +7,8 @@
 #ifndef SUPERVISORD_GC_GC_HTTP_H
 #define SUPERVISORD_GC_GC_HTTP_H
 
-#include "base/curl_options.h"
-#include "base/s3.h"
+#include "base/net/curl_options.h"
+#include "base/net/s3.h"
 #include "supervisord/gc/gc_page.h"
 
 #define GC_HTTP_TRIES    4

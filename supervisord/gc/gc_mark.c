@@ -95,7 +95,7 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
         return repository;
     repository = allocate(mark, sizeof(*repository));
     mark->repository_count++;
-    return repository && (repository->prefix = arena_text(mark->arena, prefix)) &&
+    return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
                    tsearch(repository, &mark->repository_tree, compare_first_members)
                ? repository
                : NULL;
@@ -107,7 +107,7 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
     struct gc_link *link =
         allocate(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
 
-    if (!link || !(link->key = arena_text(mark->arena, key)) ||
+    if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
         !(link->repository = ensure_repository(mark, key, parsed->repository_length)))
         return NULL;
     link->kind = (uint8_t)kind;
@@ -194,8 +194,8 @@ static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, cons
 {
     struct gc_bad_key *bad = allocate(mark, sizeof(*bad));
 
-    if (!bad || !(bad->key = arena_text(mark->arena, key)) ||
-        !(bad->version_id = arena_text(mark->arena, version_id)))
+    if (!bad || !(bad->key = arena_strdup(mark->arena, key)) ||
+        !(bad->version_id = arena_strdup(mark->arena, version_id)))
         return no_memory(mark);
     bad->reason = reason;
     bad->next = mark->bad_keys;
@@ -211,9 +211,9 @@ static bool restamp(struct gc_mark *mark, struct gc_link *link, const struct gc_
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
-    integer_put(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
+    integer_put_le(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
     crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
-    const uint64_t stamp = integer_get(hash, sizeof(hash)) | 1;
+    const uint64_t stamp = integer_get_le(hash, sizeof(hash)) | 1;
     link->update = mark->update;
     if (stamp == link->stamp)
         return false;

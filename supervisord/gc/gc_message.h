@@ -12,8 +12,8 @@
 
 #include "base/digest.h"
 #include "base/err.h"
+#include "base/ipc/wire.h"
 #include "base/monotime.h"
-#include "base/wire.h"
 #include "registry-launcher/params.h"
 #include "supervisord/settings/settings_gc.h"
 

@@ -16,7 +16,7 @@
 #include <sodium.h>
 
 #include "base/file.h"
-#include "base/options.h"
+#include "base/os/options.h"
 #include "base/registry_environment.h"
 #include "supervisord/gc/gc_bucket.h"
 #include "supervisord/gc/gc_directory.h"

@@ -214,7 +214,7 @@ static void name_request(struct arena *arena, const struct import_host *host,
                          struct request *request)
 {
     const char *const slash = strrchr(request->path, '/');
-    char *const stem = arena_text(arena, slash ? slash + 1 : request->path);
+    char *const stem = arena_strdup(arena, slash ? slash + 1 : request->path);
 
     if (stem == NULL)
         return;
@@ -231,7 +231,7 @@ static void name_request(struct arena *arena, const struct import_host *host,
 static bool read_request(struct arena *arena, const struct import_host *host, const char *text,
                          struct request *ret_request)
 {
-    char *const copy = arena_text(arena, text);
+    char *const copy = arena_strdup(arena, text);
     char *const equals = copy != NULL ? strchr(copy, '=') : NULL;
 
     *ret_request = (struct request){.path = copy};

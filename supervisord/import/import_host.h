@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#include "base/address.h"
 #include "base/file.h"
+#include "base/net/address.h"
 
 #define IMPORT_HOST_FILE_BYTES 1048576
 #define IMPORT_HOST_NAME_BYTES 64

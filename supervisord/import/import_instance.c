@@ -348,7 +348,7 @@ static const char *host_of(struct import_source *source, const struct import_nod
                          "first address");
         return NULL;
     }
-    return arena_text(source->arena, address_format_host(&address, text));
+    return arena_strdup(source->arena, address_format_host(&address, text));
 }
 
 static void take_unicast_peers(struct import_source *source, const struct import_node *node,

@@ -37,7 +37,7 @@ static const char *ask_host(const struct import_source *source, const struct imp
     interface[strlen(quoted) - 2] = '\0';
     if (source->host->find_address(source->host->owner, interface, &address) < 0)
         return NULL;
-    return arena_text(source->arena, address_format_host(&address, text));
+    return arena_strdup(source->arena, address_format_host(&address, text));
 }
 
 static bool is_link_local(const char *text)

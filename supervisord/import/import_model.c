@@ -24,7 +24,7 @@ const char *import_model_format(struct arena *arena, const char *format, ...)
     va_end(arguments);
     if (length < 0)
         return NULL;
-    const char *const kept = arena_text(arena, text);
+    const char *const kept = arena_strdup(arena, text);
     free(text);
     return kept;
 }
@@ -81,7 +81,7 @@ const char *import_model_name(struct arena *arena, const char *text)
             name[used++] = byte;
     }
     name[used] = '\0';
-    return arena_text(arena, used > 0 ? name : "unnamed");
+    return arena_strdup(arena, used > 0 ? name : "unnamed");
 }
 
 bool import_model_has_name(const char *text)

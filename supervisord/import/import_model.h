@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "supervisord/import/import_host.h"
 #include "supervisord/import/import_note.h"
 

@@ -19,8 +19,8 @@ void import_note_add(struct import_notes *notes, enum import_note_kind kind,
     if (note == NULL)
         return;
     *note = (struct import_note){.kind = kind, .place = place, .serial = notes->count};
-    note->what = arena_text(notes->arena, what);
-    note->why = arena_text(notes->arena, why);
+    note->what = arena_strdup(notes->arena, what);
+    note->why = arena_strdup(notes->arena, why);
     if (notes->last != NULL)
         notes->last->next = note;
     else

@@ -10,7 +10,7 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "supervisord/import/import_text.h"
 #include "supervisord/import/import_word.h"
 #include "supervisord/settings/router_family.h"

@@ -176,7 +176,7 @@ static void read_lines(struct text *text, const char *path, char *bytes)
 /* With its last slash, "" without one. */
 static char *folder_of(struct arena *arena, const char *path)
 {
-    char *const folder = arena_text(arena, path);
+    char *const folder = arena_strdup(arena, path);
     char *const slash = folder != NULL ? strrchr(folder, '/') : NULL;
 
     if (slash != NULL)
@@ -188,7 +188,7 @@ static char *folder_of(struct arena *arena, const char *path)
 
 static void set_folder(struct text *text, const char *folder)
 {
-    char *const shown = arena_text(text->params->arena, folder[0] ? folder : "./");
+    char *const shown = arena_strdup(text->params->arena, folder[0] ? folder : "./");
 
     text->folder = folder;
     if (shown == NULL)
@@ -225,7 +225,7 @@ static int read_path(struct text *text, const char *path, struct err *err)
     const int failed = params->host->read_file(params->host->owner, path, &file, err);
     if (failed < 0)
         return failed;
-    const char *const kept = arena_text(params->arena, path);
+    const char *const kept = arena_strdup(params->arena, path);
     char *const folder = folder_of(params->arena, path);
     const char *const why = saved_as(&file);
     if (why != NULL) {

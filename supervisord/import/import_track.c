@@ -87,11 +87,11 @@ static void use_program(struct import_source *source, struct import_probe *probe
     char path[IMPORT_HOST_PATH_BYTES];
 
     if (name[0] == '/') {
-        probe->program = arena_text(source->arena, name);
+        probe->program = arena_strdup(source->arena, name);
         return;
     }
     if (source->host->find_program(source->host->owner, name, path) == 0) {
-        probe->program = arena_text(source->arena, path);
+        probe->program = arena_strdup(source->arena, path);
         return;
     }
     probe->program = import_model_format(source->arena, "/COMPLETE/%s", name);
@@ -181,7 +181,7 @@ static void take_command(struct import_source *source, struct import_probe *prob
         return;
     }
     if (needs_shell(command)) {
-        probe->script = arena_text(source->arena, command);
+        probe->script = arena_strdup(source->arena, command);
         use_shell(source, probe, command, node);
         return;
     }
@@ -192,7 +192,7 @@ static void take_command(struct import_source *source, struct import_probe *prob
     }
     if (import_word_next(&rest, word, sizeof(word)) == IMPORT_WORD_END)
         return;
-    probe->script = arena_text(source->arena, command);
+    probe->script = arena_strdup(source->arena, command);
     use_program(source, probe, word, node);
     while (import_word_next(&rest, word, sizeof(word)) != IMPORT_WORD_END)
         import_command_add(source, probe, word, node);

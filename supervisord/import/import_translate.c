@@ -162,7 +162,7 @@ static void import_group_take(struct import_source *source, const struct import_
     if (name == NULL)
         return;
     const char *const quoted = import_model_quote(source->arena, name);
-    char *const kept = arena_text(source->arena, quoted);
+    char *const kept = arena_strdup(source->arena, quoted);
     if (kept == NULL)
         return;
     import_rule_apply_all(group_rules, source, node, kept);

@@ -119,7 +119,7 @@ static void add_word(struct import_tree *tree, struct statement *statement, cons
         complain(tree, statement->place, statement->words[0], "more than 64 words: cut");
         return;
     }
-    const char *const kept = arena_text(tree->arena, word);
+    const char *const kept = arena_strdup(tree->arena, word);
     if (kept != NULL)
         statement->words[statement->count++] = kept;
 }

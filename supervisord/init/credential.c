@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/confine.h"
 #include "base/file.h"
-#include "base/process.h"
+#include "base/os/confine.h"
+#include "base/os/process.h"
 #include "supervisord/init/folders.h"
 
 #define KEY_NAME     "cluster.key"
@@ -156,7 +156,7 @@ int init_credential_renew(struct err *err)
     struct target target;
     int result, probes;
 
-    result = confine_user(PROCESS_REGHAD_USER, &target.uid, &target.gid, err);
+    result = confine_lookup_user(PROCESS_REGHAD_USER, &target.uid, &target.gid, err);
     if (result < 0)
         return result;
     CLEANUP(cleanup_close)

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/confine.h"
 #include "base/macro.h"
-#include "base/process.h"
+#include "base/os/confine.h"
+#include "base/os/process.h"
 
 struct folder {
     const char *path;
@@ -20,23 +20,23 @@ struct folder {
 
 /* The same as in etc/tmpfiles.d/regha.conf and the units' StateDirectory=. */
 static const struct folder folders[] = {
-    {PROCESS_RUNTIME_FOLDER, NULL, 0755},
-    {PROCESS_RUNTIME_FOLDER "/reghad", PROCESS_REGHAD_USER, 0755},
-    {PROCESS_RUNTIME_FOLDER "/vrrp", PROCESS_VRRP_USER, 0755},
-    {PROCESS_RUNTIME_FOLDER "/net", PROCESS_NET_USER, 0755},
-    {PROCESS_RUNTIME_FOLDER "/launcher", PROCESS_LAUNCHER_USER, 0755},
-    {PROCESS_BUNDLE_FOLDER, PROCESS_LAUNCHER_USER, 0755},
+    {PROCESS_RUNTIME_DIR, NULL, 0755},
+    {PROCESS_RUNTIME_DIR "/reghad", PROCESS_REGHAD_USER, 0755},
+    {PROCESS_RUNTIME_DIR "/vrrp", PROCESS_VRRP_USER, 0755},
+    {PROCESS_RUNTIME_DIR "/net", PROCESS_NET_USER, 0755},
+    {PROCESS_RUNTIME_DIR "/launcher", PROCESS_LAUNCHER_USER, 0755},
+    {PROCESS_BUNDLE_DIR, PROCESS_LAUNCHER_USER, 0755},
     {"/var/lib/regha", PROCESS_REGHAD_USER, 0700},
 };
 
-#define CONTROL_LINK   PROCESS_RUNTIME_FOLDER "/control.sock"
+#define CONTROL_LINK   PROCESS_RUNTIME_DIR "/control.sock"
 #define CONTROL_TARGET "reghad/control.sock"
 
 int init_folders_open(const char *path, const char *user, mode_t mode, struct err *err)
 {
     uid_t uid = 0;
     gid_t gid = 0;
-    const int found = user != NULL ? confine_user(user, &uid, &gid, err) : 0;
+    const int found = user != NULL ? confine_lookup_user(user, &uid, &gid, err) : 0;
 
     if (found < 0)
         return found;

@@ -15,7 +15,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 
 #define END_MS     5000
 #define LIST_BYTES 1024
@@ -24,13 +24,13 @@
 static void end_one(pid_t pid, int64_t start_ticks)
 {
     CLEANUP(cleanup_close)
-    int fd = process_end_open(pid);
+    int fd = process_watch_open(pid);
     struct pollfd ended = {.fd = fd, .events = POLLIN};
 
     if (fd < 0 || process_start_ticks(pid) != start_ticks)
         return;
     log_warning("a program of a former regha-init still runs and is killed", "pid=%d", (int)pid);
-    if (process_end_signal(fd, pid, start_ticks, SIGKILL) < 0 || poll(&ended, 1, END_MS) != 1)
+    if (process_watch_signal(fd, pid, start_ticks, SIGKILL) < 0 || poll(&ended, 1, END_MS) != 1)
         log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
 }
 

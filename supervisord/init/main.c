@@ -14,7 +14,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "supervisord/init/folders.h"
 #include "supervisord/init/former.h"
 #include "supervisord/init/policy.h"

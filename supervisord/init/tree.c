@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "supervisord/init/credential.h"
 #include "supervisord/init/former.h"
 

@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #include "base/loop.h"
-#include "base/service.h"
+#include "base/os/service.h"
 #include "supervisord/init/policy.h"
 #include "supervisord/init/program.h"
 

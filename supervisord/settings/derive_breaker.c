@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/url.h"
+#include "base/net/url.h"
 #include "supervisord/settings/registry_yaml.h"
 
 #define SCHEME "tcp://"
@@ -44,7 +44,7 @@ static bool parse(const char *text, struct settings_breaker_peer *ret_peer)
 
     memset(&peer, 0, sizeof(peer));
     snprintf(url_text, sizeof(url_text), SCHEME "%s", text);
-    if (url_parse(url_text, &url) != URL_FINE || url.port == 0 || url.has_path ||
+    if (url_parse(url_text, &url) != URL_OK || url.port == 0 || url.has_path ||
         address_parse(url.host, &peer.address) < 0)
         return false;
     peer.port = url.port;
@@ -119,7 +119,7 @@ static void watch_storage(struct derive *derive)
         struct url url;
 
         if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||
-            facts->endpoint[0] == '\0' || url_parse(facts->endpoint, &url) != URL_FINE)
+            facts->endpoint[0] == '\0' || url_parse(facts->endpoint, &url) != URL_OK)
             continue;
         if (!is_on_nodes(derive, url.host))
             warn_of_name(derive, path, &url);

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 #include "base/texts.h"
 
 #define DAY_S (24 * 3600)
@@ -25,7 +25,7 @@ static void warn_of_end(struct derive *derive, const struct settings_registry *r
 static void warn_of_size(struct derive *derive, const struct settings_registry *registry,
                          const char *path)
 {
-    if (!texts_have(registry->local_files, registry->local_files_bytes, path))
+    if (!texts_contain(registry->local_files, registry->local_files_bytes, path))
         derive_warn(derive, registry->params.config,
                     "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/url.h"
+#include "base/net/url.h"
 #include "supervisord/settings/settings_keys.h"
 
 #define LIVE         "minio"
@@ -350,7 +350,7 @@ static void add_storage(const struct addition *addition)
     if (*endpoint == '\0' || is_storage_written(addition->derive) ||
         find_minio(addition->derive->settings, PROBE_CHECK_CLUSTER_READ, endpoint))
         return;
-    if (url_parse(endpoint, &url) != URL_FINE || url.has_path || url.scheme[0] != 'h') {
+    if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
         warn(addition, "has a regionendpoint that is not http(s)://host:port, so no probes of the "
                        "storage are derived");
         return;

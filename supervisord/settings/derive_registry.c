@@ -135,7 +135,7 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
 
     for (size_t at = 0; at < facts->files_bytes; at += strlen(facts->files + at) + 1) {
         const char *path = facts->files + at;
-        if (texts_have(registry->local_files, registry->local_files_bytes, path) ||
+        if (texts_contain(registry->local_files, registry->local_files_bytes, path) ||
             texts_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
         derive_refuse(derive, params->config, "%s names too many files", params->config);

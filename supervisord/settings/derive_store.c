@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/url.h"
+#include "base/net/url.h"
 #include "supervisord/settings/derive.h"
 
 #define TREE "docker/registry/v2/"
@@ -30,7 +30,7 @@ static bool write_url(const struct registry_facts *facts, char url[PROBE_URL_BYT
                  is_china ? ".cn" : "");
     else
         snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->endpoint);
-    return url_parse(url, &parsed) == URL_FINE && parsed.scheme[0] == 'h';
+    return url_parse(url, &parsed) == URL_OK && parsed.scheme[0] == 'h';
 }
 
 /* "" and "/" are the bucket itself; other folders end without a slash. */

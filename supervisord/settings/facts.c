@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/bundle.h"
-#include "base/sealed.h"
+#include "base/ipc/sealed.h"
 #include "registry-launcher/message.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/registry_release.h"

@@ -121,7 +121,8 @@ static int resolve_with_environment(const struct registry_params *params, const 
 {
     char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     struct registry_environment environment;
-    const struct registry_source source = {config->bytes, config->length_bytes, environment.texts,
+    const struct registry_source source = {config->bytes, config->length_bytes,
+                                           environment.variables,
                                            registry_release_of(params->argv)};
     struct err why;
     const int composed = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(params),

@@ -7,10 +7,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/certificate.h"
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "base/process.h"
+#include "base/net/certificate.h"
+#include "base/os/process.h"
 
 #define FILE_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -36,7 +36,8 @@ static int look(void *argument)
         setuid(look->user->pw_uid) < 0)
         return 1;
     answer.result = file_read(look->path, FILE_BYTES_MAX, &file, &err);
-    const int64_t end_s = answer.result == 0 ? certificate_end(file.bytes, file.length_bytes) : 0;
+    const int64_t end_s =
+        answer.result == 0 ? certificate_expiry(file.bytes, file.length_bytes) : 0;
     if (end_s != 0)
         answer.left_s = end_s - (int64_t)time(NULL);
     return write(look->to, &answer, sizeof(answer)) !=
@@ -58,7 +59,7 @@ int host_look_at(const char *user, const char *path, int64_t *ret_left_s)
     int to = ends[1];
     asked.to = to;
     const int child = process_child_start(look, &asked);
-    if (child < 0 || process_child_end(child) != 0 ||
+    if (child < 0 || process_child_reap(child) != 0 ||
         read(from, &answer, sizeof(answer)) != sizeof(answer))
         return -ENOSYS;
     *ret_left_s = answer.left_s;

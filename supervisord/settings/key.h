@@ -13,8 +13,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "base/address.h"
 #include "base/macro.h"
+#include "base/net/address.h"
 
 /*
  * a row of the tables of keys: its name, its kind, its limits, and the field it fills.

@@ -154,7 +154,8 @@ int networks_find_prefix(const struct networks *networks, const struct address *
         /* A /32 is no network. */
         if (place->is_ours ||
             place->address.prefix_bits == address_bytes(&place->address) * BITS_PER_BYTE ||
-            place->address.prefix_bits <= best || !address_holds(&place->address, address))
+            place->address.prefix_bits <= best ||
+            !address_network_contains(&place->address, address))
             continue;
         best = place->address.prefix_bits;
         memcpy(interface, place->interface, IFNAMSIZ);

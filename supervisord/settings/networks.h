@@ -11,8 +11,8 @@
 
 #include <net/if.h>
 
-#include "base/address.h"
 #include "base/err.h"
+#include "base/net/address.h"
 #include "supervisord/settings/settings_model.h"
 
 struct networks;

@@ -66,8 +66,8 @@ void origin_set(struct origins *origins, const struct origin *origin)
 {
     struct origin copy = *origin;
 
-    copy.path = arena_text(origins->arena, origin->path);
-    copy.because = origin->because ? arena_text(origins->arena, origin->because) : NULL;
+    copy.path = arena_strdup(origins->arena, origin->path);
+    copy.because = origin->because ? arena_strdup(origins->arena, origin->because) : NULL;
     if (!copy.path || (origins->used * 2 >= origins->slot_count && !grow(origins))) {
         origins->incomplete = true;
         return;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/monotime.h"
-#include "base/url.h"
+#include "base/net/url.h"
 #include "probes/params.h"
 
 /* A new holder answers within milliseconds; one that does not is asked again at once. */
@@ -20,7 +20,7 @@ bool probe_aim_at(const struct probe_params *of, const struct address *address,
     struct url url;
 
     if (of->type == PROBE_TYPE_EXEC || of->type == PROBE_TYPE_FILE ||
-        url_parse(of->url, &url) != URL_FINE || url.port == 0)
+        url_parse(of->url, &url) != URL_OK || url.port == 0)
         return false;
     const char *path = url_split(of->url).rest;
     address_format_host(address, host);

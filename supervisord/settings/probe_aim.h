@@ -5,7 +5,7 @@
 #ifndef SUPERVISORD_SETTINGS_PROBE_AIM_H
 #define SUPERVISORD_SETTINGS_PROBE_AIM_H
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "probes/params.h"
 
 /*

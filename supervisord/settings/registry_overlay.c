@@ -84,7 +84,7 @@ static const struct yaml_tree_node *with_key(struct variable *variable,
 static const struct yaml_tree_node *parse_value(struct variable *variable)
 {
     const struct yaml_tree_node *value = NULL;
-    char *text = arena_text(variable->arena, strchr(variable->assignment, '=') + 1);
+    char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
 
     /* The launcher replaces "{bundle}" with a directory, so the registry sees no flow mapping. */
     for (char *word = text; word && (word = strstr(word, REGISTRY_BUNDLE_WORD));)

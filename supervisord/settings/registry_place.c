@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/url.h"
+#include "base/net/url.h"
 
 static bool is_host(const char *host, size_t length)
 {

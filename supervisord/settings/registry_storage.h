@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_REGISTRY_STORAGE_H
 #define SUPERVISORD_REGISTRY_STORAGE_H
 
-#include "base/s3.h"
+#include "base/net/s3.h"
 #include "supervisord/settings/registry_reading.h"
 
 #define REGISTRY_STORAGE_REASON_BYTES 200

@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/address.h"
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "base/proxy.h"
+#include "base/net/address.h"
+#include "base/net/proxy.h"
+#include "base/net/url.h"
 #include "base/texts.h"
-#include "base/url.h"
 #include "supervisord/settings/registry_option.h"
 #include "supervisord/settings/registry_overlay.h"
 #include "supervisord/settings/registry_section.h"
@@ -231,7 +231,7 @@ static void take_tls(struct work *work)
     while ((name = registry_reading_next(&work->reading, REGISTRY_MEANS_NAME, name)))
         take_server_name(work, name->text);
     /* At another port stands a proxy, which may have a certificate of its own. */
-    if (url_parse(registry_reading_text(&work->reading, REGISTRY_MEANS_HOST), &url) == URL_FINE &&
+    if (url_parse(registry_reading_text(&work->reading, REGISTRY_MEANS_HOST), &url) == URL_OK &&
         (facts->letsencrypt || url.port == facts->port))
         take_server_name(work, url.host);
     snprintf(facts->certificate, sizeof(facts->certificate), "%.255s",
@@ -298,7 +298,7 @@ static bool is_behind_proxy(const char *endpoint, const struct s3_config *s3)
     struct url url;
     char port[8];
 
-    if (url_parse(endpoint, &url) != URL_FINE)
+    if (url_parse(endpoint, &url) != URL_OK)
         return false;
     const char *proxy = strcmp(url.scheme, "https") == 0 ? s3->https_proxy : s3->http_proxy;
     snprintf(port, sizeof(port), "%u", url.port);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/url.h"
+#include "base/net/url.h"
 #include "probes/message.h"
 
 #define OF(type)      (1u << PROBE_TYPE_##type)
@@ -177,7 +177,7 @@ static void check_registry_probe(struct settings_check *check, const struct prob
     if (probe->read[0] && !is_reference(probe->read))
         settings_check_find(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
     if (probe->debug_url[0] &&
-        (!is_ascii_word(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_FINE ||
+        (!is_ascii_word(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))
         settings_check_find(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
@@ -214,7 +214,7 @@ void settings_check_probe_keys(struct settings_check *check, const struct probe_
         settings_check_find(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
 }
 
-static const enum settings_fault url_faults[URL_FAULTS] = {
+static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
     [URL_NO_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
     [URL_UNKNOWN_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
     [URL_NO_HOST] = SETTINGS_FAULT_URL_HOST,
@@ -258,7 +258,7 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
     /* An http probe asks what it is told to. */
     if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
         return;
-    if (fault != URL_FINE) {
+    if (fault != URL_OK) {
         settings_check_find(check, url_faults[fault], probe->url, NULL);
         return;
     }

@@ -10,8 +10,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "base/address.h"
 #include "base/err.h"
+#include "base/net/address.h"
 #include "probes/params.h"
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"

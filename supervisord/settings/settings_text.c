@@ -60,7 +60,7 @@ static const char *resolve(const struct expansion *expansion, const char *name)
 
     if (length < 0 || (size_t)length >= sizeof(path))
         return NULL;
-    return arena_text(expansion->arena, path);
+    return arena_strdup(expansion->arena, path);
 }
 
 static int include(struct expansion *expansion, struct mistake_place place, unsigned depth)
@@ -157,7 +157,7 @@ int settings_text_read(const char *path, struct arena *arena, struct mistakes *m
                        struct settings_text *ret_text)
 {
     struct expansion expansion = {
-        .arena = arena, .mistakes = mistakes, .main_path = arena_text(arena, path)};
+        .arena = arena, .mistakes = mistakes, .main_path = arena_strdup(arena, path)};
     char *bytes = NULL;
     size_t bytes_count = 0;
 
@@ -170,8 +170,8 @@ int settings_text_read(const char *path, struct arena *arena, struct mistakes *m
     if (fclose(expansion.out) != 0 && result == 0)
         result = -ENOMEM;
     if (result == 0) {
-        *ret_text =
-            (struct settings_text){arena_text(arena, bytes), expansion.parts, expansion.part_count};
+        *ret_text = (struct settings_text){arena_strdup(arena, bytes), expansion.parts,
+                                           expansion.part_count};
         result = ret_text->bytes ? 0 : -ENOMEM;
     }
     free(bytes);

@@ -127,7 +127,7 @@ static int keep_anchor(struct builder *builder, const yaml_char_t *name,
     if (!name)
         return 0;
     struct anchor *anchor = arena_allocate(builder->arena, 1, sizeof(*anchor));
-    char *text = arena_text(builder->arena, (const char *)name);
+    char *text = arena_strdup(builder->arena, (const char *)name);
     if (!anchor || !text)
         return refuse_memory(builder);
     *anchor = (struct anchor){text, node, builder->anchors};
@@ -156,7 +156,7 @@ static int take_scalar(struct builder *builder, const yaml_event_t *event)
     int result = make(builder, YAML_TREE_SCALAR, &node);
     if (result < 0)
         return result;
-    node->text = arena_text(builder->arena, text);
+    node->text = arena_strdup(builder->arena, text);
     node->is_plain = is_plain(event);
     node->depth = node->values = 1;
     if (!node->text)

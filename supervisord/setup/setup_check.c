@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/url.h"
+#include "base/net/url.h"
 #include "supervisord/setup/setup_nodes.h"
 #include "supervisord/setup/setup_reach.h"
 
@@ -97,7 +97,7 @@ int setup_check_rest(const struct setup_here *here, struct setup_answers *answer
         return err_set(err, EINVAL, "the port is \"%s\", must be 1 to 65535", answers->port);
     if (answers->vrid[strspn(answers->vrid, "0123456789")] != '\0' || vrid < 1 || vrid > 255)
         return err_set(err, EINVAL, "the VRID is \"%s\", must be 1 to 255", answers->vrid);
-    if (url_parse(answers->endpoint, &url) != URL_FINE || url.has_path || url.scheme[0] != 'h')
+    if (url_parse(answers->endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h')
         return err_set(err, EINVAL, "MinIO is at \"%.80s\", must be a URL as http://127.0.0.1:9000",
                        answers->endpoint);
     if (answers->region[strspn(answers->region, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0')

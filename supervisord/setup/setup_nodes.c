@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/address.h"
 #include "base/macro.h"
+#include "base/net/address.h"
 
 #define BETWEEN ", "
 

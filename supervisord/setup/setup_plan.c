@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/confine.h"
-#include "base/process.h"
+#include "base/os/confine.h"
+#include "base/os/process.h"
 #include "supervisord/setup/setup_command.h"
 #include "supervisord/setup/setup_file.h"
 #include "supervisord/setup/setup_store.h"
@@ -191,10 +191,10 @@ static struct setup_file file_of(enum setup_part part, const char *text)
     gid_t gid;
 
     if (part == SETUP_PART_CLUSTER_KEY) {
-        (void)confine_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &unused);
+        (void)confine_lookup_user(PROCESS_REGHAD_USER, &file.owner, &file.group, &unused);
     } else if (part != SETUP_PART_REGHA &&
-               (confine_user("docker-registry", &uid, &gid, &unused) == 0 ||
-                confine_user("registry", &uid, &gid, &unused) == 0)) {
+               (confine_lookup_user("docker-registry", &uid, &gid, &unused) == 0 ||
+                confine_lookup_user("registry", &uid, &gid, &unused) == 0)) {
         file.group = gid;
         file.mode = 0640;
     }

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 enum setup_reach {
     SETUP_REACH_NOBODY, /* or a host that drops such packets */

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/curl_options.h"
 #include "base/macro.h"
-#include "base/s3.h"
+#include "base/net/curl_options.h"
+#include "base/net/s3.h"
 
 #define PATIENCE_S 20L
 #define CONNECT_S  5L

@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_WORLD_SAVED_RULES_H
 #define SUPERVISORD_WORLD_SAVED_RULES_H
 
-#include "base/work.h"
+#include "base/os/work.h"
 
 struct saved_rules {
     struct work work; /* reads them: a disk may be slow */

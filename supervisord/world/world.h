@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_WORLD_WORLD_H
 #define SUPERVISORD_WORLD_WORLD_H
 
-#include "base/process.h"
+#include "base/os/process.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/import/import_rival.h"

@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     }
     const int head_bytes = bundle_message_decode_version(bytes, size, &version);
     if (head_bytes >= 0) {
-        assert((size_t)head_bytes <= size && digest_is_text(version.version.digest));
+        assert((size_t)head_bytes <= size && digest_is_valid(version.version.digest));
         grown_check(again, bundle_message_encode_version(&version, again), bytes,
                     (size_t)head_bytes);
     }

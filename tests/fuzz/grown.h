@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 
 static inline void grown_check(const uint8_t *again, int again_bytes, const uint8_t *bytes,
                                size_t length_bytes)

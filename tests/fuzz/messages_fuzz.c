@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "registry-launcher/message.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"

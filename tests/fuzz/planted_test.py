@@ -13,7 +13,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WITHIN_S = 60
 DECODER = ROOT / "vrrp/packet.c"
-SOURCES = ("tests/fuzz/vrrp_packet_fuzz.c", "vrrp/message.c", "supervisord/base/address.c", "supervisord/base/wire.c")
+SOURCES = ("tests/fuzz/vrrp_packet_fuzz.c", "vrrp/message.c", "supervisord/base/net/address.c", "supervisord/base/ipc/wire.c")
 FLAGS = ("-std=c17", "-D_GNU_SOURCE", "-g", "-O1", "-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all")
 
 # What is right, and the same one off.

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 #include "probes/json.h"
 #include "probes/target.h"
 
@@ -29,6 +29,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     free(url);
     (void)probe_json_manifest(input, size, digest);
     assert(digest[strspn(digest, "sh:0123456789abcdef")] == '\0');
-    (void)certificate_lacks(input, size, &(struct certificate_host){"a.b.c", address, 4});
+    (void)certificate_lacks_host(input, size, &(struct certificate_host){"a.b.c", address, 4});
     return 0;
 }

@@ -22,13 +22,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     memcpy(text, bytes, size);
     const enum registry_environment_result result =
         registry_environment_add_file(&environment, text, size, &line);
-    assert((result == REGISTRY_ENVIRONMENT_FINE) == (line == 0));
-    assert(environment.count <= REGISTRY_GOAL_TEXTS_MAX);
-    assert(environment.texts[environment.count] == NULL);
+    assert((result == REGISTRY_ENVIRONMENT_OK) == (line == 0));
+    assert(environment.count <= REGISTRY_GOAL_STRINGS_MAX);
+    assert(environment.variables[environment.count] == NULL);
     for (size_t at = 0; at < environment.count; at++) {
-        assert(environment.texts[at] >= text && environment.texts[at] < text + size);
-        assert(strncmp(environment.texts[at], "LD_", 3) != 0);
-        assert(strchr(environment.texts[at], '=') > environment.texts[at]);
+        assert(environment.variables[at] >= text && environment.variables[at] < text + size);
+        assert(strncmp(environment.variables[at], "LD_", 3) != 0);
+        assert(strchr(environment.variables[at], '=') > environment.variables[at]);
     }
     free(text);
     return 0;

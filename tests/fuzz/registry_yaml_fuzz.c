@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 #include "supervisord/settings/registry_yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -82,7 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(copy != NULL);
     memcpy(copy, bytes, size);
     resolve(copy, size);
-    (void)certificate_end(copy, size); /* of another file that comes with it */
+    (void)certificate_expiry(copy, size); /* of another file that comes with it */
     free(copy);
     return 0;
 }

@@ -156,7 +156,7 @@ static void it_is_its_users_alone(void **slot)
     snprintf(config, sizeof(config), "%s/registry.yml", path);
     assert_int_equal(program.argc, 2);
     assert_string_equal(program.argv[1], config);
-    assert_string_equal(program.environment.texts[0], "REGISTRY_A=b");
+    assert_string_equal(program.environment.variables[0], "REGISTRY_A=b");
     registry_bundle_dir_program_free(&program);
 }
 

@@ -20,7 +20,7 @@ static const struct bundle bundle = {
               {BUNDLE_FILE, "/etc/docker/registry/htpasswd", "a:b", 3},
               {BUNDLE_FILE, "/etc/tls/the key.pem", "k", 1},
               {BUNDLE_ABSENT, "/etc/tls/none", "", 0},
-              {BUNDLE_FOLDER, "/etc/docker", "", 0},
+              {BUNDLE_DIR, "/etc/docker", "", 0},
               {BUNDLE_ARGUMENT, "", "x", 1}},
 };
 

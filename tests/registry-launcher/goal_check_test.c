@@ -109,9 +109,9 @@ static void too_many_texts(void **state)
     struct registry_goal goal = sound();
 
     (void)state;
-    for (size_t at = 0; at < REGISTRY_GOAL_TEXTS_MAX; at++)
+    for (size_t at = 0; at < REGISTRY_GOAL_STRINGS_MAX; at++)
         memcpy(goal.params.argv + 2 * at, "/", 2);
-    goal.params.argv_bytes = 2 * REGISTRY_GOAL_TEXTS_MAX;
+    goal.params.argv_bytes = 2 * REGISTRY_GOAL_STRINGS_MAX;
     assert_null(registry_goal_check_fault(&goal));
     memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
     goal.params.argv_bytes = (uint16_t)(goal.params.argv_bytes + 2);
@@ -121,7 +121,7 @@ static void too_many_texts(void **state)
 static void splits(void **state)
 {
     const struct registry_goal goal = sound();
-    const char *texts[REGISTRY_GOAL_TEXTS_MAX + 1];
+    const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1];
 
     (void)state;
     assert_int_equal(registry_goal_check_split(goal.params.argv, goal.params.argv_bytes, texts), 3);

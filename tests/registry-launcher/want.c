@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "base/bundle.h"
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "base/loop.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "registry-launcher/message.h"
 
 #define LINE_BYTES 8192
@@ -108,7 +108,7 @@ static void send_goal(struct program *program, char *fields)
         *equals = '\0';
         set(&goal, field, equals + 1);
     }
-    const int failed = channel_client_want(program->client, &registry_message_goal, &goal);
+    const int failed = channel_client_send_goal(program->client, &registry_message_goal, &goal);
     if (failed < 0)
         printf("error\ttext=%s\n", strerror(-failed));
 }
@@ -116,7 +116,7 @@ static void send_goal(struct program *program, char *fields)
 static void send_programs(struct program *program, const struct wire_layout *layout,
                           const void *goal)
 {
-    const int failed = channel_client_want(program->client, layout, goal);
+    const int failed = channel_client_send_goal(program->client, layout, goal);
 
     if (failed < 0)
         printf("error\ttext=%s\n", strerror(-failed));
@@ -177,7 +177,7 @@ static void handle_line(struct program *program, char *line)
     if (strncmp(line, "goal ", 5) == 0)
         send_goal(program, line + 5);
     else if (strcmp(line, "end") == 0 || strcmp(line, "partial") == 0)
-        (void)channel_client_end(program->client, strcmp(line, "partial") == 0);
+        (void)channel_client_commit(program->client, strcmp(line, "partial") == 0);
 }
 
 static void handle_input(struct loop_io *io, unsigned events, struct monotime now)

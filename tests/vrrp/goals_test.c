@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "vrrp/goals.h"
 #include "vrrp/group.h"
 #include "vrrp/net_client.h"
@@ -135,7 +135,7 @@ static void open_net(struct fixture *fixture)
         .goals = goals,
         .owner = fixture,
         .connected = connected_to_net,
-        .wanted = wanted_of_net,
+        .goals_received = wanted_of_net,
     };
     struct err err;
 
@@ -242,9 +242,9 @@ static void want(struct fixture *fixture, uint8_t first, uint8_t last, bool part
 {
     for (uint8_t vrid = first; vrid <= last; vrid++) {
         const struct vrrp_goal goal = goal_for(vrid);
-        assert_int_equal(channel_client_want(fixture->reghad, &vrrp_message_goal, &goal), 0);
+        assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
     }
-    assert_int_equal(channel_client_end(fixture->reghad, partial), 0);
+    assert_int_equal(channel_client_commit(fixture->reghad, partial), 0);
 }
 
 static bool both_ready(const struct fixture *fixture)
@@ -347,8 +347,8 @@ static void test_renamed(void **state)
 
     fixture->set_count = 0;
     memcpy(goal.params.name, "another", sizeof("another"));
-    assert_int_equal(channel_client_want(fixture->reghad, &vrrp_message_goal, &goal), 0);
-    assert_int_equal(channel_client_end(fixture->reghad, true), 0);
+    assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
+    assert_int_equal(channel_client_commit(fixture->reghad, true), 0);
     run_until(fixture, has_set);
     assert_false(fixture->sets[0].partial);
     assert_int_equal(fixture->sets[0].count, 2);

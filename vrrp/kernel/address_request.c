@@ -14,7 +14,7 @@
 #include <netlink/socket.h>
 
 #include "base/log.h"
-#include "base/system.h"
+#include "base/os/system.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink.h"
 #include "vrrp/kernel/route.h"

@@ -7,7 +7,7 @@
 #include <sys/utsname.h>
 
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "vrrp/kernel/address_request.h"
 #include "vrrp/kernel/announce.h"
 #include "vrrp/kernel/guard.h"
@@ -204,7 +204,7 @@ static void kernel_report_refusal(struct kernel_report *report, int error, struc
 /* Reconciliation of addresses, and announcements. */
 
 /* The former values of sysctls, for the next regha-net. */
-#define SYSCTL_KEEP_PATH PROCESS_RUNTIME_FOLDER "/net/sysctls"
+#define SYSCTL_KEEP_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
 #define CHANGES          1024 /* in one callback; the rest comes after other descriptors */
 #define RENEWED_NS       (KERNEL_RECONCILE_RENEW_NS / 2) /* no renewal is due before */
 #define ANSWER_NS        (100 * NS_PER_MS)

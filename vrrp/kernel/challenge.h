@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/raw.h"
+#include "base/net/raw.h"
 
 /* A connection: the end that is to answer, and the other end, under whose address it is asked. */
 struct kernel_challenge_path {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/checksum.h"
+#include "base/net/checksum.h"
 
 #define ETHERNET_BYTES 14
 #define NA_BYTES       32 /* with a Target Link-Layer Address option */

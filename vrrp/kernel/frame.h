@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "vrrp/kernel/message.h"
 
 /* An unsolicited Neighbor Advertisement with its option; an ARP frame is 42 bytes. */

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "base/log.h"
-#include "base/process.h"
+#include "base/os/process.h"
 #include "vrrp/kernel/addresses.h"
 #include "vrrp/kernel/breaker.h"
 #include "vrrp/kernel/hold.h"
@@ -278,7 +278,7 @@ static int open_server(struct kernel_goals *goals, struct err *err)
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
         .closed = handle_closed,
     };
 

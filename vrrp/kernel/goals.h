@@ -13,7 +13,7 @@
 
 #include "base/err.h"
 #include "base/loop.h"
-#include "base/service.h"
+#include "base/os/service.h"
 
 struct kernel_goals;
 

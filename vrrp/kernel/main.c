@@ -17,11 +17,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/confine.h"
 #include "base/log.h"
-#include "base/options.h"
-#include "base/process.h"
-#include "base/service.h"
+#include "base/os/confine.h"
+#include "base/os/options.h"
+#include "base/os/process.h"
+#include "base/os/service.h"
 #include "vrrp/kernel/goals.h"
 
 /* Waits for the kernel's locks that are longer than this are counted. */
@@ -52,12 +52,13 @@ static int find_users(struct kernel_goals_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
-    int failed = confine_user(PROCESS_VRRP_USER, &params->vrrp_user, &group, err);
+    int failed = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_user, &group, err);
 
     if (failed == 0)
-        failed = confine_user(PROCESS_REGHAD_USER, &params->reghad_user, &params->group, err);
+        failed =
+            confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_user, &params->group, err);
     if (failed == 0)
-        failed = confine_user(PROCESS_NET_USER, &user, &group, err);
+        failed = confine_lookup_user(PROCESS_NET_USER, &user, &group, err);
     return failed;
 }
 
@@ -83,8 +84,8 @@ static int start(struct program *program, struct err *err)
     };
     int failed = find_users(&params, err);
 
-    process_hurry(NICE);
-    process_leave_by(SIGUSR2);
+    process_raise_priority(NICE);
+    process_exit_on_signal(SIGUSR2);
     if (failed == 0)
         failed = confine(true, err);
     if (failed == 0)

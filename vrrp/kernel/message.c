@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/message.h"
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 
 #define ADDRESS(owner, name)                                                                       \
     WIRE_UPTO(owner, name.family, AF_INET6), WIRE_UPTO(owner, name.prefix_bits, 128),              \

@@ -12,8 +12,8 @@
 
 #include <net/if.h>
 
-#include "base/address.h"
-#include "base/wire.h"
+#include "base/ipc/wire.h"
+#include "base/net/address.h"
 
 /*
  * a port of a virtual router that every node serves; a part of message.h.

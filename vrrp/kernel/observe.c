@@ -18,7 +18,7 @@
 #include <netlink/socket.h>
 
 #include "base/log.h"
-#include "base/system.h"
+#include "base/os/system.h"
 #include "vrrp/kernel/netlink.h"
 
 /* Thousands of events may come at once when many addresses move. */

@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/address.h"
 #include "base/monotime.h"
+#include "base/net/address.h"
 
 struct kernel_observed_entry {
     uint32_t index;             /* of the interface; 0: a free place */

@@ -10,9 +10,9 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 
-#include "base/address.h"
 #include "base/log.h"
-#include "base/raw.h"
+#include "base/net/address.h"
+#include "base/net/raw.h"
 #include "vrrp/kernel/challenge.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink.h"
@@ -286,7 +286,8 @@ static bool reaches_clients(const struct address *own, const struct kernel_share
     for (size_t at = 0; at < goal->address_count; at++) {
         const struct address *address = &goal->addresses[at];
 
-        if (address->prefix_bits < 8 * address_bytes(address) && !address_holds(own, address))
+        if (address->prefix_bits < 8 * address_bytes(address) &&
+            !address_network_contains(own, address))
             return false;
     }
     return true;

@@ -11,7 +11,7 @@
 #include <linux/inet_diag.h>
 #include <sys/types.h>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 struct nl_sock;
 

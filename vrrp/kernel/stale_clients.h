@@ -13,9 +13,9 @@
 #ifndef VRRP_KERNEL_STALE_CLIENTS_H
 #define VRRP_KERNEL_STALE_CLIENTS_H
 
-#include "base/address.h"
 #include "base/err.h"
 #include "base/loop.h"
+#include "base/net/address.h"
 #include "vrrp/kernel/message.h"
 
 struct kernel_stale_clients;

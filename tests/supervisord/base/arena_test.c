@@ -40,8 +40,8 @@ static void test_limits(void **state)
     assert_null(arena_allocate(arena, SIZE_MAX, 2));
     assert_null(arena_allocate(arena, 1, SIZE_MAX - 3));
     assert_non_null(arena_allocate(arena, 1, 1024 * 1024));
-    assert_string_equal(arena_text(arena, "text"), "text");
-    assert_string_equal(arena_text(arena, ""), "");
+    assert_string_equal(arena_strdup(arena, "text"), "text");
+    assert_string_equal(arena_strdup(arena, ""), "");
     arena_free(arena);
 }
 

@@ -23,7 +23,7 @@ static const struct bundle_item items[] = {
     ITEM(BUNDLE_CONFIG, "", "version: 0.1\n\0x"),
     ITEM(BUNDLE_FILE, "/etc/htpasswd", "user:hash"),
     ITEM(BUNDLE_ABSENT, "/etc/none", ""),
-    ITEM(BUNDLE_FOLDER, "/etc/registry", ""),
+    ITEM(BUNDLE_DIR, "/etc/registry", ""),
     ITEM(BUNDLE_ARGUMENT, "", "/usr/bin/registry"),
     ITEM(BUNDLE_ARGUMENT, "", "serve"),
     ITEM(BUNDLE_ARGUMENT, "", ""),
@@ -108,7 +108,7 @@ static void test_not_canonical(void **state)
         {"files are in order", 1, ITEM(BUNDLE_FILE, "/var", "")},
         {"each is there once", 1, ITEM(BUNDLE_FILE, "/etc/none", "")},
         {"what is absent has no content", 2, ITEM(BUNDLE_ABSENT, "/etc/none", "x")},
-        {"nor has a folder", 3, ITEM(BUNDLE_FOLDER, "/etc/registry", "x")},
+        {"nor has a folder", 3, ITEM(BUNDLE_DIR, "/etc/registry", "x")},
         {"an argument has no name", 4, ITEM(BUNDLE_ARGUMENT, "a", "b")},
         {"and no NUL", 4, ITEM(BUNDLE_ARGUMENT, "", "a\0b")},
         {"a variable has a name", 8, ITEM(BUNDLE_ENVIRONMENT, "", "b")},
@@ -173,10 +173,10 @@ static void test_digest(void **state)
     (void)state;
     digest_of("abc", 3, text); /* FIPS 180-2, appendix B.1 */
     assert_string_equal(text, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-    assert_true(digest_is_text(text));
+    assert_true(digest_is_valid(text));
     text[3] = 'G';
-    assert_false(digest_is_text(text));
-    assert_false(digest_is_text("ba7816"));
+    assert_false(digest_is_valid(text));
+    assert_false(digest_is_valid("ba7816"));
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The end of a certificate in both forms of time, its hosts, and what is none. */
-#include "base/certificate.h"
+#include "base/net/certificate.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -55,7 +55,7 @@ static void test_ends(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const int64_t end_s = certificate_end(rows[at].text, strlen(rows[at].text));
+        const int64_t end_s = certificate_expiry(rows[at].text, strlen(rows[at].text));
         if (end_s != rows[at].end_s)
             fail_msg("%s: %lld", rows[at].rule, (long long)end_s);
     }
@@ -66,8 +66,8 @@ static void test_cut(void **state)
 {
     (void)state;
     for (size_t length = 0; length < sizeof(near); length++) {
-        const int64_t end_s = certificate_end(near, length);
-        assert_true(end_s == 0 || end_s == certificate_end(near, strlen(near)));
+        const int64_t end_s = certificate_expiry(near, length);
+        assert_true(end_s == 0 || end_s == certificate_expiry(near, strlen(near)));
     }
 }
 
@@ -117,11 +117,11 @@ static void test_hosts(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (certificate_lacks(rows[at].text, strlen(rows[at].text), &rows[at].host) !=
+        if (certificate_lacks_host(rows[at].text, strlen(rows[at].text), &rows[at].host) !=
             rows[at].lacks)
             fail_msg("row %zu", at);
     for (size_t length = 0; length < sizeof(named); length++)
-        assert_false(certificate_lacks(named, length, &rows[0].host));
+        assert_false(certificate_lacks_host(named, length, &rows[0].host));
 }
 
 int main(void)

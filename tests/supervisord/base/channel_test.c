@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "base/channel.h"
+#include "base/ipc/channel.h"
 #include "base/macro.h"
 
 #define PATH_BYTES 64
@@ -119,8 +119,8 @@ static void handle_ready(void *owner, struct monotime now)
     stage->readies++;
     if (stage->newer) {
         const struct note note = {.number = 1};
-        assert_int_equal(channel_client_want(stage->client, stage->newer, &note), 0);
-        assert_int_equal(channel_client_end(stage->client, false), 0);
+        assert_int_equal(channel_client_send_goal(stage->client, stage->newer, &note), 0);
+        assert_int_equal(channel_client_commit(stage->client, false), 0);
     }
     stop_if_done(stage);
 }
@@ -150,7 +150,7 @@ static void open_server(struct stage *stage)
         .goals = goal_layouts,
         .owner = stage,
         .connected = handle_connected,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
         .closed = handle_closed,
     };
     struct err err;
@@ -250,7 +250,7 @@ static void the_whole_snapshot_comes_before_ready(void **slot)
     stage->snapshot = 2000;
     open_server(stage);
     open_client(stage, getuid());
-    assert_int_equal(channel_client_end(stage->client, false), -ENOTCONN);
+    assert_int_equal(channel_client_commit(stage->client, false), -ENOTCONN);
     run_until(stage, is_ready);
     assert_int_equal(stage->states, 2000);
 }
@@ -264,9 +264,9 @@ static void goals_are_applied_together(void **slot)
     open_client(stage, getuid());
     run_until(stage, is_ready);
     for (note.number = 1; note.number <= 500; note.number++)
-        assert_int_equal(channel_client_want(stage->client, &goal_layout, &note), 0);
+        assert_int_equal(channel_client_send_goal(stage->client, &goal_layout, &note), 0);
     assert_int_equal(stage->sets, 0);
-    assert_int_equal(channel_client_end(stage->client, true), 0);
+    assert_int_equal(channel_client_commit(stage->client, true), 0);
     run_until(stage, has_set);
     assert_int_equal(stage->goals, 500);
     assert_int_equal(stage->sum, 500 * 501 / 2);
@@ -335,7 +335,7 @@ static void a_descriptor_comes_along(void **slot)
         .goals = goal_layouts,
         .owner = stage,
         .connected = handle_connected_with_descriptor,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
     };
     struct err err;
 
@@ -401,7 +401,7 @@ static void a_peer_that_never_reads_is_cut(void **slot)
     for (int at = 0; at < 8000; at++)
         channel_broadcast(stage->server, &state_layout, &note);
     run_until(stage, has_one_close);
-    assert_int_equal(channel_server_peers(stage->server), 0);
+    assert_int_equal(channel_server_peer_count(stage->server), 0);
     close(fd);
 }
 
@@ -433,8 +433,10 @@ static void without_descriptors_the_loop_rests(void **slot)
 static void two_servers_do_not_share_a_path(void **slot)
 {
     struct stage *stage = *slot;
-    const struct channel_server_params params = {
-        .path = stage->path, .group = (gid_t)-1, .goals = goal_layouts, .wanted = handle_wanted};
+    const struct channel_server_params params = {.path = stage->path,
+                                                 .group = (gid_t)-1,
+                                                 .goals = goal_layouts,
+                                                 .goals_received = handle_wanted};
     struct channel_server *second;
     struct err err;
 

@@ -20,7 +20,7 @@
 #include <cap-ng.h>
 #include <cmocka.h>
 
-#include "base/confine.h"
+#include "base/os/confine.h"
 
 /* Debian has this user and group everywhere. */
 #define USER  "daemon"
@@ -114,7 +114,7 @@ static void check_confined(const struct found *found)
     gid_t gid;
     struct err err;
 
-    assert_int_equal(confine_user(USER, &uid, &gid, &err), 0);
+    assert_int_equal(confine_lookup_user(USER, &uid, &gid, &err), 0);
     if (found->returned != 0)
         fail_msg("refused: %s", found->err.text);
     assert_int_equal(found->uid, uid);
@@ -185,7 +185,7 @@ static void be_started_by_systemd(void)
     gid_t gid;
     struct err err;
 
-    confine_user(USER, &uid, &gid, &err);
+    confine_lookup_user(USER, &uid, &gid, &err);
     capng_clear(CAPNG_SELECT_ALL);
     capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED | CAPNG_INHERITABLE, CAP_NET_RAW);
     setgroups(0, NULL);

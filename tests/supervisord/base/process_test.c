@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "base/process.h"
+#include "base/os/process.h"
 
 static void the_counters_are_ours(void **state)
 {
@@ -65,7 +65,7 @@ static void files_are_raised(void **state)
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
     files.rlim_cur = 64;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
-    process_raise_files();
+    process_raise_file_limit();
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
     assert_int_equal(files.rlim_cur, MIN(files.rlim_max, 65536));
 }
@@ -98,9 +98,9 @@ static void whoever_is_hurried_is_never_held_back(void **state)
 {
     (void)state;
     assert_int_equal(setpriority(PRIO_PROCESS, 0, 5), 0);
-    process_hurry(10);
+    process_raise_priority(10);
     assert_int_equal(getpriority(PRIO_PROCESS, 0), 5);
-    process_hurry(-1);
+    process_raise_priority(-1);
     assert_int_equal(getpriority(PRIO_PROCESS, 0), geteuid() == 0 ? -1 : 5);
 }
 
@@ -112,7 +112,7 @@ static void a_signal_ends_it_in_order(void **state)
 
     (void)state;
     if (pid == 0) {
-        process_leave_by(SIGUSR2);
+        process_exit_on_signal(SIGUSR2);
         (void)raise(SIGUSR2);
         _exit(EXIT_FAILURE);
     }
@@ -134,7 +134,7 @@ static void the_end_of_a_child_is_seen(void **state)
     (void)state;
     assert_true(ended.fd >= 0);
     assert_int_equal(poll(&ended, 1, 30000), 1);
-    assert_int_equal(process_child_end(ended.fd), 7);
+    assert_int_equal(process_child_reap(ended.fd), 7);
 }
 
 int main(void)

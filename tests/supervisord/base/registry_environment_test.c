@@ -35,7 +35,7 @@ static void knows_a_text(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(names); at++) {
         print_message("%s\n", names[at].text);
-        assert_int_equal(registry_environment_is_text(names[at].text), names[at].fine);
+        assert_int_equal(registry_environment_is_valid(names[at].text), names[at].fine);
     }
 }
 
@@ -47,29 +47,29 @@ static const struct {
     size_t line;
     const char *texts; /* all, joined by '|' */
 } rows[] = {
-    {"two lines", "A=1\nB=2\n", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|A=1|B=2"},
-    {"the last line needs no end", "A=1", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|A=1"},
-    {"comments and empty lines", "#A=1\n\n\nB=#2\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+    {"two lines", "A=1\nB=2\n", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1|B=2"},
+    {"the last line needs no end", "A=1", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1"},
+    {"comments and empty lines", "#A=1\n\n\nB=#2\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=here|B=#2"},
-    {"quotes are a part of the value", "A=\"x y\"\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+    {"quotes are a part of the value", "A=\"x y\"\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=here|A=\"x y\""},
-    {"nothing", "", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here"},
+    {"nothing", "", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here"},
     {"no name", "A=1\n=2\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 2, NULL},
     {"no value", "A=1\n\nB\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 3, NULL},
     {"the dynamic loader", "LD_PRELOAD=/x\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
-    {"CRLF", "A=1\r\n\r\nB=2\r", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|A=1|B=2"},
-    {"a byte order mark", "\xef\xbb\xbfX=1\n", 0, REGISTRY_ENVIRONMENT_FINE, 0, "FIRST=here|X=1"},
-    {"blank lines and indented comments", " \t\n  # A=1\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+    {"CRLF", "A=1\r\n\r\nB=2\r", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1|B=2"},
+    {"a byte order mark", "\xef\xbb\xbfX=1\n", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|X=1"},
+    {"blank lines and indented comments", " \t\n  # A=1\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=here"},
     {"CR inside a line", "A=1\r\nB=2\rC=3\n", 0, REGISTRY_ENVIRONMENT_BAD_LINE, 2, NULL},
     {"a NUL byte", "A=1\0B=2\n", 8, REGISTRY_ENVIRONMENT_BAD_LINE, 1, NULL},
-    {"twice", "A=1\nB=2\nA=3\n", 0, REGISTRY_ENVIRONMENT_TWICE, 3, NULL},
-    {"what the goal says already is replaced", "FIRST=there\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+    {"twice", "A=1\nB=2\nA=3\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE, 3, NULL},
+    {"what the goal says already is replaced", "FIRST=there\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=there"},
-    {"replaced twice", "FIRST=there\nFIRST=again\n", 0, REGISTRY_ENVIRONMENT_TWICE, 2, NULL},
+    {"replaced twice", "FIRST=there\nFIRST=again\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE, 2, NULL},
     {"what only a start says", "REGISTRY_STORAGE_MAINTENANCE_READONLY={}\n", 0,
      REGISTRY_ENVIRONMENT_RESERVED, 1, NULL},
-    {"a longer name is another one", "FIRST1=x\n", 0, REGISTRY_ENVIRONMENT_FINE, 0,
+    {"a longer name is another one", "FIRST1=x\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=here|FIRST1=x"},
 };
 
@@ -80,9 +80,9 @@ static void check_texts(const struct registry_environment *environment, const ch
 
     for (size_t at = 0; at < environment->count; at++)
         used += (size_t)snprintf(joined + used, sizeof(joined) - used, "%s%s", at > 0 ? "|" : "",
-                                 environment->texts[at]);
+                                 environment->variables[at]);
     assert_string_equal(joined, wanted);
-    assert_null(environment->texts[environment->count]);
+    assert_null(environment->variables[environment->count]);
 }
 
 static void reads_files(void **state)
@@ -98,7 +98,7 @@ static void reads_files(void **state)
         memset(bytes, 'x', sizeof(bytes));
         memcpy(bytes, rows[at].file, length);
         assert_int_equal(registry_environment_add(&environment, "FIRST=here"),
-                         REGISTRY_ENVIRONMENT_FINE);
+                         REGISTRY_ENVIRONMENT_OK);
         assert_int_equal(registry_environment_add_file(&environment, bytes, length, &line),
                          rows[at].result);
         assert_int_equal(line, rows[at].line);
@@ -115,12 +115,12 @@ static void room_is_bounded(void **state)
     size_t used = 0, line = 0;
 
     (void)state;
-    for (int at = 0; at <= REGISTRY_GOAL_TEXTS_MAX; at++)
+    for (int at = 0; at <= REGISTRY_GOAL_STRINGS_MAX; at++)
         used += (size_t)snprintf(bytes + used, sizeof(bytes) - used, "A%d=\n", at);
     assert_int_equal(registry_environment_add_file(&environment, bytes, used, &line),
                      REGISTRY_ENVIRONMENT_TOO_MANY);
-    assert_int_equal(line, REGISTRY_GOAL_TEXTS_MAX + 1);
-    assert_int_equal(environment.count, REGISTRY_GOAL_TEXTS_MAX);
+    assert_int_equal(line, REGISTRY_GOAL_STRINGS_MAX + 1);
+    assert_int_equal(environment.count, REGISTRY_GOAL_STRINGS_MAX);
 }
 
 /* A word on traces may have any of their names. */
@@ -130,9 +130,9 @@ static void knows_a_prefix(void **state)
 
     (void)state;
     assert_int_equal(registry_environment_add(&environment, "A_OTEL_=x"), 0);
-    assert_false(registry_environment_has(&environment, REGISTRY_ENVIRONMENT_TRACES));
+    assert_false(registry_environment_has_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
     assert_int_equal(registry_environment_add(&environment, "OTEL_SDK_DISABLED=true"), 0);
-    assert_true(registry_environment_has(&environment, REGISTRY_ENVIRONMENT_TRACES));
+    assert_true(registry_environment_has_prefix(&environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX));
 }
 
 static void disabling_the_cache_replaces_its_variables(void **state)
@@ -141,7 +141,7 @@ static void disabling_the_cache_replaces_its_variables(void **state)
         {"REGISTRY_STORAGE_CACHE={layerinfo: inmemory}", "A=1", "REGISTRY_STORAGE_cache_X=y"}, 3};
 
     (void)state;
-    assert_int_equal(registry_environment_disable_cache(&environment), REGISTRY_ENVIRONMENT_FINE);
+    assert_int_equal(registry_environment_disable_cache(&environment), REGISTRY_ENVIRONMENT_OK);
     check_texts(&environment, "A=1|REGISTRY_STORAGE_CACHE={}");
 }
 

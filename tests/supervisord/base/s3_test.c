@@ -8,10 +8,10 @@
 
 #include <cmocka.h>
 
-#include "base/curl_options.h"
 #include "base/macro.h"
-#include "base/proxy.h"
-#include "base/s3.h"
+#include "base/net/curl_options.h"
+#include "base/net/proxy.h"
+#include "base/net/s3.h"
 
 #define EXAMPLE_TIME_S 1369353600 /* 20130524T000000Z */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/sealed.h"
+#include "base/ipc/sealed.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,8 +25,8 @@ static void stays_as_it_is(void **state)
     char text[8];
 
     (void)state;
-    assert_true(sealed_is(fd, 4));
-    assert_false(sealed_is(fd, 3));
+    assert_true(sealed_is_valid(fd, 4));
+    assert_false(sealed_is_valid(fd, 3));
     assert_int_equal(pread(fd, text, sizeof(text), 0), 4);
     assert_memory_equal(text, "text", 4);
     assert_int_equal(pwrite(fd, "x", 1, 0), -1);
@@ -52,7 +52,7 @@ static void another_seal_is_fine(void **state)
 
     (void)state;
     assert_true(fcntl(fd, F_GET_SEALS) > ALL_SEALS);
-    assert_true(sealed_is(fd, 4));
+    assert_true(sealed_is_valid(fd, 4));
     close(fd);
 }
 
@@ -64,7 +64,7 @@ static void each_seal_is_needed(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(seals); at++) {
         const int fd = make(0, ALL_SEALS & ~seals[at]);
 
-        assert_false(sealed_is(fd, 4));
+        assert_false(sealed_is_valid(fd, 4));
         close(fd);
     }
 }
@@ -74,9 +74,9 @@ static void nothing_is_not_sealed(void **state)
     const int empty = sealed_new("", 0), null = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
     (void)state;
-    assert_false(sealed_is(empty, 0));
-    assert_false(sealed_is(null, 1));
-    assert_false(sealed_is(-1, 1));
+    assert_false(sealed_is_valid(empty, 0));
+    assert_false(sealed_is_valid(null, 1));
+    assert_false(sealed_is_valid(-1, 1));
     close(empty);
     close(null);
 }

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "base/service.h"
+#include "base/os/service.h"
 
 struct stage {
     struct loop *loop;

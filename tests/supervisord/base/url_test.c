@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "base/url.h"
+#include "base/net/url.h"
 
 struct url_row {
     const char *text;
@@ -24,13 +24,13 @@ struct url_row {
 static void test_parse(void **state)
 {
     static const struct url_row rows[] = {
-        {"http://127.0.0.1:9000", URL_FINE, "http", "127.0.0.1", 9000, false},
-        {"http://127.0.0.1:9000/", URL_FINE, "http", "127.0.0.1", 9000, false},
-        {"https://minio.example.org", URL_FINE, "https", "minio.example.org", 443, false},
-        {"http://h/v2/", URL_FINE, "http", "h", 80, true},
-        {"tcp://[fd00::1]:6379", URL_FINE, "tcp", "fd00::1", 6379, false},
-        {"tcp://h", URL_FINE, "tcp", "h", 0, false},
-        {"http://h:65535", URL_FINE, "http", "h", 65535, false},
+        {"http://127.0.0.1:9000", URL_OK, "http", "127.0.0.1", 9000, false},
+        {"http://127.0.0.1:9000/", URL_OK, "http", "127.0.0.1", 9000, false},
+        {"https://minio.example.org", URL_OK, "https", "minio.example.org", 443, false},
+        {"http://h/v2/", URL_OK, "http", "h", 80, true},
+        {"tcp://[fd00::1]:6379", URL_OK, "tcp", "fd00::1", 6379, false},
+        {"tcp://h", URL_OK, "tcp", "h", 0, false},
+        {"http://h:65535", URL_OK, "http", "h", 65535, false},
         {"", URL_NO_SCHEME, "", "", 0, false},
         {"http", URL_NO_SCHEME, "", "", 0, false},
         {"http:", URL_NO_SCHEME, "", "", 0, false},
@@ -79,7 +79,7 @@ static void test_long_host(void **state)
     memset(text + 7, 'a', URL_HOST_BYTES);
     assert_int_equal(url_parse(text, &url), URL_BAD_HOST);
     text[7 + URL_HOST_BYTES - 1] = '\0';
-    assert_int_equal(url_parse(text, &url), URL_FINE);
+    assert_int_equal(url_parse(text, &url), URL_OK);
 }
 
 static void test_splits_without_validating(void **unused)

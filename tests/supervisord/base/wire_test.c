@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "base/address.h"
+#include "base/ipc/wire.h"
 #include "base/macro.h"
-#include "base/wire.h"
+#include "base/net/address.h"
 
 struct sample {
     bool yes;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Children that end, that hang, and that are at work when the program ends. */
-#include "base/work.h"
+#include "base/os/work.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "base/wire.h"
+#include "base/ipc/wire.h"
 #include "supervisord/bundle/bundle_store.h"
 
 #define PATH_BYTES 512

@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "base/bundle.h"
-#include "base/sealed.h"
+#include "base/ipc/sealed.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundle_message.h"

@@ -13,10 +13,10 @@
 #include "supervisord/core/hooks.h"
 #include "tests/supervisord/replace.h"
 
-REPLACE(channel_client_want_file);
+REPLACE(channel_client_send_goal_fd);
 
-int __wrap_channel_client_want_file(struct channel_client *client, const struct wire_layout *layout,
-                                    const void *goal, int fd)
+int __wrap_channel_client_send_goal_fd(struct channel_client *client,
+                                       const struct wire_layout *layout, const void *goal, int fd)
 {
     (void)client;
     (void)layout;

@@ -112,7 +112,7 @@ static void open_server(struct stage *stage)
         .goals = goals,
         .owner = stage,
         .connected = handle_connected,
-        .wanted = handle_wanted,
+        .goals_received = handle_wanted,
     };
     struct err err;
 

@@ -23,7 +23,7 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 
-#include "base/system.h"
+#include "base/os/system.h"
 
 #define NEW_CHAIN ((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_NEWCHAIN)
 #define EGRESS    1

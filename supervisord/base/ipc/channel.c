@@ -1,0 +1,783 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/ipc/channel.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+#include <sys/uio.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/ipc/wire.h"
+#include "base/loop.h"
+
+/*
+ * one SOCK_SEQPACKET socket of a channel, with a queue for what the kernel won't take.
+ *
+ * Sending never blocks and never calls back: a peer that is gone or reads too slowly is reported
+ * through `broken` from the loop, later. Used by channel only.
+ */
+
+/* The most that waits for a slow reader: a snapshot of 255 virtual routers several times over. */
+#define CONNECTION_QUEUE_BYTES (4 * 1024 * 1024)
+
+struct queued_message;
+
+struct connection {
+    struct loop *loop;
+    struct loop_io io; /* fd is -1 while closed */
+    struct loop_timer break_timer;
+    struct queued_message *first;
+    struct queued_message **last;
+    size_t queued_bytes;
+    bool is_broken;
+    bool *closed_in_callback;
+    void *owner;
+    /* `fd` came along, or is -1; it is closed afterwards unless the callback takes it. */
+    void (*received)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
+                     struct monotime now);
+    void (*broken)(void *owner, struct monotime now); /* close it there */
+};
+
+/* So many messages of one peer before the others have their turn. */
+#define MESSAGES_PER_WAKEUP 64
+
+struct queued_message {
+    struct queued_message *next;
+    int fd;
+    size_t length_bytes;
+    uint8_t bytes[];
+};
+
+union fd_control {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
+
+/* Returns 0, or -ENAMETOOLONG. */
+static int connection_address(struct sockaddr_un *ret_address, const char *path)
+{
+    const size_t length = strlen(path);
+
+    if (length >= sizeof(ret_address->sun_path))
+        return -ENAMETOOLONG;
+    *ret_address = (struct sockaddr_un){.sun_family = AF_UNIX};
+    memcpy(ret_address->sun_path, path, length);
+    return 0;
+}
+
+/* A socket for it, or -1 and errno. */
+static int connection_socket(void)
+{
+    return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+}
+
+/* The user of the process at the other end. Returns 0 or a negative errno. */
+static int connection_peer_user(int fd, uid_t *ret_user)
+{
+    struct ucred credentials;
+    socklen_t length = sizeof(credentials);
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
+        return -errno;
+    *ret_user = credentials.uid;
+    return 0;
+}
+
+static ssize_t send_now(int socket, const uint8_t *bytes, size_t length_bytes, int fd)
+{
+    struct iovec iov = {.iov_len = length_bytes};
+    union fd_control control;
+    struct msghdr message = {.msg_iov = &iov, .msg_iovlen = 1};
+
+    /* sendmsg(2) does not write there, its type serves recvmsg(2) too. */
+    memcpy(&iov.iov_base, &bytes, sizeof(iov.iov_base));
+    if (fd >= 0) {
+        memset(&control, 0, sizeof(control));
+        message.msg_control = &control;
+        message.msg_controllen = sizeof(control);
+        struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+        header->cmsg_level = SOL_SOCKET;
+        header->cmsg_type = SCM_RIGHTS;
+        header->cmsg_len = CMSG_LEN(sizeof(int));
+        memcpy(CMSG_DATA(header), &fd, sizeof(fd));
+    }
+    return sendmsg(socket, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+static void free_queued_message(struct queued_message *message)
+{
+    if (message->fd >= 0)
+        close(message->fd);
+    free(message);
+}
+
+/* Forget the queue and close. Does nothing if closed. May be called from its own callbacks. */
+static void connection_close(struct connection *connection)
+{
+    if (connection->io.fd < 0)
+        return;
+    loop_io_stop(connection->loop, &connection->io);
+    loop_timer_cancel(connection->loop, &connection->break_timer);
+    close(connection->io.fd);
+    connection->io.fd = -1;
+    while (connection->first) {
+        struct queued_message *message = connection->first;
+        connection->first = message->next;
+        free_queued_message(message);
+    }
+    if (connection->closed_in_callback)
+        *connection->closed_in_callback = true;
+}
+
+/* Report it broken from the loop. */
+static void connection_break(struct connection *connection)
+{
+    if (connection->is_broken || connection->io.fd < 0)
+        return;
+    connection->is_broken = true;
+    /* Level-triggered: what is unread would wake the loop until the deadline runs. */
+    (void)loop_io_start(connection->loop, &connection->io, 0);
+    (void)loop_timer_set(connection->loop, &connection->break_timer, monotime_now());
+}
+
+static int enqueue(struct connection *connection, const uint8_t *bytes, size_t length_bytes, int fd)
+{
+    struct queued_message *message;
+
+    if (connection->queued_bytes + length_bytes > CONNECTION_QUEUE_BYTES)
+        return -ENOBUFS;
+    message = malloc(sizeof(*message) + length_bytes);
+    if (!message)
+        return -ENOMEM;
+    *message = (struct queued_message){.fd = -1, .length_bytes = length_bytes};
+    memcpy(message->bytes, bytes, length_bytes);
+    if (fd >= 0) {
+        message->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+        if (message->fd < 0) {
+            const int r = -errno;
+            free(message);
+            return r;
+        }
+    }
+    *connection->last = message;
+    connection->last = &message->next;
+    connection->queued_bytes += length_bytes;
+    return loop_io_start(connection->loop, &connection->io, LOOP_READ | LOOP_WRITE);
+}
+
+/* `fd` (or -1) stays the caller's. Returns 0 or a negative errno; then `broken` follows. */
+static int connection_send(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
+                           int fd)
+{
+    int r = 0;
+
+    if (connection->io.fd < 0 || connection->is_broken)
+        return -ENOTCONN;
+    if (!connection->first && send_now(connection->io.fd, bytes, length_bytes, fd) >= 0)
+        return 0;
+    if (connection->first || errno == EAGAIN || errno == ENOBUFS)
+        r = enqueue(connection, bytes, length_bytes, fd);
+    else
+        r = -errno;
+    if (r < 0)
+        connection_break(connection);
+    return r;
+}
+
+static void flush_queue(struct connection *connection)
+{
+    while (connection->first) {
+        struct queued_message *message = connection->first;
+        if (send_now(connection->io.fd, message->bytes, message->length_bytes, message->fd) < 0) {
+            if (errno != EAGAIN && errno != ENOBUFS)
+                connection_break(connection);
+            return;
+        }
+        connection->first = message->next;
+        connection->queued_bytes -= message->length_bytes;
+        free_queued_message(message);
+    }
+    connection->last = &connection->first;
+    if (loop_io_start(connection->loop, &connection->io, LOOP_READ) < 0)
+        connection_break(connection);
+}
+
+/* The one descriptor that may come along; -1 if none did. */
+static int extract_fd(struct msghdr *message)
+{
+    struct cmsghdr *header = CMSG_FIRSTHDR(message);
+    int fd = -1;
+
+    if (header && header->cmsg_level == SOL_SOCKET && header->cmsg_type == SCM_RIGHTS &&
+        header->cmsg_len == CMSG_LEN(sizeof(int)))
+        memcpy(&fd, CMSG_DATA(header), sizeof(fd));
+    return fd;
+}
+
+/* Returns whether there may be more. */
+static bool receive_one(struct connection *connection, struct monotime now)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    struct iovec iov = {bytes, sizeof(bytes)};
+    union fd_control control;
+    struct msghdr message = {
+        .msg_iov = &iov,
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = sizeof(control),
+    };
+    const ssize_t length = recvmsg(connection->io.fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    bool closed = false;
+
+    if (length < 0 && (errno == EAGAIN || errno == EINTR))
+        return false;
+    int fd = length > 0 ? extract_fd(&message) : -1;
+    if (length <= 0 || message.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) {
+        if (fd >= 0)
+            close(fd);
+        connection_break(connection);
+        return false;
+    }
+    /* cppcheck-suppress autoVariables ; reset below, or the connection is gone with it */
+    connection->closed_in_callback = &closed;
+    connection->received(connection->owner, bytes, (size_t)length, &fd, now);
+    if (fd >= 0)
+        close(fd);
+    if (closed)
+        return false;
+    connection->closed_in_callback = NULL;
+    return !connection->is_broken;
+}
+
+static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct connection *connection = io->owner;
+
+    if (events & LOOP_WRITE)
+        flush_queue(connection);
+    if (!(events & LOOP_READ))
+        return;
+    for (int i = 0; i < MESSAGES_PER_WAKEUP; i++)
+        if (!receive_one(connection, now))
+            return;
+}
+
+static void handle_break(struct loop_timer *timer, struct monotime now)
+{
+    struct connection *connection = timer->owner;
+
+    connection->broken(connection->owner, now);
+}
+
+/* Takes `fd`, also on failure. Owner and callbacks are set by the caller before. */
+static int connection_open(struct connection *connection, struct loop *loop, int fd)
+{
+    connection->loop = loop;
+    connection->io =
+        (struct loop_io){.name = "channel", .fd = fd, .handle = handle_io, .owner = connection};
+    connection->first = NULL;
+    connection->last = &connection->first;
+    connection->queued_bytes = 0;
+    connection->is_broken = false;
+    connection->closed_in_callback = NULL;
+    loop_timer_init(&connection->break_timer, "channel break", handle_break, connection);
+    const int r = loop_io_start(loop, &connection->io, LOOP_READ);
+    if (r < 0)
+        connection_close(connection);
+    return r;
+}
+
+/* Clients and servers of a channel. */
+
+#define BACKLOG 16
+/* Enough for 255 virtual routers of both families; a client that sends more is cut. */
+#define GOALS_MAX          1024
+#define RECONNECT_FIRST_NS (20 * NS_PER_MS)
+#define RECONNECT_MAX_NS   (1 * NS_PER_S) /* about */
+#define ACCEPT_PAUSE_NS    (100 * NS_PER_MS)
+/* The largest struct a message may become. */
+#define VALUE_BYTES_MAX 8192
+
+struct channel_end {
+    uint32_t generation;
+    uint16_t count;
+    bool partial;
+};
+
+static const struct wire_field end_fields[] = {
+    WIRE_INT(channel_end, generation),
+    WIRE_INT(channel_end, count),
+    WIRE_BOOL(channel_end, partial),
+    WIRE_END,
+};
+
+/* Types below 16 are the channel's own. */
+static const struct wire_layout goal_end = {1, 1, sizeof(struct channel_end), end_fields,
+                                            "goal end"};
+static const struct wire_layout snapshot_end = {2, 1, sizeof(struct channel_end), end_fields,
+                                                "snapshot end"};
+
+struct channel_peer {
+    struct channel_server *server;
+    struct connection connection;
+    uid_t user;
+    uint32_t generation; /* of the last set of goals */
+    struct channel_message goals[GOALS_MAX];
+    size_t goal_count;
+    struct channel_peer *next;
+};
+
+struct channel_server {
+    struct channel_server_params params;
+    struct loop *loop;
+    struct loop_io listen;
+    struct loop_timer
+        accept_timer; /* accepts no connection while descriptors or memory are short */
+    struct channel_peer *peers;
+    struct sockaddr_un address;
+};
+
+struct channel_client {
+    struct channel_client_params params;
+    struct loop *loop;
+    struct connection connection;
+    struct loop_timer reconnect;
+    int64_t wait_ns;
+    bool ready;
+    struct monotime ready_since;
+    uint32_t generation;
+    uint16_t goal_count; /* sent since the last end */
+    struct sockaddr_un address;
+};
+
+int channel_take_fd(struct channel_message *message)
+{
+    return cleanup_take_fd(&message->fd);
+}
+
+static const struct wire_layout *find_layout(const struct wire_layout *const *layouts, uint8_t type)
+{
+    for (; *layouts; layouts++)
+        if ((*layouts)->type == type)
+            return *layouts;
+    return NULL;
+}
+
+static int send_message(struct connection *connection, const struct wire_layout *layout,
+                        const void *value, int fd)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    const int length = wire_encode(layout, value, bytes, sizeof(bytes));
+
+    if (length < 0)
+        return length;
+    return connection_send(connection, bytes, (size_t)length, fd);
+}
+
+/* The server. */
+
+static void forget_goals(struct channel_peer *peer)
+{
+    for (size_t i = 0; i < peer->goal_count; i++) {
+        void *value;
+        memcpy(&value, &peer->goals[i].value, sizeof(value)); /* it is ours, and const to others */
+        free(value);
+        if (peer->goals[i].fd >= 0)
+            close(peer->goals[i].fd);
+    }
+    peer->goal_count = 0;
+}
+
+static void peer_free(struct channel_peer *peer, struct monotime now)
+{
+    struct channel_server *server = peer->server;
+    struct channel_peer **link = &server->peers;
+
+    while (*link != peer)
+        link = &(*link)->next;
+    *link = peer->next;
+    if (server->params.closed)
+        server->params.closed(server->params.owner, peer, now);
+    connection_close(&peer->connection);
+    forget_goals(peer);
+    free(peer);
+}
+
+static void handle_peer_broken(void *owner, struct monotime now)
+{
+    peer_free(owner, now);
+}
+
+static int collect_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
+                        int *fd)
+{
+    const struct wire_layout *layout = find_layout(peer->server->params.goals, bytes[0]);
+    void *value;
+
+    if (!layout || peer->goal_count == GOALS_MAX)
+        return -EPROTO;
+    value = calloc(1, layout->struct_bytes);
+    if (!value)
+        return -ENOMEM;
+    const int r = wire_decode(layout, bytes, length_bytes, value, layout->struct_bytes);
+    if (r < 0) {
+        free(value);
+        return r;
+    }
+    peer->goals[peer->goal_count++] = (struct channel_message){layout, value, cleanup_take_fd(fd)};
+    return 0;
+}
+
+static int apply_goals(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
+                       struct monotime now)
+{
+    struct channel_server *server = peer->server;
+    struct channel_end end;
+    const int r = wire_decode(&goal_end, bytes, length_bytes, &end, sizeof(end));
+
+    if (r < 0)
+        return r;
+    if (end.count != peer->goal_count || end.generation <= peer->generation)
+        return -EPROTO;
+    peer->generation = end.generation;
+    const struct channel_goals goals = {peer->goals, peer->goal_count, end.partial};
+    server->params.goals_received(server->params.owner, peer, &goals, now);
+    forget_goals(peer);
+    return 0;
+}
+
+static void handle_peer_message(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
+                                struct monotime now)
+{
+    struct channel_peer *peer = owner;
+    const int r = bytes[0] == goal_end.type ? apply_goals(peer, bytes, length_bytes, now)
+                                            : collect_goal(peer, bytes, length_bytes, fd);
+
+    if (r < 0)
+        connection_break(&peer->connection);
+}
+
+static bool may_connect(const struct channel_server *server, uid_t user)
+{
+    if (user == 0 || user == geteuid())
+        return true;
+    for (size_t i = 0; i < server->params.user_count; i++)
+        if (server->params.users[i] == user)
+            return true;
+    return false;
+}
+
+/* A user that connects again has a new process: the old one is gone, or soon will be. */
+static void close_previous_connections(struct channel_server *server, uid_t user,
+                                       struct monotime now)
+{
+    struct channel_peer *next;
+
+    for (struct channel_peer *peer = server->peers; peer; peer = next) {
+        next = peer->next;
+        if (peer->user == user && user != 0 && user != geteuid())
+            peer_free(peer, now);
+    }
+}
+
+static void accept_peer(struct channel_server *server, int fd, struct monotime now)
+{
+    struct channel_peer *peer;
+    uid_t user = (uid_t)-1;
+
+    if (connection_peer_user(fd, &user) < 0 || !may_connect(server, user) ||
+        !(peer = calloc(1, sizeof(*peer)))) {
+        close(fd);
+        return;
+    }
+    close_previous_connections(server, user, now);
+    peer->server = server;
+    peer->user = user;
+    peer->connection.owner = peer;
+    peer->connection.received = handle_peer_message;
+    peer->connection.broken = handle_peer_broken;
+    if (connection_open(&peer->connection, server->loop, fd) < 0) {
+        free(peer);
+        return;
+    }
+    peer->next = server->peers;
+    server->peers = peer;
+    if (server->params.connected)
+        server->params.connected(server->params.owner, peer);
+    (void)channel_send(peer, &snapshot_end, &(struct channel_end){0}, -1);
+}
+
+static void handle_listen(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct channel_server *server = io->owner;
+    int fd;
+
+    (void)events;
+    while ((fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0)
+        accept_peer(server, fd, now);
+    if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS)
+        return;
+    /* A connection that waits to be accepted would wake the loop again at once, and for ever. */
+    (void)loop_io_start(server->loop, io, 0);
+    (void)loop_timer_set(server->loop, &server->accept_timer, monotime_add(now, ACCEPT_PAUSE_NS));
+}
+
+static void resume_accepting(struct loop_timer *timer, struct monotime now)
+{
+    struct channel_server *server = timer->owner;
+
+    (void)now;
+    (void)loop_io_start(server->loop, &server->listen, LOOP_READ);
+}
+
+/* Remove the socket of a server that has ended; refuse to take the place of one that runs. */
+static int remove_stale_socket(const struct sockaddr_un *address, struct err *err)
+{
+    CLEANUP(cleanup_close) int fd = connection_socket();
+
+    if (fd < 0)
+        return err_errno(err, "cannot make a socket");
+    if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
+        return err_set(err, EADDRINUSE, "%s is served by another process", address->sun_path);
+    if (errno == ECONNREFUSED && unlink(address->sun_path) < 0)
+        return err_errno(err, "cannot remove the stale socket %s", address->sun_path);
+    return 0;
+}
+
+static int listen_at(struct channel_server *server, struct err *err)
+{
+    const char *path = server->address.sun_path;
+    CLEANUP(cleanup_close) int fd = -1;
+    int r = remove_stale_socket(&server->address, err);
+
+    if (r < 0)
+        return r;
+    fd = connection_socket();
+    if (fd < 0)
+        return err_errno(err, "cannot make a socket");
+    if (bind(fd, (const struct sockaddr *)&server->address, sizeof(server->address)) < 0)
+        return err_errno(err, "cannot bind %s", path);
+    if (chmod(path, 0660) < 0 ||
+        (server->params.group != (gid_t)-1 && chown(path, (uid_t)-1, server->params.group) < 0))
+        return err_errno(err, "cannot hand %s to its group", path);
+    if (listen(fd, BACKLOG) < 0)
+        return err_errno(err, "cannot listen on %s", path);
+    server->listen = (struct loop_io){
+        .name = "channel listen", .fd = fd, .handle = handle_listen, .owner = server};
+    r = loop_io_start(server->loop, &server->listen, LOOP_READ);
+    if (r < 0)
+        return err_set(err, -r, "no memory to listen on %s", path);
+    (void)cleanup_take_fd(&fd);
+    return 0;
+}
+
+int channel_server_open(struct loop *loop, const struct channel_server_params *params,
+                        struct channel_server **ret_server, struct err *err)
+{
+    struct channel_server *server = calloc(1, sizeof(*server));
+
+    if (!server)
+        return err_set(err, ENOMEM, "no memory for %s", params->path);
+    server->params = *params;
+    server->loop = loop;
+    loop_timer_init(&server->accept_timer, "channel pause", resume_accepting, server);
+    int r = connection_address(&server->address, params->path);
+    if (r < 0)
+        r = err_set(err, -r, "the path %s is too long for a socket", params->path);
+    else
+        r = listen_at(server, err);
+    if (r < 0) {
+        free(server);
+        return r;
+    }
+    *ret_server = server;
+    return 0;
+}
+
+void channel_server_close(struct channel_server *server)
+{
+    if (!server)
+        return;
+    loop_timer_cancel(server->loop, &server->accept_timer);
+    loop_io_stop(server->loop, &server->listen);
+    close(server->listen.fd);
+    (void)unlink(server->address.sun_path); /* a leftover does no harm */
+    while (server->peers)
+        peer_free(server->peers, monotime_now());
+    free(server);
+}
+
+uid_t channel_peer_user(const struct channel_peer *peer)
+{
+    return peer->user;
+}
+
+size_t channel_server_peer_count(const struct channel_server *server)
+{
+    size_t count = 0;
+
+    for (const struct channel_peer *peer = server->peers; peer; peer = peer->next)
+        count++;
+    return count;
+}
+
+int channel_send(struct channel_peer *peer, const struct wire_layout *layout, const void *value,
+                 int fd)
+{
+    return send_message(&peer->connection, layout, value, fd);
+}
+
+void channel_broadcast(struct channel_server *server, const struct wire_layout *layout,
+                       const void *value)
+{
+    for (struct channel_peer *peer = server->peers; peer; peer = peer->next)
+        (void)channel_send(peer, layout, value, -1); /* it will be cut, and come again */
+}
+
+/* The client. */
+
+static void schedule_reconnect(struct channel_client *client, struct monotime now)
+{
+    (void)loop_timer_set(client->loop, &client->reconnect, monotime_add(now, client->wait_ns));
+    if (client->wait_ns < RECONNECT_MAX_NS)
+        client->wait_ns += client->wait_ns / 8; /* slowly: a server that died is back soon */
+}
+
+static void handle_client_broken(void *owner, struct monotime now)
+{
+    struct channel_client *client = owner;
+    const bool was_ready = client->ready;
+
+    connection_close(&client->connection);
+    client->ready = false;
+    /* A server of another version cuts each connection: then the waits go on growing. */
+    if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_NS)
+        client->wait_ns = RECONNECT_FIRST_NS;
+    schedule_reconnect(client, now);
+    if (was_ready && client->params.lost)
+        client->params.lost(client->params.owner, now);
+}
+
+static void handle_client_message(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
+                                  struct monotime now)
+{
+    struct channel_client *client = owner;
+    const struct wire_layout *layout = find_layout(client->params.states, bytes[0]);
+    _Alignas(max_align_t) uint8_t value[VALUE_BYTES_MAX];
+    struct channel_message message = {layout, value, -1};
+
+    if (bytes[0] == snapshot_end.type) {
+        client->ready = true;
+        client->ready_since = now;
+        if (client->params.ready)
+            client->params.ready(client->params.owner, now);
+        return;
+    }
+    if (!layout || wire_decode(layout, bytes, length_bytes, value, layout->struct_bytes) < 0) {
+        connection_break(&client->connection);
+        return;
+    }
+    message.fd = cleanup_take_fd(fd);
+    client->params.received(client->params.owner, &message, now);
+    if (message.fd >= 0)
+        close(message.fd);
+}
+
+static int try_connect(struct channel_client *client)
+{
+    CLEANUP(cleanup_close) int fd = connection_socket();
+    uid_t user = (uid_t)-1;
+
+    if (fd < 0)
+        return -errno;
+    if (connect(fd, (const struct sockaddr *)&client->address, sizeof(client->address)) < 0)
+        return -errno;
+    if (connection_peer_user(fd, &user) < 0)
+        return -errno;
+    if (user != client->params.server_user && user != 0)
+        return -EPERM;
+    client->connection.owner = client;
+    client->connection.received = handle_client_message;
+    client->connection.broken = handle_client_broken;
+    client->generation = 0;
+    client->goal_count = 0;
+    return connection_open(&client->connection, client->loop, cleanup_take_fd(&fd));
+}
+
+static void handle_reconnect(struct loop_timer *timer, struct monotime now)
+{
+    struct channel_client *client = timer->owner;
+
+    if (try_connect(client) < 0)
+        schedule_reconnect(client, now);
+}
+
+int channel_client_open(struct loop *loop, const struct channel_client_params *params,
+                        struct channel_client **ret_client, struct err *err)
+{
+    struct channel_client *client = calloc(1, sizeof(*client));
+
+    if (!client)
+        return err_set(err, ENOMEM, "no memory for %s", params->path);
+    client->params = *params;
+    client->loop = loop;
+    client->wait_ns = RECONNECT_FIRST_NS;
+    client->connection.io.fd = -1;
+    loop_timer_init(&client->reconnect, "channel connect", handle_reconnect, client);
+    int r = connection_address(&client->address, params->path);
+    if (r >= 0)
+        r = loop_timer_set(loop, &client->reconnect, monotime_now());
+    if (r < 0) {
+        free(client);
+        return err_set(err, -r, "cannot prepare to connect to %s", params->path);
+    }
+    for (const struct wire_layout *const *layout = params->states; *layout; layout++)
+        assert((*layout)->struct_bytes <= VALUE_BYTES_MAX);
+    *ret_client = client;
+    return 0;
+}
+
+void channel_client_close(struct channel_client *client)
+{
+    if (!client)
+        return;
+    loop_timer_cancel(client->loop, &client->reconnect);
+    connection_close(&client->connection);
+    free(client);
+}
+
+bool channel_client_is_ready(const struct channel_client *client)
+{
+    return client->ready && !client->connection.is_broken;
+}
+
+int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
+                                const void *goal, int fd)
+{
+    if (!channel_client_is_ready(client))
+        return -ENOTCONN;
+    const int r = send_message(&client->connection, layout, goal, fd);
+    if (r == 0)
+        client->goal_count++;
+    return r;
+}
+
+int channel_client_commit(struct channel_client *client, bool partial)
+{
+    const struct channel_end end = {client->generation + 1, client->goal_count, partial};
+
+    if (!channel_client_is_ready(client))
+        return -ENOTCONN;
+    client->generation++;
+    client->goal_count = 0;
+    return send_message(&client->connection, &goal_end, &end, -1);
+}

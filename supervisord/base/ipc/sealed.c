@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/ipc/sealed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+
+/* The kernel may add others (F_SEAL_EXEC, by sysctl vm.memfd_noexec). */
+#define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
+
+int sealed_new(const void *bytes, size_t length_bytes)
+{
+    CLEANUP(cleanup_close)
+    int fd = memfd_create("regha-sealed", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+    if (fd < 0)
+        return -errno;
+    for (size_t i = 0; i < length_bytes;) {
+        const ssize_t written = write(fd, (const char *)bytes + i, length_bytes - i);
+
+        if (written < 0 && errno != EINTR)
+            return -errno;
+        i += written > 0 ? (size_t)written : 0;
+    }
+    return fcntl(fd, F_ADD_SEALS, SEALS) < 0 ? -errno : cleanup_take_fd(&fd);
+}
+
+bool sealed_is_valid(int fd, size_t length_bytes)
+{
+    const int seals = fcntl(fd, F_GET_SEALS);
+    struct stat stat;
+
+    return length_bytes > 0 && seals >= 0 && (seals & SEALS) == SEALS && fstat(fd, &stat) == 0 &&
+           stat.st_size == (off_t)length_bytes;
+}
+
+void *sealed_map(int fd, size_t length_bytes)
+{
+    void *bytes = mmap(NULL, length_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+
+    return bytes == MAP_FAILED ? NULL : bytes;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * address - an IP address with its prefix length, as configuration and messages carry it.
+ *
+ * Plain bytes in network order, so that it can be compared, hashed and sent as it is.
+ */
+#ifndef SUPERVISORD_BASE_NET_ADDRESS_H
+#define SUPERVISORD_BASE_NET_ADDRESS_H
+
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define ADDRESS_IPV4_BYTES 4
+#define ADDRESS_IPV6_BYTES 16
+/* "ffff:...:ffff/128" */
+#define ADDRESS_TEXT_BYTES (INET6_ADDRSTRLEN + 4)
+
+struct address {
+    uint8_t family;      /* AF_INET or AF_INET6; 0: none */
+    uint8_t prefix_bits; /* 32 and 128 by default */
+    uint8_t bytes[ADDRESS_IPV6_BYTES];
+};
+
+/* "10.0.0.1", "10.0.0.1/24" or "fd00::1/64". Returns 0, or -EINVAL if `text` is none of these. */
+int address_parse(const char *text, struct address *ret_address);
+
+/* With "/len" only when it is shorter than the whole address. */
+const char *address_format(const struct address *address, char text[ADDRESS_TEXT_BYTES]);
+
+/* Never with a prefix: for sockets and URLs. */
+const char *address_format_host(const struct address *address, char text[ADDRESS_TEXT_BYTES]);
+
+struct address address_from_ipv4(struct in_addr ipv4);
+
+/*
+ * As system calls take it; returns its length. `scope` is the index of the interface of an IPv6
+ * address that is link-local; the kernel ignores it for any other, and 0 is none.
+ */
+socklen_t address_to_socket(const struct address *address, uint16_t port, unsigned scope,
+                            struct sockaddr_storage *ret_storage);
+
+/* The host of an IPv4 or IPv6 socket, without its port. */
+struct address address_from_socket(const struct sockaddr_storage *storage);
+
+/* A whole address of `family`, as it is in a packet. */
+static inline struct address address_from_bytes(uint8_t family, const void *bytes)
+{
+    const size_t length = family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+    struct address address = {.family = family, .prefix_bits = (uint8_t)(8 * length)};
+
+    memcpy(address.bytes, bytes, length);
+    return address;
+}
+
+static inline size_t address_bytes(const struct address *address)
+{
+    return address->family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+}
+
+static inline struct in_addr address_ipv4(const struct address *address)
+{
+    struct in_addr ipv4;
+
+    memcpy(&ipv4, address->bytes, sizeof(ipv4));
+    return ipv4;
+}
+
+/* fe80::/10, RFC 4291 section 2.5.6. */
+static inline bool address_is_link_local(const struct address *address)
+{
+    return address->family == AF_INET6 && address->bytes[0] == 0xfe &&
+           (address->bytes[1] & 0xc0) == 0x80;
+}
+
+/* 127.0.0.0/8, RFC 1122 section 3.2.1.3, and ::1, RFC 4291 section 2.5.3. */
+static inline bool address_is_loopback(const struct address *address)
+{
+    static const uint8_t loopback[ADDRESS_IPV6_BYTES] = {[ADDRESS_IPV6_BYTES - 1] = 1};
+
+    return address->family == AF_INET6 ? memcmp(address->bytes, loopback, sizeof(loopback)) == 0
+                                       : address->bytes[0] == 127;
+}
+
+/* The same host; prefix lengths do not count. */
+static inline bool address_is_same(const struct address *a, const struct address *b)
+{
+    return a->family == b->family && memcmp(a->bytes, b->bytes, address_bytes(a)) == 0;
+}
+
+/* Whether `address` is in the network that the prefix of `network` names. */
+static inline bool address_network_contains(const struct address *network,
+                                            const struct address *address)
+{
+    const size_t full_bytes = network->prefix_bits / 8;
+    const int extra_bits = network->prefix_bits % 8;
+
+    return network->family == address->family &&
+           memcmp(network->bytes, address->bytes, full_bytes) == 0 &&
+           (extra_bits == 0 ||
+            (network->bytes[full_bytes] ^ address->bytes[full_bytes]) >> (8 - extra_bits) == 0);
+}
+
+#endif

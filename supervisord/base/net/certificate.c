@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/net/certificate.h"
+
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
+
+#define DER_BYTES 16384 /* some hundred names */
+
+enum tag {
+    TAG_INTEGER = 0x02,
+    TAG_OCTETS = 0x04,
+    TAG_OBJECT = 0x06,
+    TAG_UTC_TIME = 0x17,
+    TAG_GENERAL_TIME = 0x18,
+    TAG_SEQUENCE = 0x30,
+    TAG_DNS_NAME = 0x82,
+    TAG_IP_ADDRESS = 0x87,
+    TAG_VERSION = 0xa0,
+    TAG_EXTENSIONS = 0xa3,
+};
+
+/* The rest of a value. */
+struct der {
+    const uint8_t *pos;
+    const uint8_t *end;
+};
+
+static const char *find_after(const char *bytes, size_t length_bytes, const char *text)
+{
+    const char *const found =
+        length_bytes > 0 ? memmem(bytes, length_bytes, text, strlen(text)) : NULL;
+
+    return found ? found + strlen(text) : NULL;
+}
+
+/* 64: none of the alphabet. */
+static unsigned base64_value(char byte)
+{
+    if (byte >= 'A' && byte <= 'Z')
+        return (unsigned)(byte - 'A');
+    if (byte >= 'a' && byte <= 'z')
+        return (unsigned)(byte - 'a') + 26;
+    if (byte >= '0' && byte <= '9')
+        return (unsigned)(byte - '0') + 52;
+    return byte == '+' ? 62 : byte == '/' ? 63 : 64;
+}
+
+/* As much of the Base64 up to the next '-' as there is room for. Returns how many bytes that is. */
+static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES])
+{
+    uint32_t bits = 0;
+    size_t count = 0, length = 0;
+
+    for (; text < end && *text != '-' && length < DER_BYTES; text++) {
+        const unsigned digit = base64_value(*text);
+        if (digit == 64)
+            continue;
+        bits = bits << 6 | digit;
+        count += 6;
+        if (count >= 8) {
+            count -= 8;
+            der[length++] = (uint8_t)(bits >> count);
+        }
+    }
+    return length;
+}
+
+/* The next value in `from`, cut at its end; false: it is no `tag`. */
+static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
+{
+    size_t length, length_octets;
+
+    if (from->end - from->pos < 2 || from->pos[0] != tag)
+        return false;
+    length = from->pos[1];
+    from->pos += 2;
+    if (length >= 0x80) {
+        length_octets = length & 0x7f;
+        if (length_octets == 0 || length_octets > 3 ||
+            (size_t)(from->end - from->pos) < length_octets)
+            return false;
+        for (length = 0; length_octets > 0; length_octets--)
+            length = length << 8 | *from->pos++;
+    }
+    if ((size_t)(from->end - from->pos) < length)
+        length = (size_t)(from->end - from->pos); /* more than was decoded */
+    *ret_value = (struct der){from->pos, from->pos + length};
+    from->pos += length;
+    return true;
+}
+
+/* YYMMDDhhmmssZ, or with four digits of the year. */
+static int64_t read_time(const struct der *time, bool is_general)
+{
+    int64_t fields[7];
+    const size_t pairs = is_general ? 7 : 6;
+
+    if ((size_t)(time->end - time->pos) < 2 * pairs)
+        return 0;
+    for (size_t i = 0; i < pairs; i++) {
+        const uint8_t tens = time->pos[2 * i], ones = time->pos[2 * i + 1];
+        if (tens < '0' || tens > '9' || ones < '0' || ones > '9')
+            return 0;
+        fields[i] = (tens - '0') * 10 + (ones - '0');
+    }
+    const int64_t *rest = fields + (is_general ? 2 : 1);
+    const int64_t year =
+        is_general ? fields[0] * 100 + fields[1] : fields[0] + (fields[0] < 50 ? 2000 : 1900);
+    struct tm utc = {.tm_year = (int)year - 1900,
+                     .tm_mon = (int)rest[0] - 1,
+                     .tm_mday = (int)rest[1],
+                     .tm_hour = (int)rest[2],
+                     .tm_min = (int)rest[3],
+                     .tm_sec = (int)rest[4]};
+    const time_t seconds = timegm(&utc);
+
+    /* A 32-bit time_t cannot hold the far future, which certificates use for "never". */
+    return seconds == -1 && year >= 2038 ? INT32_MAX : seconds;
+}
+
+int64_t certificate_expiry(const char *bytes, size_t length_bytes)
+{
+    const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
+    uint8_t decoded[DER_BYTES];
+    struct der all, certificate, signed_part, validity, value;
+
+    if (!text)
+        return 0;
+    all = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
+    if (!der_read(&all, TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, TAG_SEQUENCE, &signed_part))
+        return 0;
+    if (signed_part.pos < signed_part.end && *signed_part.pos == TAG_VERSION)
+        (void)der_read(&signed_part, TAG_VERSION, &value);
+    /* Number, algorithm and issuer come before; its beginning may have either form, too. */
+    if (!der_read(&signed_part, TAG_INTEGER, &value) ||
+        !der_read(&signed_part, TAG_SEQUENCE, &value) ||
+        !der_read(&signed_part, TAG_SEQUENCE, &value) ||
+        !der_read(&signed_part, TAG_SEQUENCE, &validity) ||
+        (!der_read(&validity, TAG_UTC_TIME, &value) &&
+         !der_read(&validity, TAG_GENERAL_TIME, &value)))
+        return 0;
+    if (der_read(&validity, TAG_UTC_TIME, &value))
+        return read_time(&value, false);
+    return der_read(&validity, TAG_GENERAL_TIME, &value) ? read_time(&value, true) : 0;
+}
+
+/* The next value with this tag, behind any others. */
+static bool der_seek(struct der *from, uint8_t tag, struct der *ret_value)
+{
+    while (from->pos < from->end && *from->pos != tag)
+        if (!der_read(from, *from->pos, ret_value))
+            return false;
+    return der_read(from, tag, ret_value);
+}
+
+static bool der_equals(struct der value, const void *bytes, size_t length_bytes)
+{
+    return (size_t)(value.end - value.pos) == length_bytes &&
+           memcmp(value.pos, bytes, length_bytes) == 0;
+}
+
+static bool find_names(struct der signed_part, struct der *ret_names)
+{
+    static const uint8_t subject_alt_name[] = {0x55, 0x1d, 0x11};
+    struct der wrapped, extensions, extension, id;
+
+    if (!der_seek(&signed_part, TAG_EXTENSIONS, &wrapped) ||
+        !der_read(&wrapped, TAG_SEQUENCE, &extensions))
+        return false;
+    while (der_read(&extensions, TAG_SEQUENCE, &extension))
+        if (der_read(&extension, TAG_OBJECT, &id) &&
+            der_equals(id, subject_alt_name, sizeof(subject_alt_name)))
+            return der_seek(&extension, TAG_OCTETS, &wrapped) &&
+                   der_read(&wrapped, TAG_SEQUENCE, ret_names);
+    return false;
+}
+
+/* RFC 9525 section 6.3: a star stands for the first label, and for no more. */
+static bool name_matches(struct der pattern, const char *name)
+{
+    if (pattern.end - pattern.pos > 2 && memcmp(pattern.pos, "*.", 2) == 0) {
+        pattern.pos++;
+        while (*name != '.' && *name != '\0')
+            name++;
+    }
+    const size_t length = (size_t)(pattern.end - pattern.pos);
+    if (strlen(name) < length || strncasecmp((const char *)pattern.pos, name, length) != 0)
+        return false;
+    return name[length] == '\0' || strcmp(name + length, ".") == 0;
+}
+
+static bool has_host(struct der names, const struct certificate_host *host)
+{
+    struct der rest = names, value;
+
+    while (der_seek(&rest, TAG_DNS_NAME, &value))
+        if (host->name ? name_matches(value, host->name) : !name_matches(value, "localhost"))
+            return true;
+    while (host->address_bytes > 0 && der_seek(&names, TAG_IP_ADDRESS, &value))
+        if (der_equals(value, host->address, host->address_bytes))
+            return true;
+    return false;
+}
+
+bool certificate_lacks_host(const char *bytes, size_t length_bytes,
+                            const struct certificate_host *host)
+{
+    const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
+    uint8_t decoded[DER_BYTES];
+    struct der all, certificate, signed_part, names;
+
+    if (!text)
+        return false;
+    all = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
+    /* Without the signature behind it the signed part may be cut. */
+    if (!der_read(&all, TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, TAG_SEQUENCE, &signed_part) || certificate.pos == certificate.end)
+        return false;
+    return !find_names(signed_part, &names) || !has_host(names, host);
+}

@@ -1,0 +1,584 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/net/s3.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <errno.h>
+#include <md5.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cleanup.h"
+#include "base/digest.h"
+#include "base/net/curl_options.h"
+#include "base/net/proxy.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+
+#define ALGORITHM   "AWS4-HMAC-SHA256"
+#define FIELDS_MAX  (S3_QUERY_MAX + 8)
+#define HOST_BYTES  (S3_NAME_BYTES + S3_URL_BYTES)
+#define TEXT_BYTES  (3 * S3_TOKEN_BYTES + 8192) /* a presigned URL contains the encoded token */
+#define DATE_LENGTH 8                           /* YYYYMMDD */
+
+/* Where the requests for a bucket go. */
+struct target {
+    bool is_tls;
+    char host[HOST_BYTES]; /* an IPv6 address in brackets */
+    char port[8];
+    char path[S3_URL_BYTES]; /* of the endpoint, decoded, without a trailing slash */
+    bool has_bucket_in_host;
+};
+
+/* Headers or query parameters, sorted by name as SigV4 requires. */
+struct fields {
+    struct s3_parameter items[FIELDS_MAX];
+    size_t count;
+};
+
+/* A request while it is built. The fields point into this struct and its two inputs. */
+struct message {
+    const struct s3_config *config;
+    const struct s3_request *request;
+    struct target target;
+    struct fields headers, query;
+    char authority[HOST_BYTES + 8];
+    char timestamp[sizeof("YYYYMMDDTHHMMSSZ")];
+    char scope[S3_NAME_BYTES + 32];
+    char credential[S3_KEY_BYTES + S3_NAME_BYTES + 32];
+    char expires[16];
+    char payload_hash[DIGEST_TEXT_BYTES];
+    char content_md5[sodium_base64_ENCODED_LEN(MD5_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
+    char extra_name[64];
+    char signed_headers[512];
+    char signature[DIGEST_TEXT_BYTES];
+    char text[TEXT_BYTES]; /* in turn the canonical request, the URL and each header line */
+};
+
+/* The endpoint. */
+
+static const char *aws_domain(const char *region)
+{
+    static const struct {
+        const char *prefix, *domain;
+    } partitions[] = {
+        {"cn-", "amazonaws.com.cn"},    {"us-iso-", "c2s.ic.gov"},
+        {"us-isob-", "sc2s.sgov.gov"},  {"us-isof-", "csp.hci.ic.gov"},
+        {"eu-isoe-", "cloud.adc-e.uk"}, {"", "amazonaws.com"},
+    };
+    size_t i = 0;
+
+    while (strncmp(region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
+        i++;
+    return partitions[i].domain;
+}
+
+static void add_aws_host(struct strbuf *url, const struct s3_config *config)
+{
+    const bool is_global = config->accelerate || (strcmp(config->region, "us-east-1") == 0 &&
+                                                  !config->dual_stack && !config->fips);
+
+    strbuf_add(url, config->accelerate ? "s3-accelerate." : config->fips ? "s3-fips." : "s3.");
+    if (config->dual_stack)
+        strbuf_add(url, "dualstack.");
+    if (!is_global)
+        strbuf_format(url, "%s.", config->region);
+    strbuf_add(url, aws_domain(config->region));
+}
+
+static bool is_ipv4_form(const char *name)
+{
+    int length = 0;
+
+    (void)sscanf(name, "%*[0-9].%*[0-9].%*[0-9].%*[0-9]%n", &length);
+    return length > 0 && name[length] == '\0';
+}
+
+/* The SDK falls back to path style for other names. A dot would not match a wildcard certificate. */
+static bool fits_in_host(const char *bucket, bool is_tls)
+{
+    const size_t length = strlen(bucket);
+
+    return length >= 3 && length <= 63 &&
+           strspn(bucket, "abcdefghijklmnopqrstuvwxyz0123456789.-") == length &&
+           !strchr(".-", bucket[0]) && !strchr(".-", bucket[length - 1]) &&
+           !strstr(bucket, is_tls ? "." : "..") && !is_ipv4_form(bucket);
+}
+
+static bool get_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_value, size_t size)
+{
+    char *value = NULL;
+    const bool fits = curl_url_get(url, part, &value, flags) == CURLUE_OK &&
+                      (size_t)snprintf(ret_value, size, "%s", value) < size;
+
+    curl_free(value);
+    return fits;
+}
+
+static bool parse_endpoint(const char *text, struct target *target)
+{
+    CURLU *const url = curl_url();
+    char scheme[8];
+    const bool is_valid =
+        url && curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
+        get_part(url, CURLUPART_SCHEME, 0, scheme, sizeof(scheme)) &&
+        get_part(url, CURLUPART_HOST, 0, target->host, S3_URL_BYTES) &&
+        get_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, target->port, sizeof(target->port)) &&
+        get_part(url, CURLUPART_PATH, CURLU_URLDECODE, target->path, sizeof(target->path));
+
+    curl_url_cleanup(url);
+    if (!is_valid)
+        return false;
+    for (size_t i = strlen(target->path); i > 0 && target->path[i - 1] == '/'; i--)
+        target->path[i - 1] = '\0';
+    target->is_tls = strcmp(scheme, "https") == 0;
+    return target->is_tls || strcmp(scheme, "http") == 0;
+}
+
+static int find_target(const struct s3_config *config, struct target *target, struct err *err)
+{
+    char text[S3_URL_BYTES + 16];
+    struct strbuf buf = strbuf_from(text, sizeof(text));
+
+    if (!strstr(config->endpoint, "://"))
+        strbuf_add(&buf, config->plain_http ? "http://" : "https://");
+    if (config->endpoint[0])
+        strbuf_add(&buf, config->endpoint);
+    else
+        add_aws_host(&buf, config);
+    if (!parse_endpoint(text, target))
+        return err_set(err, EINVAL, "the S3 endpoint is not a valid http or https URL");
+    target->has_bucket_in_host = (config->virtual_host || config->accelerate) &&
+                                 fits_in_host(config->bucket, target->is_tls);
+    if (!target->has_bucket_in_host)
+        return 0;
+    /* The SDK has no fallback here: the registry looks up BUCKET.ADDRESS and fails, too. */
+    if (target->host[0] == '[' || is_ipv4_form(target->host))
+        return err_set(err, EINVAL,
+                       "an S3 endpoint with an IP address needs forcepathstyle: true in the "
+                       "registry's configuration");
+    memcpy(text, target->host, S3_URL_BYTES);
+    buf = strbuf_from(target->host, sizeof(target->host));
+    strbuf_format(&buf, "%s.%s", config->bucket, text);
+    return 0;
+}
+
+static const char *proxy_of(const struct s3_config *config, const struct target *target)
+{
+    const char *const proxy = target->is_tls ? config->https_proxy : config->http_proxy;
+
+    return proxy[0] && !proxy_is_bypassed(config->no_proxy, target->host, target->port) ? proxy
+                                                                                        : "";
+}
+
+bool s3_uses_proxy(const struct s3_config *config)
+{
+    struct target target;
+    struct err unused;
+
+    return (config->http_proxy[0] || config->https_proxy[0]) &&
+           find_target(config, &target, &unused) == 0 && proxy_of(config, &target)[0];
+}
+
+/* Headers and query parameters. */
+
+/* A NULL value is omitted. */
+static void add_field(struct fields *fields, const char *name, const char *value)
+{
+    size_t i = fields->count;
+
+    if (!value)
+        return;
+    assert(i < FIELDS_MAX);
+    for (; i > 0 && strcmp(fields->items[i - 1].name, name) > 0; i--)
+        fields->items[i] = fields->items[i - 1];
+    fields->items[i] = (struct s3_parameter){name, value};
+    fields->count++;
+}
+
+static const char *if_set(const char *setting)
+{
+    return setting[0] ? setting : NULL;
+}
+
+/* Bucket policies can require each of these, and default retention requires Content-MD5. */
+static void add_write_headers(struct message *message)
+{
+    const struct s3_config *const config = message->config;
+    const char *const body = message->request->body ? message->request->body : "";
+    struct fields *const headers = &message->headers;
+    uint8_t md5[MD5_DIGEST_LENGTH];
+    MD5_CTX context;
+
+    MD5Init(&context);
+    MD5Update(&context, (const uint8_t *)body, strlen(body));
+    MD5Final(md5, &context);
+    md5[0] ^= message->request->is_dry_run;
+    sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
+                      sodium_base64_VARIANT_ORIGINAL);
+    add_field(headers, "content-md5", message->content_md5);
+    add_field(headers, "content-type", "application/octet-stream");
+    if (!message->request->key)
+        return;
+    add_field(headers, "x-amz-acl", if_set(config->object_acl));
+    if (config->encrypt)
+        add_field(headers, "x-amz-server-side-encryption",
+                  config->kms_key_id[0] ? "aws:kms" : "AES256");
+    add_field(headers, "x-amz-server-side-encryption-aws-kms-key-id", if_set(config->kms_key_id));
+    if (strcmp(config->storage_class, "NONE") != 0)
+        add_field(headers, "x-amz-storage-class", if_set(config->storage_class));
+}
+
+static void add_extra_header(struct message *message, const char *line)
+{
+    const size_t length = strcspn(line, ":");
+
+    assert(line[length] == ':' && length < sizeof(message->extra_name));
+    for (size_t i = 0; i < length; i++)
+        message->extra_name[i] = (char)tolower((unsigned char)line[i]);
+    add_field(&message->headers, message->extra_name, line + length + 1);
+}
+
+static bool has_body(const struct s3_request *request)
+{
+    return request->body || strcmp(request->method, "PUT") == 0;
+}
+
+static void set_scope(struct message *message)
+{
+    const time_t now = message->request->time_s ? (time_t)message->request->time_s : time(NULL);
+    struct tm utc = {0};
+
+    gmtime_r(&now, &utc);
+    strftime(message->timestamp, sizeof(message->timestamp), "%Y%m%dT%H%M%SZ", &utc);
+    snprintf(message->scope, sizeof(message->scope), "%.*s/%s/s3/aws4_request", DATE_LENGTH,
+             message->timestamp, message->config->region);
+    snprintf(message->credential, sizeof(message->credential), "%s/%s", message->config->access_key,
+             message->scope);
+}
+
+static void collect_headers(struct message *message)
+{
+    const struct s3_request *const request = message->request;
+    const struct target *const target = &message->target;
+    const char *const body = request->body ? request->body : "";
+    struct fields *const headers = &message->headers;
+    struct strbuf buf = strbuf_from(message->authority, sizeof(message->authority));
+
+    strbuf_add(&buf, target->host);
+    if (strcmp(target->port, target->is_tls ? "443" : "80") != 0)
+        strbuf_format(&buf, ":%s", target->port);
+    add_field(headers, "host", message->authority);
+    if (has_body(request))
+        add_write_headers(message);
+    if (request->header && request->header[0])
+        add_extra_header(message, request->header);
+    if (request->expires_s == 0) {
+        digest_of(body, strlen(body), message->payload_hash);
+        add_field(headers, "x-amz-content-sha256", message->payload_hash);
+        add_field(headers, "x-amz-date", message->timestamp);
+        add_field(headers, "x-amz-security-token", if_set(message->config->session_token));
+    }
+    buf = strbuf_from(message->signed_headers, sizeof(message->signed_headers));
+    for (size_t i = 0; i < headers->count; i++)
+        strbuf_format(&buf, "%s%s", i > 0 ? ";" : "", headers->items[i].name);
+}
+
+static void collect_query(struct message *message)
+{
+    const struct s3_request *const request = message->request;
+    struct fields *const query = &message->query;
+
+    for (size_t i = 0; i < S3_QUERY_MAX; i++)
+        add_field(query, request->query[i].name, request->query[i].value);
+    if (request->expires_s == 0)
+        return;
+    snprintf(message->expires, sizeof(message->expires), "%u", request->expires_s);
+    add_field(query, "X-Amz-Algorithm", ALGORITHM);
+    add_field(query, "X-Amz-Credential", message->credential);
+    add_field(query, "X-Amz-Date", message->timestamp);
+    add_field(query, "X-Amz-Expires", message->expires);
+    add_field(query, "X-Amz-Security-Token", if_set(message->config->session_token));
+    add_field(query, "X-Amz-SignedHeaders", message->signed_headers);
+}
+
+/* A line break in a setting would add a header of its own. */
+static int validate_headers(const struct message *message, struct err *err)
+{
+    if (strpbrk(message->credential, "\r\n"))
+        return err_set(err, EINVAL, "the S3 access key or region contains a line break");
+    for (size_t i = 0; i < message->headers.count; i++)
+        if (strpbrk(message->headers.items[i].value, "\r\n"))
+            return err_set(err, EINVAL, "the value for the S3 header %s contains a line break",
+                           message->headers.items[i].name);
+    return 0;
+}
+
+/* The canonical forms. The request is sent in the same forms. */
+
+static void add_encoded(struct strbuf *buf, const char *string, const char *keep)
+{
+    strbuf_add_encoded(buf, string, strlen(string), keep);
+}
+
+static void add_path(struct strbuf *buf, const struct message *message)
+{
+    const char *const key = message->request->key;
+    const size_t start = buf->length;
+
+    add_encoded(buf, message->target.path, "/");
+    if (!message->target.has_bucket_in_host) {
+        strbuf_add(buf, "/");
+        add_encoded(buf, message->config->bucket, "");
+    }
+    if (key || buf->length == start)
+        strbuf_add(buf, "/");
+    add_encoded(buf, key ? key : "", "/");
+}
+
+static void add_query(struct strbuf *buf, const struct fields *query)
+{
+    for (size_t i = 0; i < query->count; i++) {
+        strbuf_add(buf, i > 0 ? "&" : "");
+        add_encoded(buf, query->items[i].name, "");
+        strbuf_add(buf, "=");
+        add_encoded(buf, query->items[i].value, "");
+    }
+}
+
+/* Trims the value and reduces each run of spaces to one. */
+static void add_header_value(struct strbuf *buf, const char *value)
+{
+    for (value += strspn(value, " \t"); *value;) {
+        const size_t length = strcspn(value, " \t");
+
+        strbuf_add_bytes(buf, value, length);
+        value += length + strspn(value + length, " \t");
+        strbuf_add(buf, *value ? " " : "");
+    }
+}
+
+/* The signature. */
+
+/* Replaces `key` with HMAC-SHA256(key, data) and returns its new length. */
+static size_t chain_hmac(unsigned char *key, size_t key_length, const char *data, size_t length)
+{
+    crypto_auth_hmacsha256_state state;
+
+    crypto_auth_hmacsha256_init(&state, key, key_length);
+    crypto_auth_hmacsha256_update(&state, (const unsigned char *)data, length);
+    crypto_auth_hmacsha256_final(&state, key);
+    explicit_bzero(&state, sizeof(state));
+    return crypto_auth_hmacsha256_BYTES;
+}
+
+static void sign_hash(struct message *message, const char *request_hash)
+{
+    const struct s3_config *const config = message->config;
+    const char *const steps[] = {config->region, "s3", "aws4_request", message->text, NULL};
+    unsigned char key[sizeof("AWS4") + S3_KEY_BYTES];
+    size_t length = (size_t)snprintf((char *)key, sizeof(key), "AWS4%s", config->secret_key);
+
+    snprintf(message->text, sizeof(message->text), ALGORITHM "\n%s\n%s\n%s", message->timestamp,
+             message->scope, request_hash);
+    length = chain_hmac(key, length, message->timestamp, DATE_LENGTH);
+    for (size_t i = 0; steps[i]; i++)
+        length = chain_hmac(key, length, steps[i], strlen(steps[i]));
+    sodium_bin2hex(message->signature, sizeof(message->signature), key, length);
+    explicit_bzero(key, sizeof(key));
+}
+
+static int sign(struct message *message, struct err *err)
+{
+    char hash[DIGEST_TEXT_BYTES];
+    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
+
+    strbuf_format(&buf, "%s\n", message->request->method);
+    add_path(&buf, message);
+    strbuf_add(&buf, "\n");
+    add_query(&buf, &message->query);
+    for (size_t i = 0; i < message->headers.count; i++) {
+        strbuf_format(&buf, "\n%s:", message->headers.items[i].name);
+        add_header_value(&buf, message->headers.items[i].value);
+    }
+    strbuf_format(&buf, "\n\n%s\n%s", message->signed_headers,
+                  message->request->expires_s ? "UNSIGNED-PAYLOAD" : message->payload_hash);
+    /* The URL and each header line are parts of this string plus at most the signature. */
+    if (buf.length + sizeof(message->signature) + sizeof("https://?&X-Amz-Signature=") > buf.size)
+        return err_set(err, E2BIG, "the S3 request is too long");
+    digest_of(buf.data, buf.length, hash);
+    sign_hash(message, hash);
+    return 0;
+}
+
+/* The libcurl handle. Every option that depends on the request is set, because handles are reused. */
+
+static bool set_url(CURL *easy, struct message *message)
+{
+    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
+
+    strbuf_format(&buf, "%s://%s", message->target.is_tls ? "https" : "http", message->authority);
+    add_path(&buf, message);
+    strbuf_add(&buf, message->query.count > 0 ? "?" : "");
+    add_query(&buf, &message->query);
+    if (message->request->expires_s)
+        strbuf_format(&buf, "&X-Amz-Signature=%s", message->signature);
+    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L); /* "a/../b" is a key of its own */
+    return curl_easy_setopt(easy, CURLOPT_URL, buf.data) == CURLE_OK;
+}
+
+static bool append_line(struct curl_slist **headers, const char *line)
+{
+    struct curl_slist *const longer = curl_slist_append(*headers, line);
+
+    if (longer)
+        *headers = longer;
+    return longer;
+}
+
+static bool set_headers(CURL *easy, struct message *message, struct curl_slist **headers)
+{
+    struct strbuf buf;
+
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, NULL);
+    curl_slist_free_all(*headers);
+    *headers = NULL;
+    for (size_t i = 0; i < message->headers.count; i++) {
+        buf = strbuf_from(message->text, sizeof(message->text));
+        strbuf_format(&buf, "%s: ", message->headers.items[i].name);
+        add_header_value(&buf, message->headers.items[i].value);
+        if (!append_line(headers, buf.data))
+            return false;
+    }
+    snprintf(message->text, sizeof(message->text),
+             "Authorization: " ALGORITHM " Credential=%s, SignedHeaders=%s, Signature=%s",
+             message->credential, message->signed_headers, message->signature);
+    return (message->request->expires_s || append_line(headers, message->text)) &&
+           curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers) == CURLE_OK;
+}
+
+static bool set_method(CURL *easy, const struct s3_request *request)
+{
+    const char *const body = request->body ? request->body : "";
+
+    curl_easy_setopt(easy, CURLOPT_HTTPGET, 1L);
+    if (strcmp(request->method, "HEAD") == 0)
+        curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+    if (has_body(request)) {
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(body));
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body);
+    }
+    return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
+}
+
+static bool has_scheme(const struct url_parts *url, const char *scheme)
+{
+    return url->scheme.length == strlen(scheme) &&
+           strncasecmp(url->scheme.start, scheme, url->scheme.length) == 0;
+}
+
+/* An '@' after the authority means that a '/', '?' or '#' in the password ended it early. */
+static int validate_proxy(const char *proxy, struct err *err)
+{
+    const struct url_parts url = url_split(proxy);
+
+    if (!proxy[0] || (url.name.length > 0 && !strchr(url.rest, '@') &&
+                      (url.port.length == 0 || url_parse_port(url.port.start, url.port.length))))
+        return 0;
+    return err_set(err, EINVAL,
+                   "the registry's HTTP_PROXY or HTTPS_PROXY is not a valid URL; percent-encode "
+                   "special characters in the password");
+}
+
+/*
+ * The credentials are set separately, because libcurl quotes a proxy URL in its error messages and,
+ * unlike Go, rejects an '@' in the password. Setting the proxy and the exceptions, even to "", makes
+ * libcurl ignore this process's own proxy variables.
+ */
+static bool set_proxy(CURL *easy, const char *proxy)
+{
+    const struct url_parts url = url_split(proxy);
+    const bool is_socks = has_scheme(&url, "socks5") || has_scheme(&url, "socks5h");
+    const bool is_tls = has_scheme(&url, "https");
+    const int user_length = url.has_user ? (int)(url.host.start - url.authority.start) - 1 : 0;
+    char server[S3_URL_BYTES], credentials[S3_URL_BYTES];
+
+    snprintf(server, sizeof(server), "%s%.*s", is_tls ? "https://" : "",
+             (int)(url.rest - url.host.start), url.host.start);
+    snprintf(credentials, sizeof(credentials), "%.*s", user_length, url.authority.start);
+    /* Go's default ports; Go also leaves name resolution to a SOCKS proxy. */
+    curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : is_tls ? 443L : 80L);
+    curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
+                     (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
+    curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+    const bool is_set =
+        curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PROXY, server) == CURLE_OK &&
+        curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, url.has_user ? credentials : NULL) == CURLE_OK;
+    explicit_bzero(credentials, sizeof(credentials));
+    return is_set;
+}
+
+/*
+ * SSL_CERT_DIR alone leaves the system's CA bundle in effect for the registry. Probes do not load
+ * that bundle, so the system's directory, which has the same CAs, is appended.
+ */
+static void set_ca_directory(CURL *easy, const struct s3_config *config)
+{
+    const char *const system = curl_version_info(CURLVERSION_NOW)->capath;
+    char directories[2 * S3_PATH_BYTES];
+    struct strbuf buf = strbuf_from(directories, sizeof(directories));
+
+    strbuf_add(&buf, config->ca_directory);
+    if (system && !config->ca_file[0])
+        strbuf_format(&buf, ":%s", system);
+    curl_easy_setopt(easy, CURLOPT_CAPATH, directories);
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directories);
+}
+
+static void set_trust(CURL *easy, const struct s3_config *config)
+{
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skip_verify ? 0L : 2L);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, config->skip_verify ? 0L : 2L);
+    if (config->ca_file[0]) {
+        curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca_file);
+        curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, config->ca_file);
+    }
+    if (config->ca_directory[0])
+        set_ca_directory(easy, config);
+}
+
+static void wipe_message(struct message *message)
+{
+    explicit_bzero(message, sizeof(*message));
+}
+
+int s3_prepare(void *easy, const struct s3_config *config, const struct s3_request *request,
+               struct curl_slist **headers, struct err *err)
+{
+    CLEANUP(wipe_message) struct message message = {.config = config, .request = request};
+    int r = find_target(config, &message.target, err);
+
+    if (r < 0)
+        return r;
+    set_scope(&message);
+    collect_headers(&message);
+    collect_query(&message);
+    r = validate_headers(&message, err);
+    if (r == 0)
+        r = validate_proxy(proxy_of(config, &message.target), err);
+    if (r == 0)
+        r = sign(&message, err);
+    if (r < 0)
+        return r;
+    set_trust(easy, config);
+    if (!set_url(easy, &message) || !set_headers(easy, &message, headers) ||
+        !set_method(easy, request) || !set_proxy(easy, proxy_of(config, &message.target)))
+        return err_set(err, ENOMEM, "out of memory");
+    return 0;
+}

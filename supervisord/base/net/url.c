@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/net/url.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+
+#define PORT_MAX 65535
+
+static const struct scheme {
+    const char *name;
+    uint16_t port;
+} schemes[] = {{"http", 80}, {"https", 443}, {"tcp", 0}};
+
+#define SCHEME_COUNT ARRAY_SIZE(schemes)
+
+static struct url_span span_of(const char *start, const char *end)
+{
+    return (struct url_span){start, (size_t)(end - start)};
+}
+
+struct url_parts url_split(const char *text)
+{
+    const char *const separator = text + strcspn(text, ":/?#");
+    const bool has_scheme = strncmp(separator, "://", strlen("://")) == 0;
+    const char *const authority = has_scheme ? separator + strlen("://") : text;
+    const char *const end = authority + strcspn(authority, "/?#");
+    const char *const user_end = memrchr(authority, '@', (size_t)(end - authority));
+    const char *const host = user_end ? user_end + 1 : authority;
+    const char *const bracket = *host == '[' ? memchr(host, ']', (size_t)(end - host)) : NULL;
+    const char *const from = bracket ? bracket : host;
+    const char *const colon = memchr(from, ':', (size_t)(end - from));
+    struct url_parts parts = {
+        .authority = span_of(authority, end),
+        .has_user = user_end != NULL,
+        .host = span_of(host, colon ? colon : end),
+        .has_brackets = bracket != NULL,
+        .rest = end,
+    };
+
+    parts.name = bracket ? span_of(host + 1, bracket) : parts.host;
+    if (has_scheme)
+        parts.scheme = span_of(text, separator);
+    if (colon)
+        parts.port = span_of(colon + 1, end);
+    return parts;
+}
+
+bool url_has_bare_ipv6(const struct url_parts *parts)
+{
+    return !parts->has_brackets && parts->port.start &&
+           memchr(parts->port.start, ':', parts->port.length);
+}
+
+uint16_t url_parse_port(const char *text, size_t length_bytes)
+{
+    uint32_t port = 0;
+
+    for (size_t i = 0; i < length_bytes; i++) {
+        if (text[i] < '0' || text[i] > '9' || port > PORT_MAX)
+            return 0;
+        port = port * 10 + (uint32_t)(text[i] - '0');
+    }
+    return port > PORT_MAX ? 0 : (uint16_t)port;
+}
+
+static bool is_host_char(char byte, bool is_ipv6)
+{
+    if ((byte >= '0' && byte <= '9') || byte == '.')
+        return true;
+    if ((byte >= 'a' && byte <= 'f') || (byte >= 'A' && byte <= 'F'))
+        return true;
+    if (is_ipv6)
+        return byte == ':';
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '-' ||
+           byte == '_';
+}
+
+static enum url_fault parse_host(const char *text, size_t length_bytes, struct url *url)
+{
+    if (length_bytes == 0)
+        return URL_NO_HOST;
+    if (length_bytes >= sizeof(url->host))
+        return URL_BAD_HOST;
+    for (size_t i = 0; i < length_bytes; i++)
+        if (!is_host_char(text[i], url->is_ipv6))
+            return URL_BAD_HOST;
+    memcpy(url->host, text, length_bytes);
+    return URL_OK;
+}
+
+static enum url_fault parse_authority(const struct url_parts *parts, struct url *url)
+{
+    if (parts->has_user)
+        return URL_HAS_USER;
+    url->is_ipv6 = parts->has_brackets;
+    const enum url_fault fault = parse_host(parts->name.start, parts->name.length, url);
+    if (fault != URL_OK)
+        return fault;
+    if (parts->has_brackets && parts->host.length > parts->name.length + strlen("[]"))
+        return URL_BAD_PORT;
+    if (!parts->port.start)
+        return URL_OK;
+    url->port = url_parse_port(parts->port.start, parts->port.length);
+    return url->port > 0 ? URL_OK : URL_BAD_PORT;
+}
+
+static enum url_fault parse_scheme(const char *text, size_t length_bytes, struct url *url)
+{
+    for (size_t i = 0; i < SCHEME_COUNT; i++) {
+        if (strlen(schemes[i].name) == length_bytes &&
+            memcmp(schemes[i].name, text, length_bytes) == 0) {
+            memcpy(url->scheme, text, length_bytes);
+            url->port = schemes[i].port;
+            return URL_OK;
+        }
+    }
+    return URL_UNKNOWN_SCHEME;
+}
+
+enum url_fault url_parse(const char *text, struct url *ret_url)
+{
+    const struct url_parts parts = url_split(text);
+    struct url url = {.port = 0};
+
+    if (!parts.scheme.start)
+        return URL_NO_SCHEME;
+    enum url_fault fault = parse_scheme(parts.scheme.start, parts.scheme.length, &url);
+    if (fault == URL_OK)
+        fault = parse_authority(&parts, &url);
+    if (fault != URL_OK)
+        return fault;
+    if (strpbrk(parts.rest, "?#"))
+        return URL_HAS_QUERY;
+    url.has_path = strlen(parts.rest) > 1;
+    *ret_url = url;
+    return URL_OK;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * url - splits any URL into its parts, and validates the URLs of the configuration.
+ *
+ * Pure. Source: RFC 3986 section 3.
+ */
+#ifndef SUPERVISORD_BASE_NET_URL_H
+#define SUPERVISORD_BASE_NET_URL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define URL_SCHEME_BYTES 8
+#define URL_HOST_BYTES   128
+
+/* A part of a string. It is not NUL-terminated. */
+struct url_span {
+    const char *start;
+    size_t length;
+};
+
+/* [SCHEME://][USER@]HOST[:PORT][REST] */
+struct url_parts {
+    struct url_span scheme;    /* `start` is NULL if there is no "://" */
+    struct url_span authority; /* [USER@]HOST[:PORT] */
+    bool has_user;
+    struct url_span host; /* as written, with brackets */
+    struct url_span name; /* the host without brackets */
+    bool has_brackets;    /* the host has an opening and a closing one */
+    struct url_span port; /* all that follows the host's colon; `start` is NULL without a colon */
+    const char *rest;     /* path, query and fragment */
+};
+
+/* Validates nothing. The result points into `text`. */
+struct url_parts url_split(const char *text);
+
+/* True if the port contains more colons, as in an IPv6 address without brackets. */
+bool url_has_bare_ipv6(const struct url_parts *parts);
+
+struct url {
+    char scheme[URL_SCHEME_BYTES]; /* "http", "https" or "tcp" */
+    char host[URL_HOST_BYTES];     /* without the brackets of an IPv6 address */
+    bool is_ipv6;
+    uint16_t port; /* as written, or of the scheme; 0: neither */
+    bool has_path; /* more than "/" */
+};
+
+enum url_fault {
+    URL_OK,
+    URL_NO_SCHEME,
+    URL_UNKNOWN_SCHEME,
+    URL_NO_HOST,
+    URL_BAD_HOST,
+    URL_BAD_PORT,
+    URL_HAS_USER,
+    URL_HAS_QUERY,
+    URL_FAULT_COUNT,
+};
+
+/*
+ * Accepts scheme://host[:port][/path]. A user and password are rejected because URLs are shown.
+ * `ret_url` is written only on success.
+ */
+enum url_fault url_parse(const char *text, struct url *ret_url);
+
+/* A port as text: digits only, 1 to 65535; 0 if it is none. */
+uint16_t url_parse_port(const char *text, size_t length_bytes);
+
+#endif

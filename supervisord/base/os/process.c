@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/os/process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/macro.h"
+#include "base/os/system.h"
+
+static const struct wire_field process_stalled_fields[] = {
+    WIRE_TEXT(process_stalled, name),
+    WIRE_INT(process_stalled, count),
+    WIRE_END,
+};
+
+static const struct wire_field process_state_fields[] = {
+    WIRE_INT(process_state, pid),
+    WIRE_INT(process_state, started_ns),
+    WIRE_BYTES(process_state, lag_counts),
+    WIRE_INT(process_state, lag_count),
+    WIRE_INT(process_state, lag_sum_ns),
+    WIRE_INT(process_state, stalls),
+    WIRE_ARRAY(process_state, stalled, stalled_count, process_stalled_fields),
+    WIRE_TEXT(process_state, worst_name),
+    WIRE_INT(process_state, worst_ns),
+    WIRE_INT(process_state, cpu_ns),
+    WIRE_INT(process_state, resident_bytes),
+    WIRE_TEXT(process_state, version),
+    WIRE_END,
+};
+
+const struct wire_layout process_state_layout = {
+    .type = PROCESS_STATE_TYPE,
+    .version = 2,
+    .struct_bytes = sizeof(struct process_state),
+    .fields = process_state_fields,
+    .name = "process_state",
+};
+
+#define FILE_BYTES       1024
+#define FILES_MAX        65536
+#define POLL_INTERVAL_MS 20
+
+/* Returns whether something was read; always a text. */
+static bool read_text(const char *path, char text[FILE_BYTES])
+{
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const ssize_t used = fd >= 0 ? read(fd, text, FILE_BYTES - 1) : 0;
+
+    text[used > 0 ? used : 0] = '\0';
+    return used > 0;
+}
+
+static int64_t clock_ns(clockid_t clock)
+{
+    struct timespec now;
+
+    clock_gettime(clock, &now);
+    return now.tv_sec * NS_PER_S + now.tv_nsec;
+}
+
+/* proc(5), /proc/PID/stat: field 3 in `ret_state`; field 22, or -1. */
+static int64_t read_stat(pid_t pid, char *ret_state)
+{
+    char path[64] = "/proc/self/stat";
+    char text[FILE_BYTES];
+    long long ticks;
+
+    if (pid != 0)
+        snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+    if (!read_text(path, text))
+        return -1;
+    /* The name in parentheses may hold anything, even parentheses. */
+    const char *fields = strrchr(text, ')');
+    if (fields == NULL || sscanf(fields + 1,
+                                 " %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d"
+                                 " %*d %*d %*d %lld",
+                                 ret_state, &ticks) != 2)
+        return -1;
+    return ticks;
+}
+
+int64_t process_start_ticks(pid_t pid)
+{
+    char state;
+
+    return read_stat(pid, &state);
+}
+
+/*
+ * The ticks count suspended time, too. It is taken off in whole ticks, so that the answer does not
+ * move from one reading to the next.
+ */
+static int64_t started_ns(void)
+{
+    const int64_t tick_ns = NS_PER_S / sysconf(_SC_CLK_TCK);
+    const int64_t suspended_ns = clock_ns(CLOCK_BOOTTIME) - clock_ns(CLOCK_MONOTONIC);
+    const int64_t ticks = process_start_ticks(0);
+
+    return ticks < 0 ? 0 : (ticks - (suspended_ns + tick_ns / 2) / tick_ns) * tick_ns;
+}
+
+/* proc(5), /proc/PID/statm: its second number counts resident pages. */
+static uint64_t resident_bytes(void)
+{
+    char text[FILE_BYTES];
+    unsigned long long pages;
+
+    if (!read_text("/proc/self/statm", text) || sscanf(text, "%*u %llu", &pages) != 1)
+        return 0;
+    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+static uint64_t timeval_ns(struct timeval duration)
+{
+    return (uint64_t)(duration.tv_sec * NS_PER_S + duration.tv_usec * NS_PER_US);
+}
+
+static uint64_t cpu_ns(void)
+{
+    struct rusage usage;
+
+    if (getrusage(RUSAGE_SELF, &usage) < 0)
+        return 0;
+    return timeval_ns(usage.ru_utime) + timeval_ns(usage.ru_stime);
+}
+
+void process_state_read(const struct loop *loop, struct process_state *ret_state)
+{
+    const struct histogram *lag = loop_lag(loop);
+    const struct loop_stalls *stalls = loop_stalls(loop);
+
+    *ret_state = (struct process_state){
+        .pid = getpid(),
+        .started_ns = started_ns(),
+        .lag_count = lag->count,
+        .lag_sum_ns = lag->sum_ns,
+        .stalls = stalls->count,
+        .worst_ns = stalls->worst_ns,
+        .cpu_ns = cpu_ns(),
+        .resident_bytes = resident_bytes(),
+        .version = REGHA_VERSION,
+    };
+    memcpy(ret_state->lag_counts, lag->counts, sizeof(ret_state->lag_counts));
+    ret_state->stalled_count = stalls->name_count;
+    for (uint8_t i = 0; i < stalls->name_count; i++) {
+        struct process_stalled *stalled = &ret_state->stalled[i];
+        snprintf(stalled->name, sizeof(stalled->name), "%s", stalls->by_name[i].name);
+        stalled->count = stalls->by_name[i].count;
+    }
+    if (stalls->worst_name != NULL)
+        snprintf(ret_state->worst_name, sizeof(ret_state->worst_name), "%s", stalls->worst_name);
+}
+
+/* An upgrade may have replaced the file meanwhile, but not moved its folder. */
+static int find_own_dir(char dir[PATH_MAX], struct err *err)
+{
+    const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
+
+    if (length < 0)
+        return err_errno(err, "cannot find the folder of this program");
+    dir[length] = '\0';
+    *strrchr(dir, '/') = '\0';
+    return 0;
+}
+
+int process_find_program(const char *dir, const char *name, char ret_path[PATH_MAX],
+                         struct err *err)
+{
+    static const char *const subdirs[] = {"", "/../lib/regha", "/../../sbin", "/../../bin"};
+    char own[PATH_MAX], path[PATH_MAX];
+    const int r = dir[0] == '\0' ? find_own_dir(own, err) : 0;
+
+    if (r < 0)
+        return r;
+    dir = dir[0] == '\0' ? own : dir;
+    for (size_t i = 0; i < ARRAY_SIZE(subdirs); i++) {
+        const int length = snprintf(path, sizeof(path), "%s%s/%s", dir, subdirs[i], name);
+        if (length > 0 && length < PATH_MAX && access(path, X_OK) == 0) {
+            memcpy(ret_path, path, (size_t)length + 1);
+            return 0;
+        }
+    }
+    return err_set(err, ENOENT, "there is no program %s in %s", name, dir);
+}
+
+void process_raise_priority(int nice)
+{
+    if (getpriority(PRIO_PROCESS, 0) > nice)
+        (void)setpriority(PRIO_PROCESS, 0, nice);
+}
+
+static void exit_immediately(int signal)
+{
+    (void)signal;
+    _exit(EXIT_SUCCESS);
+}
+
+void process_exit_on_signal(int signal)
+{
+    const struct sigaction action = {.sa_handler = exit_immediately};
+
+    (void)sigaction(signal, &action, NULL); /* fails for none that can be handled */
+}
+
+void process_raise_file_limit(void)
+{
+    struct rlimit files;
+
+    if (getrlimit(RLIMIT_NOFILE, &files) < 0)
+        return;
+    files.rlim_cur = MIN(files.rlim_max, FILES_MAX);
+    (void)setrlimit(RLIMIT_NOFILE, &files); /* with fewer, some say that they cannot have one */
+}
+
+bool process_has_pidfd(void)
+{
+    const int pidfd = pidfd_open(getpid(), 0);
+
+    if (pidfd >= 0)
+        close(pidfd);
+    return pidfd >= 0;
+}
+
+static bool has_exited(pid_t pid, int64_t start_ticks)
+{
+    char state = 0;
+
+    return read_stat(pid, &state) != start_ticks || state == 'Z' || state == 'X';
+}
+
+/* No descriptor of the program that began it is left open: others would take that for alive. */
+static void close_other_fds(int fd)
+{
+    if (dup2(fd, STDIN_FILENO) < 0)
+        _exit(1);
+    if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* before Linux 5.9 */
+        for (int other = STDIN_FILENO + 1; other < FILES_MAX; other++)
+            (void)close(other);
+}
+
+/* Says the number of the process when that has ended; ends itself when nobody reads any more. */
+static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
+{
+    static const int ignored[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    struct pollfd reader = {.fd = STDIN_FILENO};
+
+    for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
+        (void)sigaction(ignored[i], &ignore, NULL); /* systemd sends them to a whole unit */
+    close_other_fds(fd);
+    while (!has_exited(pid, start_ticks))
+        if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)
+            _exit(0);
+    _exit(write(STDIN_FILENO, &pid, sizeof(pid)) != sizeof(pid));
+}
+
+/* A child of init's, so that nobody here has to reap it. Returns whether it runs. */
+static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
+{
+    const pid_t child = fork();
+    int status = 1;
+
+    if (child == 0) {
+        const pid_t watcher = fork();
+
+        if (watcher == 0)
+            run_watcher(fd, pid, start_ticks);
+        _exit(watcher < 0);
+    }
+    if (child > 0)
+        (void)waitpid(child, &status, 0); /* it ends at once */
+    return status == 0;
+}
+
+static int open_watcher(pid_t pid)
+{
+    const int64_t start_ticks = process_start_ticks(pid);
+    int pipe_fds[2];
+
+    if (start_ticks < 0)
+        return -ESRCH;
+    if (pipe2(pipe_fds, O_CLOEXEC) < 0)
+        return -errno;
+    const bool is_watched = has_exited(pid, start_ticks)
+                                ? write(pipe_fds[1], &pid, sizeof(pid)) == sizeof(pid)
+                                : start_watcher(pipe_fds[1], pid, start_ticks);
+    close(pipe_fds[1]);
+    if (is_watched)
+        return pipe_fds[0];
+    close(pipe_fds[0]);
+    return -EAGAIN;
+}
+
+int process_watch_open(pid_t pid)
+{
+    const int pidfd = pidfd_open(pid, 0);
+
+    if (pidfd >= 0)
+        return pidfd;
+    return errno == ENOSYS || errno == EPERM ? open_watcher(pid) : -errno;
+}
+
+int process_watch_signal(int fd, pid_t pid, int64_t start_ticks, int signal)
+{
+    if (pidfd_send_signal(fd, signal, NULL, 0) == 0)
+        return 0;
+    if (errno == ESRCH || process_start_ticks(pid) != start_ticks)
+        return -ESRCH;
+    return kill(pid, signal) < 0 ? -errno : 0;
+}
+
+int process_child_start(int (*run)(void *argument), void *argument)
+{
+    const pid_t pid = fork();
+
+    if (pid == 0)
+        _exit(run(argument));
+    if (pid < 0)
+        return -errno;
+    const int fd = process_watch_open(pid);
+    if (fd < 0)
+        (void)waitpid(pid, NULL, 0); /* its end could not be seen later */
+    return fd;
+}
+
+int process_child_reap(int fd)
+{
+    siginfo_t info = {0};
+    pid_t pid;
+    int r = waitid(P_PIDFD, (id_t)fd, &info, WEXITED) < 0 ? -errno : 0;
+
+    if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid)) /* a watcher's */
+        r = waitid(P_PID, (id_t)pid, &info, WEXITED) < 0 ? -errno : 0;
+    close(fd);
+    if (r < 0)
+        return r;
+    return info.si_code == CLD_EXITED ? info.si_status : -EINTR;
+}

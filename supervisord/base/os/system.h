@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * system - calls and numbers of Linux that an older C library or its headers do not have yet.
+ *
+ * Calls that the library has are taken from there. The rest is what the kernel's manual pages say: the call is made,
+ * and a kernel without it answers ENOSYS, so that its caller knows what is missing while it runs.
+ *
+ * Source: pidfd_open(2), pidfd_send_signal(2), waitid(2), close_range(2); sigabbrev_np(3); linux/if_addr.h.
+ */
+#ifndef SUPERVISORD_BASE_OS_SYSTEM_H
+#define SUPERVISORD_BASE_OS_SYSTEM_H
+
+#include <features.h>
+#include <linux/if_addr.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/types.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#if __has_include(<sys/pidfd.h>) /* glibc 2.36 */
+#include <sys/pidfd.h>
+#else
+static inline int pidfd_open(pid_t pid, unsigned flags)
+{
+    return (int)syscall(SYS_pidfd_open, pid, flags);
+}
+
+static inline int pidfd_send_signal(int pidfd, int signal, siginfo_t *info, unsigned flags)
+{
+    return (int)syscall(SYS_pidfd_send_signal, pidfd, signal, info, flags);
+}
+#endif
+
+#ifndef P_PIDFD
+#define P_PIDFD ((idtype_t)3)
+#endif
+
+#ifndef CLOSE_RANGE_CLOEXEC
+#define CLOSE_RANGE_CLOEXEC (1U << 2)
+#endif
+
+/* A constant of an enumeration in Linux 5.18, so that its absence cannot be seen: the value is its own. */
+#define IFA_PROTO 11
+
+#ifndef SYS_close_range
+#define SYS_close_range 436 /* of every architecture that Debian has */
+#endif
+
+#if !__GLIBC_PREREQ(2, 34)
+static inline int close_range(unsigned first, unsigned last, int flags)
+{
+    return (int)syscall(SYS_close_range, first, last, flags);
+}
+#endif
+
+#if !__GLIBC_PREREQ(2, 32)
+/* NULL: it has no name. Its number is said in any case. */
+static inline const char *sigabbrev_np(int signal)
+{
+    (void)signal;
+    return NULL;
+}
+#endif
+
+#endif
