@@ -8,7 +8,7 @@
 
 #include "base/net/url.h"
 #include "probes/credential.h"
-#include "probes/http_tls.h"
+#include "probes/http/tls.h"
 #include "probes/request.h"
 
 #define CANARY "regha canary\n"
@@ -73,7 +73,7 @@ static int read_credentials(struct s3_config *config, const char *name, struct e
 }
 
 int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_keys *keys, struct err *err)
+                      const struct probe_key_source *keys, struct err *err)
 {
     struct s3_config config = {.endpoint = ""};
     int r = 0;
@@ -105,7 +105,7 @@ struct s3_request probe_bucket_request(const struct probe_bucket_state *state,
     if (step == PROBE_REQUEST_WRITE)
         return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY,
                                    .is_dry_run = version != NULL};
-    if (step == PROBE_REQUEST_FORGET)
+    if (step == PROBE_REQUEST_DELETE)
         return (struct s3_request){"DELETE", params->bucket.write_key,
                                    .query = {{"versionId", version}}};
     return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",

@@ -10,8 +10,8 @@
 #ifndef PROBES_BUCKET_H
 #define PROBES_BUCKET_H
 
+#include "probes/http/reply.h"
 #include "probes/message.h"
-#include "probes/reply.h"
 
 struct probe_bucket_state {
     struct s3_config config;
@@ -20,7 +20,7 @@ struct probe_bucket_state {
 
 /* Reads the keys and settings. On failure the previous ones stay. Returns 0 or a negative errno. */
 int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_keys *keys, struct err *err);
+                      const struct probe_key_source *keys, struct err *err);
 
 /* The request for a step of enum probe_request_step. It points into both arguments. */
 struct s3_request probe_bucket_request(const struct probe_bucket_state *state,

@@ -17,7 +17,7 @@
 
 #define FILE_BYTES_MAX 1024
 /* The group may read it; 0600 and 0640 are fine, and 0400 and 0440 of a service manager. */
-#define REFUSED_MODE (S_IWGRP | S_IRWXO)
+#define FORBIDDEN_MODE_BITS (S_IWGRP | S_IRWXO)
 
 void probe_credential_wipe(struct probe_credential *credential)
 {
@@ -25,7 +25,7 @@ void probe_credential_wipe(struct probe_credential *credential)
 }
 
 /* One line, with or without its end. */
-static size_t line_bytes(const struct file *file)
+static size_t line_length(const struct file *file)
 {
     size_t bytes = file->length_bytes;
 
@@ -38,16 +38,16 @@ static size_t line_bytes(const struct file *file)
 
 static bool is_printable(const char *text, size_t bytes)
 {
-    for (size_t at = 0; at < bytes; at++)
-        if ((unsigned char)text[at] < ' ' || text[at] == '\x7f')
+    for (size_t i = 0; i < bytes; i++)
+        if ((unsigned char)text[i] < ' ' || text[i] == '\x7f')
             return false;
     return true;
 }
 
 /* A user has no colon, a password may have some. RFC 7617 section 2. */
-static bool split(const struct file *file, struct probe_credential *credential)
+static bool split_user_password(const struct file *file, struct probe_credential *credential)
 {
-    const size_t bytes = line_bytes(file);
+    const size_t bytes = line_length(file);
     const char *const colon = bytes > 0 ? memchr(file->bytes, ':', bytes) : NULL;
     size_t user_bytes, password_bytes;
 
@@ -68,15 +68,15 @@ static int read_file(const char *path, struct probe_credential *ret_credential, 
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
-    struct err why;
-    int result = file_read(path, FILE_BYTES_MAX, &file, &why);
+    struct err read_err;
+    int result = file_read(path, FILE_BYTES_MAX, &file, &read_err);
 
     if (result < 0)
-        return err_set(err, -result, "%s %.120s", path, why.text);
-    if (file.stat.st_mode & REFUSED_MODE)
+        return err_set(err, -result, "%s %.120s", path, read_err.text);
+    if (file.stat.st_mode & FORBIDDEN_MODE_BITS)
         result = err_set(err, EPERM, "%s has mode 0%o, must be 0600 or 0640", path,
                          (unsigned)(file.stat.st_mode & 07777));
-    else if (!split(&file, ret_credential))
+    else if (!split_user_password(&file, ret_credential))
         result = err_set(err, EINVAL, "%s is not one line of the form user:password", path);
     explicit_bzero(file.bytes, file.length_bytes);
     return result;
@@ -86,15 +86,15 @@ static int read_file(const char *path, struct probe_credential *ret_credential, 
 static bool find_file(const char *name, char path[PATH_MAX])
 {
     static const char *const prefixes[] = {"", "probe_"};
-    const char *const folder = getenv("CREDENTIALS_DIRECTORY");
+    const char *const dir = getenv("CREDENTIALS_DIRECTORY");
 
-    for (size_t at = 0; folder != NULL && at < ARRAY_SIZE(prefixes); at++) {
-        const int length = snprintf(path, PATH_MAX, "%s/%s%s", folder, prefixes[at], name);
+    for (size_t i = 0; dir != NULL && i < ARRAY_SIZE(prefixes); i++) {
+        const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, prefixes[i], name);
 
         if (length > 0 && length < PATH_MAX && access(path, F_OK) == 0)
             return true;
     }
-    (void)snprintf(path, PATH_MAX, "%s/%s", PROBE_CREDENTIAL_FOLDER, name);
+    (void)snprintf(path, PATH_MAX, "%s/%s", PROBE_CREDENTIAL_DIR, name);
     return access(path, F_OK) == 0 || errno != ENOENT;
 }
 

@@ -11,7 +11,7 @@
 
 #include "probes/params.h"
 
-#define PROBE_CREDENTIAL_FOLDER "/etc/regha/credentials"
+#define PROBE_CREDENTIAL_DIR "/etc/regha/credentials"
 
 /*
  * Returns 0 or a negative errno: -EPERM if others may read it, -EINVAL if it is not of that form.

@@ -3,49 +3,49 @@
 
 #include <string.h>
 
-static void change(struct probe_state *state, enum probe_health health, struct monotime now)
+static void set_health(struct probe_state *state, enum probe_health health, struct monotime now)
 {
     if (state->health == health)
         return;
     state->health = health;
-    state->changed = now;
+    state->health_changed_at = now;
 }
 
-void probe_health_start(struct probe_state *state, bool applicable, struct monotime now)
+void probe_health_reset(struct probe_state *state, bool applicable, struct monotime now)
 {
     state->applicable = applicable;
-    state->streak = state->helpless = state->obstructed = 0;
-    state->obstacle = PROBE_OBSTACLE_NONE;
+    state->streak = state->misconfigured_streak = state->blocked_streak = 0;
+    state->blocker = PROBE_BLOCKER_NONE;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
     state->outcome = PROBE_OUTCOME_UNKNOWN;
     state->reason = PROBE_REASON_NONE;
     state->text[0] = '\0';
-    state->cause_at = 0;
+    state->cause_offset = 0;
     state->fault = PROBE_FAULT_UNKNOWN;
     state->readable = state->writable = PROBE_ABILITY_UNKNOWN;
     /* Results from before it was stopped do not count. */
     state->success_started = state->failure_started = (struct monotime){0};
-    change(state, applicable ? PROBE_UNKNOWN : PROBE_NOT_APPLICABLE, now);
+    set_health(state, applicable ? PROBE_UNKNOWN : PROBE_NOT_APPLICABLE, now);
 }
 
 /*
  * The probe could not be carried out, or not where it asked, by no fault of the server, and only an
  * operator can change that.
  */
-static bool is_helpless(const struct probe_verdict *verdict)
+static bool is_misconfigured(const struct probe_verdict *verdict)
 {
     return verdict->outcome != PROBE_OUTCOME_FAILURE &&
            (verdict->reason == PROBE_REASON_DENIED || verdict->reason == PROBE_REASON_OTHER ||
             verdict->reason == PROBE_REASON_CONTENT);
 }
 
-static void keep_result(struct probe_state *state, const struct probe_verdict *verdict,
-                        struct monotime started, struct monotime ended)
+static void store_result(struct probe_state *state, const struct probe_verdict *verdict,
+                         struct monotime started, struct monotime ended)
 {
     state->outcome = verdict->outcome;
     state->reason = verdict->reason;
     memcpy(state->text, verdict->text, sizeof(state->text));
-    state->cause_at = verdict->cause_at;
+    state->cause_offset = verdict->cause_offset;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->fault = verdict->fault;
         state->is_full = verdict->is_full;
@@ -54,12 +54,12 @@ static void keep_result(struct probe_state *state, const struct probe_verdict *v
     state->ended = ended;
     state->duration_ns = monotime_since(started, ended);
     state->attempts++;
-    state->helpless = is_helpless(verdict) ? state->helpless + 1 : 0;
+    state->misconfigured_streak = is_misconfigured(verdict) ? state->misconfigured_streak + 1 : 0;
     if (verdict->outcome != PROBE_OUTCOME_SUCCESS)
         state->failures[verdict->reason]++;
     histogram_add(&state->durations, state->duration_ns);
-    state->history[state->history_at] = (uint8_t)verdict->outcome;
-    state->history_at = (state->history_at + 1) % PROBE_HISTORY;
+    state->history[state->history_next] = (uint8_t)verdict->outcome;
+    state->history_next = (state->history_next + 1) % PROBE_HISTORY;
     if (state->history_count < PROBE_HISTORY)
         state->history_count++;
     if (verdict->readable != PROBE_ABILITY_UNKNOWN && verdict->readable != state->readable) {
@@ -68,7 +68,7 @@ static void keep_result(struct probe_state *state, const struct probe_verdict *v
     }
     if (verdict->writable != PROBE_ABILITY_UNKNOWN)
         state->writable = verdict->writable;
-    if (!verdict->answered)
+    if (!verdict->responded)
         return;
     state->shallow = verdict->shallow;
     state->write_quorum = verdict->write_quorum;
@@ -77,76 +77,78 @@ static void keep_result(struct probe_state *state, const struct probe_verdict *v
     memcpy(state->server_status, verdict->server_status, sizeof(state->server_status));
 }
 
-static void count_obstacle(struct probe_state *state, const struct probe_verdict *verdict)
+static void record_blocker(struct probe_state *state, const struct probe_verdict *verdict)
 {
-    state->obstructed = verdict->obstacle != PROBE_OBSTACLE_NONE ? state->obstructed + 1 : 0;
-    state->obstacle = state->obstructed >= state->params.fall || state->health == PROBE_DOWN
-                          ? verdict->obstacle
-                          : PROBE_OBSTACLE_NONE;
+    state->blocked_streak = verdict->blocker != PROBE_BLOCKER_NONE ? state->blocked_streak + 1 : 0;
+    state->blocker = state->blocked_streak >= state->params.fall || state->health == PROBE_DOWN
+                         ? verdict->blocker
+                         : PROBE_BLOCKER_NONE;
 }
 
-static void succeed(struct probe_state *state, struct monotime started, struct monotime ended)
+static void record_success(struct probe_state *state, struct monotime started,
+                           struct monotime ended)
 {
     state->success_started = started;
     state->failure_started = (struct monotime){0};
     if (state->health == PROBE_UNKNOWN || state->streak >= state->params.rise)
-        change(state, PROBE_UP, ended);
+        set_health(state, PROBE_UP, ended);
 }
 
-static void fail(struct probe_state *state, struct monotime started, struct monotime ended)
+static void record_failure(struct probe_state *state, struct monotime started,
+                           struct monotime ended)
 {
     if (state->failure_started.ns == 0)
         state->failure_started = started;
     if (state->streak >= state->params.fall)
-        change(state, PROBE_DOWN, ended);
+        set_health(state, PROBE_DOWN, ended);
 }
 
 /*
  * It refuses our credentials, or has no such page, so it answers again: whether it still fails its
  * clients is not known.
  */
-static void doubt(struct probe_state *state, struct monotime ended)
+static void record_inconclusive(struct probe_state *state, struct monotime ended)
 {
     if (state->health != PROBE_DOWN || state->reason == PROBE_REASON_OTHER ||
-        state->helpless < state->params.fall)
+        state->misconfigured_streak < state->params.fall)
         return;
     state->failure_started = (struct monotime){0};
     state->streak = 0;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
-    change(state, PROBE_UNKNOWN, ended);
+    set_health(state, PROBE_UNKNOWN, ended);
 }
 
 /* A server that has just been started refuses connections until it listens. */
-static bool is_too_early(const struct probe_state *state, const struct probe_verdict *verdict,
-                         struct monotime started)
+static bool is_in_grace_period(const struct probe_state *state, const struct probe_verdict *verdict,
+                               struct monotime started)
 {
     return state->health == PROBE_UNKNOWN && verdict->outcome == PROBE_OUTCOME_FAILURE &&
-           !monotime_reached(state->patient_until, started);
+           !monotime_reached(state->grace_until, started);
 }
 
-bool probe_health_count(struct probe_state *state, const struct probe_verdict *verdict,
-                        struct monotime started, struct monotime ended)
+bool probe_health_record(struct probe_state *state, const struct probe_verdict *verdict,
+                         struct monotime started, struct monotime ended)
 {
-    const enum probe_health before = state->health;
+    const enum probe_health old_health = state->health;
 
     if (state->health == PROBE_NOT_APPLICABLE)
         return false;
-    keep_result(state, verdict, started, ended);
+    store_result(state, verdict, started, ended);
     if (verdict->outcome == PROBE_OUTCOME_UNKNOWN)
-        doubt(state, ended);
-    if (verdict->outcome == PROBE_OUTCOME_UNKNOWN || is_too_early(state, verdict, started))
-        return state->health != before;
+        record_inconclusive(state, ended);
+    if (verdict->outcome == PROBE_OUTCOME_UNKNOWN || is_in_grace_period(state, verdict, started))
+        return state->health != old_health;
     state->streak = verdict->outcome == state->streak_outcome ? state->streak + 1 : 1;
     state->streak_outcome = verdict->outcome;
     if (verdict->outcome == PROBE_OUTCOME_SUCCESS)
-        succeed(state, started, ended);
+        record_success(state, started, ended);
     else
-        fail(state, started, ended);
-    count_obstacle(state, verdict);
-    return state->health != before;
+        record_failure(state, started, ended);
+    record_blocker(state, verdict);
+    return state->health != old_health;
 }
 
-bool probe_health_is_pending(const struct probe_state *state)
+bool probe_health_change_is_pending(const struct probe_state *state)
 {
     switch (state->health) {
     case PROBE_UNKNOWN:
@@ -155,7 +157,7 @@ bool probe_health_is_pending(const struct probe_state *state)
     case PROBE_DOWN:
         return state->streak_outcome == PROBE_OUTCOME_SUCCESS;
     case PROBE_NOT_APPLICABLE:
-    case PROBE_HEALTHS:
+    case PROBE_HEALTH_COUNT:
         return false;
     }
     return false;
@@ -163,12 +165,12 @@ bool probe_health_is_pending(const struct probe_state *state)
 
 const char *probe_health_name(enum probe_health health)
 {
-    static const char *const names[PROBE_HEALTHS] = {
+    static const char *const names[PROBE_HEALTH_COUNT] = {
         [PROBE_UNKNOWN] = "unknown",
         [PROBE_UP] = "up",
         [PROBE_DOWN] = "down",
         [PROBE_NOT_APPLICABLE] = "not-applicable",
     };
 
-    return (unsigned)health < PROBE_HEALTHS ? names[health] : "unknown";
+    return (unsigned)health < PROBE_HEALTH_COUNT ? names[health] : "unknown";
 }

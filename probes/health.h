@@ -9,16 +9,16 @@
 #ifndef PROBES_HEALTH_H
 #define PROBES_HEALTH_H
 
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 /* Nothing is known yet; counters stay. */
-void probe_health_start(struct probe_state *state, bool applicable, struct monotime now);
+void probe_health_reset(struct probe_state *state, bool applicable, struct monotime now);
 
 /* Count an attempt that ran from `started` to `ended`. Returns whether the health changed. */
-bool probe_health_count(struct probe_state *state, const struct probe_verdict *verdict,
-                        struct monotime started, struct monotime ended);
+bool probe_health_record(struct probe_state *state, const struct probe_verdict *verdict,
+                         struct monotime started, struct monotime ended);
 
 /* Do the last results speak against the health, so that the next ones decide? */
-bool probe_health_is_pending(const struct probe_state *state);
+bool probe_health_change_is_pending(const struct probe_state *state);
 
 #endif

@@ -8,10 +8,10 @@
 
 #include "base/cleanup.h"
 
-#define DEPTH_MAX      16
-#define COMPONENTS_MAX 64
-#define LIFE_DEFAULT_S 60
-#define LIFE_MAX_S     86400
+#define DEPTH_MAX                16
+#define COMPONENTS_MAX           64
+#define TOKEN_LIFETIME_DEFAULT_S 60
+#define TOKEN_LIFETIME_MAX_S     86400
 
 static void cleanup_json(json_object **json)
 {
@@ -19,7 +19,7 @@ static void cleanup_json(json_object **json)
 }
 
 /* NULL if it is no JSON, or if that is followed by anything but blanks. */
-static json_object *parse(const char *body, size_t bytes)
+static json_object *parse_body(const char *body, size_t bytes)
 {
     json_tokener *const tokener = json_tokener_new_ex(DEPTH_MAX);
     json_object *json = NULL;
@@ -41,13 +41,13 @@ static json_object *parse(const char *body, size_t bytes)
     return json;
 }
 
-static void copy_shown(const char *text, char shown[PROBE_JSON_TEXT_BYTES])
+static void copy_printable(const char *text, char dest[PROBE_JSON_TEXT_BYTES])
 {
     const size_t length_bytes = strnlen(text, PROBE_JSON_TEXT_BYTES - 1);
 
-    for (size_t at = 0; at < length_bytes; at++)
-        shown[at] = text[at] >= ' ' && text[at] <= '~' ? text[at] : '?';
-    shown[length_bytes] = '\0';
+    for (size_t i = 0; i < length_bytes; i++)
+        dest[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
+    dest[length_bytes] = '\0';
 }
 
 static const char *text_of(json_object *json)
@@ -57,7 +57,8 @@ static const char *text_of(json_object *json)
     return json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN);
 }
 
-enum probe_json probe_json_find(const char *body, size_t bytes, const struct probe_wanted *wanted,
+enum probe_json probe_json_find(const char *body, size_t bytes,
+                                const struct probe_expectation *expected,
                                 char ret_found[PROBE_JSON_TEXT_BYTES])
 {
     json_object *found = NULL;
@@ -65,15 +66,15 @@ enum probe_json probe_json_find(const char *body, size_t bytes, const struct pro
 
     ret_found[0] = '\0';
     CLEANUP(cleanup_json)
-    json_object *json = parse(body, bytes);
+    json_object *json = parse_body(body, bytes);
     if (json == NULL)
-        return PROBE_JSON_BROKEN;
-    if (json_pointer_get(json, wanted->json, &found) < 0)
+        return PROBE_JSON_INVALID;
+    if (json_pointer_get(json, expected->json, &found) < 0)
         return PROBE_JSON_MISSING;
     text = text_of(found);
-    copy_shown(text, ret_found);
-    return wanted->json_value[0] == '\0' || strcmp(text, wanted->json_value) == 0
-               ? PROBE_JSON_FITS
+    copy_printable(text, ret_found);
+    return expected->json_value[0] == '\0' || strcmp(text, expected->json_value) == 0
+               ? PROBE_JSON_MATCH
                : PROBE_JSON_DIFFERS;
 }
 
@@ -89,10 +90,10 @@ static const char *member_text(json_object *json, const char *name)
     return json_object_get_string(member);
 }
 
-static bool is_wanted(const struct probe_params *params, const char *name)
+static bool is_selected_component(const struct probe_params *params, const char *name)
 {
-    for (size_t at = 0; at < params->components_bytes; at += strlen(params->components + at) + 1)
-        if (strcmp(params->components + at, name) == 0)
+    for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
+        if (strcmp(params->components + i, name) == 0)
             return true;
     return params->components_bytes == 0;
 }
@@ -101,8 +102,8 @@ static bool has_component(json_object *list, const char *name)
 {
     const size_t count = json_object_array_length(list);
 
-    for (size_t at = 0; at < count && at < COMPONENTS_MAX; at++)
-        if (strcmp(member_text(json_object_array_get_idx(list, at), "name"), name) == 0)
+    for (size_t i = 0; i < count && i < COMPONENTS_MAX; i++)
+        if (strcmp(member_text(json_object_array_get_idx(list, i), "name"), name) == 0)
             return true;
     return false;
 }
@@ -110,56 +111,56 @@ static bool has_component(json_object *list, const char *name)
 /* The first wanted one that is not in the list, or NULL. */
 static const char *missing_component(json_object *list, const struct probe_params *params)
 {
-    for (size_t at = 0; at < params->components_bytes; at += strlen(params->components + at) + 1)
-        if (!has_component(list, params->components + at))
-            return params->components + at;
+    for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
+        if (!has_component(list, params->components + i))
+            return params->components + i;
     return NULL;
 }
 
 /* "database (connection refused), redis"; what has no name is "?". */
-static void add_sick(char *text, json_object *component)
+static void append_unhealthy(char *text, json_object *component)
 {
     const char *const error = member_text(component, "error");
-    const char *const named = member_text(component, "name");
-    const char *const name = named[0] != '\0' ? named : "?";
-    const size_t used = strlen(text), room = PROBE_JSON_TEXT_BYTES - used;
-    const int name_most = 24;
+    const char *const raw_name = member_text(component, "name");
+    const char *const name = raw_name[0] != '\0' ? raw_name : "?";
+    const size_t used = strlen(text), free_bytes = PROBE_JSON_TEXT_BYTES - used;
+    const int name_max = 24;
 
     if (used > 0 || error[0] == '\0')
-        (void)snprintf(text + used, room, "%s%.*s", used > 0 ? ", " : "", name_most, name);
+        (void)snprintf(text + used, free_bytes, "%s%.*s", used > 0 ? ", " : "", name_max, name);
     else
-        (void)snprintf(text, room, "%.*s (%.40s)", name_most, name, error);
+        (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_max, name, error);
 }
 
 enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct probe_params *params,
-                                  char ret_sick[PROBE_JSON_TEXT_BYTES])
+                                  char ret_unhealthy[PROBE_JSON_TEXT_BYTES])
 {
-    char sick[PROBE_JSON_TEXT_BYTES] = "";
+    char unhealthy[PROBE_JSON_TEXT_BYTES] = "";
     json_object *list = NULL;
     const char *missing;
 
-    ret_sick[0] = '\0';
+    ret_unhealthy[0] = '\0';
     CLEANUP(cleanup_json)
-    json_object *json = parse(body, bytes);
+    json_object *json = parse_body(body, bytes);
     if (json == NULL)
-        return PROBE_JSON_BROKEN;
+        return PROBE_JSON_INVALID;
     if (!json_object_is_type(json, json_type_object) ||
         !json_object_object_get_ex(json, "components", &list) ||
         !json_object_is_type(list, json_type_array) || json_object_array_length(list) == 0)
         return PROBE_JSON_MISSING;
     missing = missing_component(list, params);
-    copy_shown(missing != NULL ? missing : "", ret_sick);
+    copy_printable(missing != NULL ? missing : "", ret_unhealthy);
     if (missing != NULL)
         return PROBE_JSON_MISSING;
-    for (size_t at = 0; at < json_object_array_length(list) && at < COMPONENTS_MAX; at++) {
-        json_object *const component = json_object_array_get_idx(list, at);
+    for (size_t i = 0; i < json_object_array_length(list) && i < COMPONENTS_MAX; i++) {
+        json_object *const component = json_object_array_get_idx(list, i);
 
-        if (is_wanted(params, member_text(component, "name")) &&
+        if (is_selected_component(params, member_text(component, "name")) &&
             strcmp(member_text(component, "status"), "healthy") != 0)
-            add_sick(sick, component);
+            append_unhealthy(unhealthy, component);
     }
-    copy_shown(sick, ret_sick);
-    return sick[0] == '\0' ? PROBE_JSON_FITS : PROBE_JSON_DIFFERS;
+    copy_printable(unhealthy, ret_unhealthy);
+    return unhealthy[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_DIFFERS;
 }
 
 /* RFC 6750 section 2.1: b64token. */
@@ -171,29 +172,29 @@ static bool is_token(const char *text)
     return length_bytes > 0 && length_bytes < PROBE_JSON_TOKEN_BYTES && text[length_bytes] == '\0';
 }
 
-static int life_of(json_object *json)
+static int token_lifetime_s(json_object *json)
 {
     json_object *member = NULL;
-    int64_t life_s = LIFE_DEFAULT_S;
+    int64_t lifetime_s = TOKEN_LIFETIME_DEFAULT_S;
 
     if (json_object_object_get_ex(json, "expires_in", &member) &&
         json_object_is_type(member, json_type_int))
-        life_s = json_object_get_int64(member);
-    if (life_s < 0)
+        lifetime_s = json_object_get_int64(member);
+    if (lifetime_s < 0)
         return 0;
-    return life_s > LIFE_MAX_S ? LIFE_MAX_S : (int)life_s;
+    return lifetime_s > TOKEN_LIFETIME_MAX_S ? TOKEN_LIFETIME_MAX_S : (int)lifetime_s;
 }
 
 /*
  * Its own members are wiped, json-c's memory is not ours to wipe: what is short-lived is a token.
  */
 bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                      int *ret_life_s)
+                      int *ret_lifetime_s)
 {
     const char *token;
 
     CLEANUP(cleanup_json)
-    json_object *json = parse(body, bytes);
+    json_object *json = parse_body(body, bytes);
     if (json == NULL || !json_object_is_type(json, json_type_object))
         return false;
     token = member_text(json, "token");
@@ -202,12 +203,12 @@ bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_
     if (!is_token(token))
         return false;
     memcpy(ret_token, token, strlen(token) + 1);
-    *ret_life_s = life_of(json);
+    *ret_lifetime_s = token_lifetime_s(json);
     return true;
 }
 
 /* The OCI image specification, "Registered algorithms". */
-static bool take_digest(json_object *json, const char *pointer,
+static bool read_digest(json_object *json, const char *pointer,
                         char digest[PROBE_JSON_DIGEST_BYTES])
 {
     json_object *descriptor = NULL;
@@ -215,14 +216,14 @@ static bool take_digest(json_object *json, const char *pointer,
     if (json_pointer_get(json, pointer, &descriptor) < 0)
         return false;
     const char *const text = member_text(descriptor, "digest");
-    const size_t head = strlen("sha256:");
-    const size_t digits = strncmp(text, "sha256:", head) == 0   ? 64
-                          : strncmp(text, "sha512:", head) == 0 ? 128
-                                                                : 0;
-    if (digits == 0 || strspn(text + head, "0123456789abcdef") != digits ||
-        text[head + digits] != '\0')
+    const size_t prefix_bytes = strlen("sha256:");
+    const size_t digits = strncmp(text, "sha256:", prefix_bytes) == 0   ? 64
+                          : strncmp(text, "sha512:", prefix_bytes) == 0 ? 128
+                                                                        : 0;
+    if (digits == 0 || strspn(text + prefix_bytes, "0123456789abcdef") != digits ||
+        text[prefix_bytes + digits] != '\0')
         return false;
-    memcpy(digest, text, head + digits + 1);
+    memcpy(digest, text, prefix_bytes + digits + 1);
     return true;
 }
 
@@ -231,10 +232,10 @@ enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
 {
     ret_digest[0] = '\0';
     CLEANUP(cleanup_json)
-    json_object *json = parse(body, bytes);
+    json_object *json = parse_body(body, bytes);
     if (json == NULL)
         return PROBE_JSON_NO_PART;
-    if (take_digest(json, "/config", ret_digest))
+    if (read_digest(json, "/config", ret_digest))
         return PROBE_JSON_BLOB;
-    return take_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_IMAGE : PROBE_JSON_NO_PART;
+    return read_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_IMAGE : PROBE_JSON_NO_PART;
 }

@@ -19,8 +19,8 @@
 
 /* The result of a JSON pointer (RFC 6901). */
 enum probe_json {
-    PROBE_JSON_FITS,
-    PROBE_JSON_BROKEN,  /* it is no JSON, or too deep */
+    PROBE_JSON_MATCH,
+    PROBE_JSON_INVALID, /* it is no JSON, or too deep */
     PROBE_JSON_MISSING, /* there is nothing at that place */
     PROBE_JSON_DIFFERS,
 };
@@ -29,7 +29,8 @@ enum probe_json {
  * Is there anything at `pointer`, and is it `value` (a text as it is, else as JSON writes it; "":
  * anything)? `ret_found` gets what is there, cut, without control characters, "" if nothing.
  */
-enum probe_json probe_json_find(const char *body, size_t bytes, const struct probe_wanted *wanted,
+enum probe_json probe_json_find(const char *body, size_t bytes,
+                                const struct probe_expectation *expected,
                                 char ret_found[PROBE_JSON_TEXT_BYTES]);
 
 /*
@@ -38,14 +39,14 @@ enum probe_json probe_json_find(const char *body, size_t bytes, const struct pro
  * one that is not in the list, or is "" where there is no list.
  */
 enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct probe_params *params,
-                                  char ret_sick[PROBE_JSON_TEXT_BYTES]);
+                                  char ret_unhealthy[PROBE_JSON_TEXT_BYTES]);
 
 /*
  * The token in a token server's answer, and for how many seconds it is good (60 if it does not
  * say). Returns false if there is none, it is too long or could break a header line.
  */
 bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                      int *ret_life_s);
+                      int *ret_lifetime_s);
 
 enum probe_json_part {
     PROBE_JSON_NO_PART,

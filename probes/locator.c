@@ -6,10 +6,10 @@
 
 #include "base/strbuf.h"
 
-#define PING "ping://"
-#define EXEC "exec://"
-#define FILE "file://"
-#define DOTS 3 /* of an IPv4 address */
+#define PING_SCHEME "ping://"
+#define EXEC_SCHEME "exec://"
+#define FILE_SCHEME "file://"
+#define IPV4_DOTS   3 /* of an IPv4 address */
 
 static bool is_address_byte(char byte)
 {
@@ -40,29 +40,29 @@ static bool is_zone_byte(char byte)
 /* Digits, dots and colons; behind those of IPv6 "%" and an interface may follow. */
 static bool is_address(const char *text, size_t bytes, bool is_ipv6)
 {
-    size_t at = 0, dots = 0;
+    size_t i = 0, dots = 0;
 
-    for (; at < bytes && is_address_byte(text[at]) && (is_ipv6 || text[at] != ':'); at++)
-        dots += text[at] == '.';
+    for (; i < bytes && is_address_byte(text[i]) && (is_ipv6 || text[i] != ':'); i++)
+        dots += text[i] == '.';
     if (!is_ipv6)
-        return at == bytes && dots == DOTS; /* resolvers take fewer for other addresses */
-    if (at == 0 || at == bytes)
-        return at != 0;
-    if (text[at] != '%' || at + 1 == bytes)
+        return i == bytes && dots == IPV4_DOTS; /* resolvers take fewer for other addresses */
+    if (i == 0 || i == bytes)
+        return i != 0;
+    if (text[i] != '%' || i + 1 == bytes)
         return false;
-    for (at++; at < bytes && is_zone_byte(text[at]);)
-        at++;
-    return at == bytes;
+    for (i++; i < bytes && is_zone_byte(text[i]);)
+        i++;
+    return i == bytes;
 }
 
-static const char *ping_mistake(const char *url)
+static const char *validate_ping_url(const char *url)
 {
     const char *host, *address;
     size_t bytes = 0;
 
-    if (!string_has_prefix(url, PING))
+    if (!string_has_prefix(url, PING_SCHEME))
         return "its url does not begin with ping://";
-    host = url + strlen(PING);
+    host = url + strlen(PING_SCHEME);
     address = address_of(host, &bytes);
     if (address == NULL || !is_address(address, bytes, host[0] == '['))
         return "its url names no address, as in ping://10.0.0.1 or ping://[fd00::1]";
@@ -71,28 +71,30 @@ static const char *ping_mistake(const char *url)
     return NULL;
 }
 
-static const char *file_mistake(const struct probe_params *params)
+static const char *validate_file_params(const struct probe_params *params)
 {
-    if (!string_has_prefix(params->url, FILE "/"))
+    if (!string_has_prefix(params->url, FILE_SCHEME "/"))
         return "its url does not begin with file:///";
     if (params->file.max_age_ns < 0)
         return "its max_age is less than 0";
     return NULL;
 }
 
-const char *probe_locator_mistake(const struct probe_params *params)
+const char *probe_locator_validate(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_EXEC)
-        return string_has_prefix(params->url, EXEC "/") && params->url[strlen(EXEC "/")] != '\0'
+        return string_has_prefix(params->url, EXEC_SCHEME "/") &&
+                       params->url[strlen(EXEC_SCHEME "/")] != '\0'
                    ? NULL
                    : "its url names no program, as in exec:///usr/local/bin/check";
-    return params->type == PROBE_TYPE_FILE ? file_mistake(params) : ping_mistake(params->url);
+    return params->type == PROBE_TYPE_FILE ? validate_file_params(params)
+                                           : validate_ping_url(params->url);
 }
 
 void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES])
 {
     size_t bytes = 0;
-    const char *const address = address_of(params->url + strlen(PING), &bytes);
+    const char *const address = address_of(params->url + strlen(PING_SCHEME), &bytes);
 
     memset(ret_host, 0, PROBE_LOCATOR_HOST_BYTES);
     if (address != NULL && bytes < PROBE_LOCATOR_HOST_BYTES)
@@ -101,10 +103,10 @@ void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_L
 
 const char *probe_locator_path(const struct probe_params *params)
 {
-    return params->url + strlen(FILE);
+    return params->url + strlen(FILE_SCHEME);
 }
 
 const char *probe_locator_program(const struct probe_params *params)
 {
-    return params->url + strlen(EXEC);
+    return params->url + strlen(EXEC_SCHEME);
 }

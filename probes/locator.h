@@ -12,7 +12,7 @@
 #define PROBE_LOCATOR_HOST_BYTES 64 /* an IPv6 address with the name of an interface */
 
 /* Half a sentence, or NULL. Whether a host is an address is seen where it is used. */
-const char *probe_locator_mistake(const struct probe_params *params);
+const char *probe_locator_validate(const struct probe_params *params);
 
 /* The address of a ping probe without brackets, as in "10.0.0.1" and "fe80::1%eth0". */
 void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES]);

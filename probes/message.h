@@ -33,7 +33,7 @@ enum probe_health {
     PROBE_UP,
     PROBE_DOWN,
     PROBE_NOT_APPLICABLE, /* not meant to run here and now; does not count */
-    PROBE_HEALTHS,
+    PROBE_HEALTH_COUNT,
 };
 
 /* The result of one attempt. */
@@ -56,26 +56,26 @@ enum probe_reason {
     PROBE_REASON_CONTENT, /* right code, wrong header or body */
     PROBE_REASON_DENIED,  /* the credentials are refused */
     PROBE_REASON_OTHER,
-    PROBE_REASONS,
+    PROBE_REASON_COUNT,
 };
 
 /* Where the failure of a registry lies, as far as its answers show. */
 enum probe_fault {
     PROBE_FAULT_UNKNOWN,
-    PROBE_FAULT_SERVER, /* it does not even answer what needs no storage */
-    PROBE_FAULT_READS,  /* it answers, and says that what is behind it failed */
-    PROBE_FAULT_WAITS,  /* it answers, and a read does not end */
+    PROBE_FAULT_SERVER,     /* it does not even answer what needs no storage */
+    PROBE_FAULT_READ_FAILS, /* it answers, and says that what is behind it failed */
+    PROBE_FAULT_READ_HANGS, /* it answers, and a read does not end */
 };
 
 /* In the way of a pull from a registry that answers. Nodes tell each other these numbers. */
-enum probe_obstacle {
-    PROBE_OBSTACLE_NONE,
-    PROBE_OBSTACLE_BLOB,     /* the registry does not hand it out */
-    PROBE_OBSTACLE_REDIRECT, /* nor does the server that it redirects to */
-    PROBE_OBSTACLE_LOOPBACK, /* it redirects clients to themselves */
-    PROBE_OBSTACLE_NAME,     /* its certificate is not for what clients call it */
-    PROBE_OBSTACLE_TOKEN,    /* its token server is away, or fails */
-    PROBE_OBSTACLES,
+enum probe_blocker {
+    PROBE_BLOCKER_NONE,
+    PROBE_BLOCKER_BLOB,     /* the registry does not hand it out */
+    PROBE_BLOCKER_REDIRECT, /* nor does the server that it redirects to */
+    PROBE_BLOCKER_LOOPBACK, /* it redirects clients to themselves */
+    PROBE_BLOCKER_NAME,     /* its certificate is not for what clients call it */
+    PROBE_BLOCKER_TOKEN,    /* its token server is away, or fails */
+    PROBE_BLOCKER_COUNT,
 };
 
 /* Whether a store can be read, or written to. */
@@ -97,26 +97,26 @@ struct probe_state {
     enum probe_outcome outcome; /* of the last attempt */
     enum probe_reason reason;
     char text[PROBE_TEXT_BYTES]; /* the last result in words: "200 in 2 ms", "connection refused" */
-    size_t cause_at;             /* in it: where the words of the cause begin, if it is a failure */
+    size_t cause_offset;         /* in it: where the words of the cause begin, if it is a failure */
     enum probe_fault fault;      /* of a registry's last failure */
     /* Met `fall` times in a row, or while it is down. If it is up, clients may be spared. */
-    enum probe_obstacle obstacle;
-    unsigned obstructed; /* attempts in a row that met one */
-    bool shallow;        /* the registry asked for credentials: the read is not a real one */
+    enum probe_blocker blocker;
+    unsigned blocked_streak; /* attempts in a row that met one */
+    bool shallow;            /* the registry asked for credentials: the read is not a real one */
     bool applicable;
     unsigned streak; /* equal outcomes in a row; unknown ones neither count nor break it */
     enum probe_outcome streak_outcome; /* of the row; UNKNOWN: none yet */
-    unsigned helpless;                 /* attempts in a row that only an operator can make work */
-    struct monotime changed;           /* of health; 0: never */
+    unsigned misconfigured_streak;     /* attempts in a row that only an operator can make work */
+    struct monotime health_changed_at; /* of health; 0: never */
     struct monotime started;           /* of the last attempt that ended */
     struct monotime ended;
     struct monotime success_started; /* of the last success; 0: never */
     struct monotime failure_started; /* of the first failure since the last success; 0: none */
-    struct monotime patient_until;   /* see probe_set_patience() */
+    struct monotime grace_until;     /* see probe_set_patience() */
     int64_t duration_ns;
     int64_t late_ns; /* how long after it was due the last attempt began */
     uint64_t attempts;
-    uint64_t failures[PROBE_REASONS];
+    uint64_t failures[PROBE_REASON_COUNT];
     struct histogram durations;
     int write_quorum, read_quorum; /* as MinIO sent them; 0: it did not */
     int healing_drives;
@@ -132,7 +132,7 @@ struct probe_state {
      * The outcomes of the last attempts, the latest one at history_at - 1 (modulo PROBE_HISTORY).
      */
     uint8_t history[PROBE_HISTORY];
-    unsigned history_at, history_count;
+    unsigned history_next, history_count;
 };
 
 /* How the command of an exec probe ended. */
@@ -144,10 +144,10 @@ enum probe_exec_kind {
     PROBE_EXEC_REFUSED, /* it may not be run, or cannot */
 };
 
-struct probe_exec_end {
+struct probe_exec_result {
     enum probe_exec_kind kind;
     int code;
-    char words[96]; /* the first line of its output */
+    char output[96]; /* the first line of its output */
 };
 
 /*
@@ -156,14 +156,14 @@ struct probe_exec_end {
  */
 struct probe_exec_runner {
     void *owner;
-    int (*ask)(void *owner, const struct probe_params *params, uint32_t serial);
+    int (*run)(void *owner, const struct probe_params *params, uint32_t serial);
 };
 
 /*
  * Supplies the S3 settings of the registry that an s3 probe names in `keys_of`. find() returns 0,
  * or -ENOENT if that configuration has no keys or is not known yet.
  */
-struct probe_keys {
+struct probe_key_source {
     void *owner;
     int (*find)(void *owner, const char *config, struct s3_config *ret_s3);
 };
@@ -174,11 +174,11 @@ struct probe_set;
  * Called after each attempt; `health_changed` says whether health did. It may call anything here
  * but probe_set_free(); what probe_set_apply() removes is gone at once.
  */
-typedef void probe_set_changed(void *owner, const struct probe_state *state, bool health_changed,
-                               struct monotime now);
+typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, bool health_changed,
+                                  struct monotime now);
 
 /* Sees to it that SIGPIPE is ignored in this process. */
-int probe_set_new(struct loop *loop, probe_set_changed *changed, void *owner,
+int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
                   struct probe_set **ret_set, struct err *err);
 void probe_set_free(struct probe_set *set); /* NULL is fine */
 
@@ -195,35 +195,36 @@ int probe_set_apply(struct probe_set *set, const struct probe_params *params, si
  * again: UNKNOWN, asked at once. Does not call `changed`. By its place, as in probe_set_state(),
  * for reghad says it of all probes at each judgement.
  */
-void probe_set_applicable(struct probe_set *set, size_t at, bool applicable, struct monotime now);
+void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applicable,
+                          struct monotime now);
 
 /*
  * Its object has just been started: as long as it has not answered once, a failure of an attempt
  * that begins before `until` does not count.
  */
-void probe_set_patience(struct probe_set *set, const char *name, struct monotime until);
+void probe_set_grace_period(struct probe_set *set, const char *name, struct monotime until);
 
 /*
  * Ask now instead of when it is due: the state of its object has changed. An attempt that is on its
  * way may have begun before the change, so another follows it. Cheap and safe to call often.
  */
-void probe_set_hurry(struct probe_set *set, const char *name, struct monotime now);
+void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now);
 
 /* Before probe_set_apply(). It is asked for the keys at each attempt. */
-void probe_set_keys(struct probe_set *set, struct probe_keys keys);
+void probe_set_key_source(struct probe_set *set, struct probe_key_source keys);
 
 /* Without a runner the results of exec probes are unknown. */
 void probe_set_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
 
 /* How attempt `serial` of probe `name` ended; one that is over is passed over. */
-void probe_set_exec_ended(struct probe_set *set, const char *name, uint32_t serial,
-                          const struct probe_exec_end *end, struct monotime now);
+void probe_set_exec_result(struct probe_set *set, const char *name, uint32_t serial,
+                           const struct probe_exec_result *result, struct monotime now);
 
 /* The attempt under way of the probe at `at`; 0: none, or no exec probe. */
-uint32_t probe_set_exec_serial(const struct probe_set *set, size_t at);
+uint32_t probe_set_exec_serial(const struct probe_set *set, size_t probe_index);
 
 size_t probe_set_count(const struct probe_set *set);
-const struct probe_state *probe_set_state(const struct probe_set *set, size_t at);
+const struct probe_state *probe_set_state(const struct probe_set *set, size_t probe_index);
 const struct probe_state *probe_set_find(const struct probe_set *set, const char *name);
 
 /* How long after they were due attempts began, of all probes since the set was made. */

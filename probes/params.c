@@ -5,67 +5,67 @@
 
 #include "base/macro.h"
 
-#define PLACE(name) offsetof(struct probe_params, name)
-#define VALUE(name)                                                                                \
+#define OFFSET(name) offsetof(struct probe_params, name)
+#define SCALAR(name)                                                                               \
     {                                                                                              \
-        PLACE(name), sizeof(((struct probe_params *)0)->name)                                      \
+        OFFSET(name), sizeof(((struct probe_params *)0)->name)                                     \
     }
 
 /* Up to their NUL. */
-static const size_t texts[] = {
-    PLACE(name),
-    PLACE(url),
-    PLACE(read),
-    PLACE(debug_url),
-    PLACE(wanted.header),
-    PLACE(wanted.body),
-    PLACE(wanted.json),
-    PLACE(wanted.json_value),
-    PLACE(host),
-    PLACE(bucket.name),
-    PLACE(bucket.region),
-    PLACE(bucket.read_key),
-    PLACE(bucket.write_key),
-    PLACE(credentials),
-    PLACE(keys_of),
-    PLACE(ca_file),
-    PLACE(cert_file),
-    PLACE(key_file),
-    PLACE(server_name),
-    PLACE(depends),
+static const size_t string_offsets[] = {
+    OFFSET(name),
+    OFFSET(url),
+    OFFSET(read),
+    OFFSET(debug_url),
+    OFFSET(expected.header),
+    OFFSET(expected.body),
+    OFFSET(expected.json),
+    OFFSET(expected.json_value),
+    OFFSET(host),
+    OFFSET(bucket.name),
+    OFFSET(bucket.region),
+    OFFSET(bucket.read_key),
+    OFFSET(bucket.write_key),
+    OFFSET(credentials),
+    OFFSET(keys_of),
+    OFFSET(ca_file),
+    OFFSET(cert_file),
+    OFFSET(key_file),
+    OFFSET(server_name),
+    OFFSET(depends),
 };
 
 static const struct {
     size_t offset, size_bytes;
-} values[] = {
-    VALUE(type),
-    VALUE(scope),
-    VALUE(check),
-    VALUE(method),
-    VALUE(pull),
-    VALUE(tls_verify),
-    VALUE(adds_ca),
-    VALUE(interval_ns),
-    VALUE(timeout_ns),
-    VALUE(rise),
-    VALUE(fall),
-    VALUE(file.max_age_ns),
-    VALUE(file.mount),
-    VALUE(file.room),
-    VALUE(status_count),
-    VALUE(components_bytes),
-    VALUE(arguments_bytes),
+} scalars[] = {
+    SCALAR(type),
+    SCALAR(scope),
+    SCALAR(check),
+    SCALAR(method),
+    SCALAR(pull),
+    SCALAR(tls_verify),
+    SCALAR(adds_ca),
+    SCALAR(interval_ns),
+    SCALAR(timeout_ns),
+    SCALAR(rise),
+    SCALAR(fall),
+    SCALAR(file.max_age_ns),
+    SCALAR(file.require_mount),
+    SCALAR(file.require_space),
+    SCALAR(status_count),
+    SCALAR(components_bytes),
+    SCALAR(arguments_bytes),
 };
 
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b)
 {
     const char *const left = (const char *)a, *const right = (const char *)b;
 
-    for (size_t at = 0; at < ARRAY_SIZE(texts); at++)
-        if (strcmp(left + texts[at], right + texts[at]) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(string_offsets); i++)
+        if (strcmp(left + string_offsets[i], right + string_offsets[i]) != 0)
             return false;
-    for (size_t at = 0; at < ARRAY_SIZE(values); at++)
-        if (memcmp(left + values[at].offset, right + values[at].offset, values[at].size_bytes) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(scalars); i++)
+        if (memcmp(left + scalars[i].offset, right + scalars[i].offset, scalars[i].size_bytes) != 0)
             return false;
     return memcmp(a->status, b->status, a->status_count * sizeof(a->status[0])) == 0 &&
            memcmp(a->components, b->components, a->components_bytes) == 0 &&
@@ -75,7 +75,7 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
 bool probe_params_are_storage(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_MINIO || params->type == PROBE_TYPE_S3 ||
-           (params->type == PROBE_TYPE_FILE && params->file.room);
+           (params->type == PROBE_TYPE_FILE && params->file.require_space);
 }
 
 const char *probe_params_type_name(enum probe_type type)

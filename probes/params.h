@@ -13,13 +13,13 @@
 
 #include "base/err.h"
 
-#define PROBE_NAME_BYTES 32
-#define PROBE_URL_BYTES  256
-#define PROBE_PATH_BYTES 256
-#define PROBE_READ_BYTES 128
-#define PROBE_WORD_BYTES 128 /* what is wanted of an answer */
-#define PROBE_HOST_BYTES 128
-#define PROBE_SPANS      8
+#define PROBE_NAME_BYTES        32
+#define PROBE_URL_BYTES         256
+#define PROBE_PATH_BYTES        256
+#define PROBE_READ_BYTES        128
+#define PROBE_VALUE_BYTES       128 /* what is wanted of an answer */
+#define PROBE_HOST_BYTES        128
+#define PROBE_STATUS_RANGES_MAX 8
 
 enum probe_type {
     PROBE_TYPE_EXEC,
@@ -58,31 +58,31 @@ enum probe_method {
 };
 
 /* Status codes, both ends included. */
-struct probe_span {
-    uint16_t least, most;
+struct probe_status_range {
+    uint16_t min, max;
 };
 
 /* More conditions of an http probe; "": none. */
-struct probe_wanted {
-    char header[PROBE_WORD_BYTES]; /* "Name", or "Name: value" */
-    char body[PROBE_WORD_BYTES];   /* an extended regular expression */
-    char json[PROBE_WORD_BYTES];   /* where in a JSON body, as in RFC 6901 */
-    char json_value[PROBE_WORD_BYTES];
+struct probe_expectation {
+    char header[PROBE_VALUE_BYTES]; /* "Name", or "Name: value" */
+    char body[PROBE_VALUE_BYTES];   /* an extended regular expression */
+    char json[PROBE_VALUE_BYTES];   /* where in a JSON body, as in RFC 6901 */
+    char json_value[PROBE_VALUE_BYTES];
 };
 
 /* The objects that an s3 probe reads and, unless its key is "", writes. */
 struct probe_bucket {
     char name[64];
     char region[32];
-    char read_key[PROBE_WORD_BYTES];
-    char write_key[PROBE_WORD_BYTES];
+    char read_key[PROBE_VALUE_BYTES];
+    char write_key[PROBE_VALUE_BYTES];
 };
 
 /* Conditions of a file probe besides that its path is there. */
 struct probe_file_params {
     int64_t max_age_ns; /* since its content changed; 0: any */
-    bool mount;         /* something is mounted there */
-    bool room;          /* it takes more: there is room, and it is not mounted read-only */
+    bool require_mount; /* something is mounted there */
+    bool require_space; /* it takes more: there is room, and it is not mounted read-only */
 };
 
 #define PROBE_CREDENTIAL_BYTES 256
@@ -107,8 +107,8 @@ struct probe_params {
     bool pull;                       /* of a registry probe: go on to a blob, as a client does */
     char debug_url[PROBE_URL_BYTES]; /* of a registry probe: its debug server; "": not asked */
     uint8_t status_count;            /* of an http probe: what is UP; 0: 200 to 399 */
-    struct probe_span status[PROBE_SPANS];
-    struct probe_wanted wanted;
+    struct probe_status_range status[PROBE_STATUS_RANGES_MAX];
+    struct probe_expectation expected;
     char host[PROBE_HOST_BYTES]; /* of an http probe: Host in place of the url's; "": that */
     struct probe_bucket bucket;
     size_t components_bytes;            /* of a harbor probe; 0: all of them */
@@ -135,8 +135,8 @@ struct probe_params {
  * The mistake in the parameters, as half a sentence ("its url has no port"), or NULL; a set
  * does not accept others. `timeout_ns` may exceed `interval_ns`.
  */
-const char *probe_request_mistake(const struct probe_params *params);
-const char *probe_request_url_mistake(const struct probe_params *params); /* of its url alone */
+const char *probe_request_validate(const struct probe_params *params);
+const char *probe_request_validate_url(const struct probe_params *params); /* of its url alone */
 
 /* Whether the secret file of `credentials` can be read and is one; 0 or a negative errno. */
 int probe_credential_check(const char *name, struct err *err);
@@ -148,7 +148,7 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
 const char *probe_locator_program(const struct probe_params *params);
 
 /* How long it may be at most until so many attempts in a row, begun after now, have ended. */
-int64_t probe_schedule_longest_ns(const struct probe_params *params, unsigned attempts);
+int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts);
 
 const char *probe_params_type_name(enum probe_type type);
 bool probe_params_are_storage(const struct probe_params *params); /* ask what registries store in */

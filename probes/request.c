@@ -9,12 +9,12 @@
 #include "probes/message.h"
 
 /* These connect to a port of their own choice, and have no paths. */
-static bool is_bare(const struct probe_params *params)
+static bool is_connect_only(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
 }
 
-static const char *host_mistake(const struct probe_params *params)
+static const char *validate_host(const struct probe_params *params)
 {
     const struct url_parts url = url_split(params->url);
     const bool has_bracket =
@@ -28,14 +28,14 @@ static const char *host_mistake(const struct probe_params *params)
         return "its url names no host";
     if (url.port.start != NULL && url_parse_port(url.port.start, url.port.length) == 0)
         return "its url has a port that is not 1 to 65535";
-    if (is_bare(params) && url.port.start == NULL)
+    if (is_connect_only(params) && url.port.start == NULL)
         return "its url has no port";
-    if (is_bare(params) && url.rest[0] != '\0' && strcmp(url.rest, "/") != 0)
+    if (is_connect_only(params) && url.rest[0] != '\0' && strcmp(url.rest, "/") != 0)
         return "its url has a path, for which its type has no use";
     return NULL;
 }
 
-static const char *scheme_mistake(enum probe_type type, const char *url)
+static const char *validate_scheme(enum probe_type type, const char *url)
 {
     if (type == PROBE_TYPE_TCP)
         return string_has_prefix(url, "tcp://") ? NULL : "its url does not begin with tcp://";
@@ -48,53 +48,53 @@ static const char *scheme_mistake(enum probe_type type, const char *url)
                : "its url does not begin with http:// or https://";
 }
 
-const char *probe_request_url_mistake(const struct probe_params *params)
+const char *probe_request_validate_url(const struct probe_params *params)
 {
     const enum probe_type type = (enum probe_type)params->type;
 
-    for (const char *at = params->url; *at != '\0'; at++)
-        if (*at <= ' ' || *at > '~')
+    for (const char *p = params->url; *p != '\0'; p++)
+        if (*p <= ' ' || *p > '~')
             return "its url has a space or a character that is not ASCII";
     if (type == PROBE_TYPE_EXEC || type == PROBE_TYPE_FILE || type == PROBE_TYPE_PING)
-        return probe_locator_mistake(params);
-    if (scheme_mistake(type, params->url) != NULL)
-        return scheme_mistake(type, params->url);
+        return probe_locator_validate(params);
+    if (validate_scheme(type, params->url) != NULL)
+        return validate_scheme(type, params->url);
     if (type != PROBE_TYPE_HTTP &&
         (strchr(params->url, '?') != NULL || strchr(params->url, '#') != NULL))
         return "its url has a query, must end where the probe's own path is added";
-    return host_mistake(params);
+    return validate_host(params);
 }
 
 /* Characters of names, tags and digests: none that a URL would take for its own. */
-static bool is_read_character(char c)
+static bool is_reference_char(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
            c == '_' || c == '-' || c == '/' || c == ':' || c == '@';
 }
 
 /* Where "repository:tag" or "repository@digest" divides; its end if it names only a repository. */
-static const char *read_divide(const char *read)
+static const char *reference_separator(const char *reference)
 {
-    const char *const end = read + strlen(read);
-    const char *const digest = strchr(read, '@');
-    const char *const slash = strrchr(read, '/');
-    const char *const tag = strrchr(slash != NULL ? slash : read, ':');
+    const char *const end = reference + strlen(reference);
+    const char *const digest = strchr(reference, '@');
+    const char *const slash = strrchr(reference, '/');
+    const char *const tag = strrchr(slash != NULL ? slash : reference, ':');
 
     if (digest != NULL)
         return digest;
     return tag != NULL ? tag : end;
 }
 
-static const char *read_mistake(const char *read)
+static const char *validate_reference(const char *reference)
 {
-    const char *const divide = read_divide(read);
+    const char *const separator = reference_separator(reference);
 
-    for (const char *at = read; *at != '\0'; at++)
-        if (!is_read_character(*at) || (at[0] == '.' && at[1] == '.'))
+    for (const char *p = reference; *p != '\0'; p++)
+        if (!is_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
             return "its read is not \"repository:tag\"";
-    if (*read == '/' || (*read != '\0' && divide == read))
+    if (*reference == '/' || (*reference != '\0' && separator == reference))
         return "its read names no repository";
-    if (*divide != '\0' && divide[1] == '\0')
+    if (*separator != '\0' && separator[1] == '\0')
         return "its read names no tag";
     return NULL;
 }
@@ -102,24 +102,24 @@ static const char *read_mistake(const char *read)
 /*
  * Buckets and keys have no character to be written as %XX, for not every store signs those alike.
  */
-static bool is_plain(const char *text)
+static bool is_safe_object_name(const char *text)
 {
-    for (const char *at = text; *at != '\0'; at++)
-        if (!is_read_character(*at) || *at == ':' || *at == '@' || (at[0] == '/' && at[1] == '/'))
+    for (const char *p = text; *p != '\0'; p++)
+        if (!is_reference_char(*p) || *p == ':' || *p == '@' || (p[0] == '/' && p[1] == '/'))
             return false;
     return text[0] != '/' && text[0] != '\0';
 }
 
-static const char *bucket_mistake(const struct probe_params *params)
+static const char *validate_bucket(const struct probe_params *params)
 {
     const struct probe_bucket *const bucket = &params->bucket;
 
-    if (!is_plain(bucket->name) || strchr(bucket->name, '/') != NULL)
+    if (!is_safe_object_name(bucket->name) || strchr(bucket->name, '/') != NULL)
         return "its bucket is missing or has other characters than letters, digits, '.' and '-'";
-    if (!is_plain(bucket->read_key))
+    if (!is_safe_object_name(bucket->read_key))
         return "its read_key is missing or has other characters than letters, digits, '.', '-', "
                "'_' and '/'";
-    if (bucket->write_key[0] != '\0' && !is_plain(bucket->write_key))
+    if (bucket->write_key[0] != '\0' && !is_safe_object_name(bucket->write_key))
         return "its write_key has other characters than letters, digits, '.', '-', '_' and '/'";
     /* A write that hangs locks its object, and the read would wait for it. */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
@@ -129,31 +129,31 @@ static const char *bucket_mistake(const struct probe_params *params)
     return NULL;
 }
 
-static const char *status_mistake(const struct probe_params *params)
+static const char *validate_status_ranges(const struct probe_params *params)
 {
-    if (params->status_count > PROBE_SPANS)
+    if (params->status_count > PROBE_STATUS_RANGES_MAX)
         return "it has too many ranges of status codes";
-    for (size_t at = 0; at < params->status_count; at++)
-        if (params->status[at].least < 100 || params->status[at].most > 599 ||
-            params->status[at].least > params->status[at].most)
+    for (size_t i = 0; i < params->status_count; i++)
+        if (params->status[i].min < 100 || params->status[i].max > 599 ||
+            params->status[i].min > params->status[i].max)
             return "its range of status codes is empty or not within 100 to 599";
     return NULL;
 }
 
-static const char *type_mistake(const struct probe_params *params)
+static const char *validate_type_params(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_MINIO && params->check > PROBE_CHECK_MAINTENANCE)
         return "its check is unknown";
     if (params->type == PROBE_TYPE_HTTP)
-        return status_mistake(params);
+        return validate_status_ranges(params);
     if (params->type == PROBE_TYPE_REGISTRY)
-        return read_mistake(params->read);
+        return validate_reference(params->read);
     if (params->type == PROBE_TYPE_S3)
-        return bucket_mistake(params);
+        return validate_bucket(params);
     return NULL;
 }
 
-const char *probe_request_mistake(const struct probe_params *params)
+const char *probe_request_validate(const struct probe_params *params)
 {
     if (params->name[0] == '\0')
         return "it has no name";
@@ -163,9 +163,9 @@ const char *probe_request_mistake(const struct probe_params *params)
         return "its interval or timeout is not greater than 0";
     if (params->rise == 0 || params->fall == 0)
         return "its rise or fall is not at least 1";
-    if (type_mistake(params) != NULL)
-        return type_mistake(params);
-    return probe_request_url_mistake(params);
+    if (validate_type_params(params) != NULL)
+        return validate_type_params(params);
+    return probe_request_validate_url(params);
 }
 
 bool probe_request_is_blob(const struct probe_params *params)
@@ -184,65 +184,65 @@ static void add_host(struct strbuf *to, struct url_span host, const char *name)
 
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
 {
-    struct strbuf to = strbuf_from(host, PROBE_HOST_BYTES);
+    struct strbuf out = strbuf_from(host, PROBE_HOST_BYTES);
 
-    add_host(&to, url_split(params->url).name, params->server_name);
+    add_host(&out, url_split(params->url).name, params->server_name);
 }
 
 /* The url, with the server's own name. */
-static void add_url(struct strbuf *to, const struct probe_params *params)
+static void add_url(struct strbuf *out, const struct probe_params *params)
 {
     const struct url_span host = url_split(params->url).host;
 
-    strbuf_add_bytes(to, params->url, (size_t)(host.start - params->url));
-    add_host(to, host, params->server_name);
-    strbuf_add(to, host.start + host.length);
+    strbuf_add_bytes(out, params->url, (size_t)(host.start - params->url));
+    add_host(out, host, params->server_name);
+    strbuf_add(out, host.start + host.length);
 }
 
 /* `path` begins with a slash, which takes the place of one at the end. */
-static void add_path(struct strbuf *to, const char *path)
+static void add_path(struct strbuf *out, const char *path)
 {
-    if (to->length > 0 && to->data[to->length - 1] == '/')
-        to->length--;
-    strbuf_add(to, path);
+    if (out->length > 0 && out->data[out->length - 1] == '/')
+        out->length--;
+    strbuf_add(out, path);
 }
 
 /* "HOST:PORT" of an http(s) or redis(s) URL; `name` is the host unless it is "". */
-static void add_server(struct strbuf *to, const char *url, const char *name)
+static void add_server(struct strbuf *out, const char *url, const char *name)
 {
     const struct url_parts parts = url_split(url);
 
-    add_host(to, parts.host, name);
+    add_host(out, parts.host, name);
     if (parts.port.start != NULL)
-        strbuf_format(to, ":%.*s", (int)parts.port.length, parts.port.start);
+        strbuf_format(out, ":%.*s", (int)parts.port.length, parts.port.start);
     else
-        strbuf_add(to, string_has_prefix(url, "https") ? ":443" : ":80");
+        strbuf_add(out, string_has_prefix(url, "https") ? ":443" : ":80");
 }
 
 void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_BYTES])
 {
-    struct strbuf to = strbuf_from(text, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(text, PROBE_REQUEST_BYTES);
 
     if (params->server_name[0] == '\0')
         return;
-    add_server(&to, params->url, params->server_name);
-    strbuf_add(&to, ":");
-    add_server(&to, params->url, "");
+    add_server(&out, params->url, params->server_name);
+    strbuf_add(&out, ":");
+    add_server(&out, params->url, "");
 }
 
-bool probe_request_is_own(const struct probe_params *params, const char *url)
+bool probe_request_is_same_server(const struct probe_params *params, const char *url)
 {
-    char own[PROBE_REQUEST_BYTES], other[PROBE_REQUEST_BYTES];
-    struct strbuf to = strbuf_from(own, sizeof(own));
+    char own_server[PROBE_REQUEST_BYTES], other_server[PROBE_REQUEST_BYTES];
+    struct strbuf out = strbuf_from(own_server, sizeof(own_server));
 
-    add_server(&to, params->url, params->server_name);
-    to = strbuf_from(other, sizeof(other));
-    add_server(&to, url, "");
-    return !url_split(url).has_user && strcmp(own, other) == 0;
+    add_server(&out, params->url, params->server_name);
+    out = strbuf_from(other_server, sizeof(other_server));
+    add_server(&out, url, "");
+    return !url_split(url).has_user && strcmp(own_server, other_server) == 0;
 }
 
 /* A probe that names nothing reads what does not exist: that asks the storage as well. */
-const char *probe_request_read(const struct probe_params *params)
+const char *probe_request_reference(const struct probe_params *params)
 {
     return params->read[0] != '\0' ? params->read : "regha/probe:latest";
 }
@@ -250,29 +250,30 @@ const char *probe_request_read(const struct probe_params *params)
 bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge, char url[PROBE_REQUEST_BYTES])
 {
-    const char *const read = probe_request_read(params);
-    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
+    const char *const reference = probe_request_reference(params);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
 
-    strbuf_format(&to, "%s%s", challenge->realm, strchr(challenge->realm, '?') != NULL ? "&" : "?");
+    strbuf_format(&out, "%s%s", challenge->realm,
+                  strchr(challenge->realm, '?') != NULL ? "&" : "?");
     if (challenge->service[0] != '\0') {
-        strbuf_add(&to, "service=");
-        strbuf_add_encoded(&to, challenge->service, strlen(challenge->service), "");
-        strbuf_add(&to, "&");
+        strbuf_add(&out, "service=");
+        strbuf_add_encoded(&out, challenge->service, strlen(challenge->service), "");
+        strbuf_add(&out, "&");
     }
-    strbuf_add(&to, "scope=repository%3A");
-    strbuf_add_encoded(&to, read, (size_t)(read_divide(read) - read), "");
-    strbuf_add(&to, "%3Apull");
-    return !to.truncated;
+    strbuf_add(&out, "scope=repository%3A");
+    strbuf_add_encoded(&out, reference, (size_t)(reference_separator(reference) - reference), "");
+    strbuf_add(&out, "%3Apull");
+    return !out.truncated;
 }
 
-static void add_read(struct strbuf *to, const struct probe_params *params)
+static void add_reference_path(struct strbuf *out, const struct probe_params *params)
 {
-    const char *const read = probe_request_read(params);
-    const char *const divide = read_divide(read);
+    const char *const reference = probe_request_reference(params);
+    const char *const separator = reference_separator(reference);
 
-    strbuf_add_bytes(to, read, (size_t)(divide - read));
-    strbuf_format(to, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
-                  *divide != '\0' ? divide + 1 : "latest");
+    strbuf_add_bytes(out, reference, (size_t)(separator - reference));
+    strbuf_format(out, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
+                  *separator != '\0' ? separator + 1 : "latest");
 }
 
 bool probe_request_is_pull(unsigned step)
@@ -284,33 +285,33 @@ bool probe_request_is_pull(unsigned step)
 void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
                             char url[PROBE_REQUEST_BYTES])
 {
-    const char *const read = probe_request_read(params);
-    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
+    const char *const reference = probe_request_reference(params);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
 
-    add_url(&to, params);
-    add_path(&to, "/v2/");
-    strbuf_add_bytes(&to, read, (size_t)(read_divide(read) - read));
-    strbuf_format(&to, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
+    add_url(&out, params);
+    add_path(&out, "/v2/");
+    strbuf_add_bytes(&out, reference, (size_t)(reference_separator(reference) - reference));
+    strbuf_format(&out, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
 }
 
 /* libcurl connects to what looks like a web server, and says nothing to it. */
-static void add_bare(struct strbuf *to, const struct probe_params *params)
+static void add_connect_only_url(struct strbuf *out, const struct probe_params *params)
 {
-    strbuf_add(to, string_has_prefix(params->url, "rediss://") ? "https://" : "http://");
-    add_server(to, params->url, params->server_name);
+    strbuf_add(out, string_has_prefix(params->url, "rediss://") ? "https://" : "http://");
+    add_server(out, params->url, params->server_name);
 }
 
-static void add_registry_url(struct strbuf *to, const struct probe_params *params, unsigned step)
+static void add_registry_url(struct strbuf *out, const struct probe_params *params, unsigned step)
 {
     if (step == PROBE_REQUEST_HEALTH) {
-        strbuf_add(to, params->debug_url);
-        add_path(to, "/debug/health");
+        strbuf_add(out, params->debug_url);
+        add_path(out, "/debug/health");
         return;
     }
-    add_url(to, params);
-    add_path(to, "/v2/");
+    add_url(out, params);
+    add_path(out, "/v2/");
     if (step != PROBE_REQUEST_PING)
-        add_read(to, params);
+        add_reference_path(out, params);
 }
 
 void probe_request_url(const struct probe_params *params, unsigned step,
@@ -323,19 +324,19 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
         [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
-    struct strbuf to = strbuf_from(url, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
 
     if (params->type == PROBE_TYPE_REGISTRY) {
-        add_registry_url(&to, params, step);
+        add_registry_url(&out, params, step);
         return;
     }
-    if (is_bare(params)) {
-        add_bare(&to, params);
+    if (is_connect_only(params)) {
+        add_connect_only_url(&out, params);
         return;
     }
-    add_url(&to, params); /* an http probe's is complete, its last slash included */
+    add_url(&out, params); /* an http probe's is complete, its last slash included */
     if (params->type == PROBE_TYPE_HARBOR)
-        add_path(&to, "/api/v2.0/health");
+        add_path(&out, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)
-        add_path(&to, minio_paths[params->check]);
+        add_path(&out, minio_paths[params->check]);
 }

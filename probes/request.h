@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "probes/challenge.h"
+#include "probes/http/challenge.h"
 #include "probes/params.h"
 
 #define PROBE_REQUEST_BYTES 1408 /* of a token's URL: a realm, and a service and a scope in %XX */
@@ -22,7 +22,7 @@ enum probe_request_step {
     PROBE_REQUEST_TOKEN,    /* of a registry: a token, from the server that its challenge names */
     PROBE_REQUEST_HEALTH,   /* of a registry: its debug server's word */
     PROBE_REQUEST_WRITE,    /* of s3 */
-    PROBE_REQUEST_FORGET,   /* of s3: delete what was written, where nothing is to be left */
+    PROBE_REQUEST_DELETE,   /* of s3: delete what was written, where nothing is to be left */
     PROBE_REQUEST_IMAGE,    /* of a pull: a manifest that an index names */
     PROBE_REQUEST_BLOB,     /* of a pull */
     PROBE_REQUEST_REDIRECT, /* of a pull: the blob, where the last answer says that it is */
@@ -32,7 +32,7 @@ enum probe_request_step {
 bool probe_request_is_pull(unsigned step);
 
 /* "repository:tag" or "repository@digest", also of a probe that names none. */
-const char *probe_request_read(const struct probe_params *params);
+const char *probe_request_reference(const struct probe_params *params);
 
 /* server_name, or else the host of the url, without brackets. */
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
@@ -53,7 +53,7 @@ bool probe_request_token_url(const struct probe_params *params,
                              char url[PROBE_REQUEST_BYTES]);
 
 /* Whether another http(s) URL is of the server that the parameters name, and of its port. */
-bool probe_request_is_own(const struct probe_params *params, const char *url);
+bool probe_request_is_same_server(const struct probe_params *params, const char *url);
 
 /*
  * The URL of another step, for parameters without mistake. A tcp probe's is only connected to. The

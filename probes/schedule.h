@@ -34,10 +34,10 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
  * When to ask out of turn: now, but not earlier than a twentieth of the interval after the last
  * end.
  */
-struct monotime probe_schedule_hurry(const struct probe_params *params, struct monotime last_ended,
-                                     struct monotime now);
+struct monotime probe_schedule_earliest(const struct probe_params *params,
+                                        struct monotime last_ended, struct monotime now);
 
 /* The seed of one probe among those of one run: `name` ends in NUL. */
-uint64_t probe_schedule_seed(uint64_t run, const char *name);
+uint64_t probe_schedule_seed(uint64_t run_seed, const char *name);
 
 #endif

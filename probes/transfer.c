@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-enum probe_transfer probe_transfer_of_error(int error)
+enum probe_transfer probe_transfer_from_errno(int error)
 {
     switch (error) {
     case ECONNREFUSED:

@@ -7,9 +7,9 @@
 #ifndef PROBES_TRANSFER_H
 #define PROBES_TRANSFER_H
 
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 /* Errors that the other side did not cause are PROBE_TRANSFER_OTHER. */
-enum probe_transfer probe_transfer_of_error(int error);
+enum probe_transfer probe_transfer_from_errno(int error);
 
 #endif

@@ -330,7 +330,7 @@ static void add_obstacle(struct writer *writer, const struct peers_news_probe *p
 
     item_put_number(&item, probe->name_hash, 4);
     item_put_number(&item, probe->obstacle, 1);
-    if (probe->obstacle != PROBE_OBSTACLE_NONE)
+    if (probe->obstacle != PROBE_BLOCKER_NONE)
         add(writer, TAG_OBSTACLE, &item);
 }
 

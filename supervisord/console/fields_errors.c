@@ -63,7 +63,7 @@ static const struct source {
                                              VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)}}},
     {"probe", &fields_probe,
      .counters = {{"failed", FIELD_COUNTS(COUNTS, probe_state, failures, reason_name,
-                                          PROBE_REASON_NONE + 1, PROBE_REASONS)}}},
+                                          PROBE_REASON_NONE + 1, PROBE_REASON_COUNT)}}},
     {"registry", &fields_registry,
      .counters = {{"ended", FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name,
                                          REGISTRY_CAUSE_KILLED, REGISTRY_CAUSES)}}},

@@ -50,7 +50,7 @@ static void write_history(const struct field_of *of, FILE *out)
     const struct probe_state *probe = of->object;
 
     for (unsigned at = 0; at < probe->history_count; at++) {
-        const unsigned place = probe->history_at + PROBE_HISTORY - probe->history_count + at;
+        const unsigned place = probe->history_next + PROBE_HISTORY - probe->history_count + at;
 
         fputc(marks[probe->history[place % PROBE_HISTORY]], out);
     }
@@ -81,11 +81,11 @@ static void write_wants(const struct field_of *of, FILE *out)
 {
     const struct probe_state *probe = of->object;
     const struct probe_params *params = &probe->params;
-    const struct probe_wanted *wanted = &params->wanted;
+    const struct probe_expectation *wanted = &params->expected;
 
     for (size_t at = 0; at < params->status_count; at++)
-        fprintf(out, at > 0 ? " or %u-%u" : "status %u-%u", params->status[at].least,
-                params->status[at].most);
+        fprintf(out, at > 0 ? " or %u-%u" : "status %u-%u", params->status[at].min,
+                params->status[at].max);
     if (wanted->header[0] != '\0')
         fprintf(out, ", header %s", wanted->header);
     if (wanted->body[0] != '\0')
@@ -126,7 +126,7 @@ static int64_t store(const struct field_of *of, enum probe_check check, int64_t 
 {
     const struct probe_state *probe = of->object;
 
-    if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.room)
+    if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space)
         return seen;
     return probe->params.type == PROBE_TYPE_MINIO && probe->params.check == check && is_judged(of)
                ? is_up(of)
@@ -155,9 +155,9 @@ static const struct field fields[] = {
      .help = "Health of the probe: up, down, unknown, disabled or not-applicable."},
     {FIELD_GET(FLAG, is_up), .known = FIELD_IF(is_judged), FIELD_GAUGE("regha_probe_up"),
      .help = "Whether the probe is up; absent while that is not known."},
-    {FIELD_STATE(probe_state, health, health_name, PROBE_HEALTHS),
+    {FIELD_STATE(probe_state, health, health_name, PROBE_HEALTH_COUNT),
      FIELD_GAUGE("regha_probe_state", "state"), .help = "Health of the probe."},
-    {"health_seconds", "FOR", "for", IS(AGO, changed),
+    {"health_seconds", "FOR", "for", IS(AGO, health_changed_at),
      .help = "Time since the health last changed."},
     {"age_seconds", "ASKED", "asked, ago", IS(AGO, ended),
      .help = "Time since the last attempt ended."},
@@ -195,7 +195,8 @@ static const struct field fields[] = {
     {"attempts", NULL, "attempts", IS(NUMBER, attempts),
      .help = "Attempts since reghad started the probe."},
     {"failures", NULL, "failures",
-     FIELD_COUNTS(COUNTS, probe_state, failures, reason_name, PROBE_REASON_NONE + 1, PROBE_REASONS),
+     FIELD_COUNTS(COUNTS, probe_state, failures, reason_name, PROBE_REASON_NONE + 1,
+                  PROBE_REASON_COUNT),
      FIELD_COUNTER("regha_probe_failures_total", "reason"),
      .help = "Attempts that failed or had no clear result, by reason."},
     {"duration_p50_seconds", "P50", "half took at most", FIELD_QUANTILE(probe_state, durations, 50),

@@ -91,9 +91,9 @@ static void list_probes(struct field_walk *walk, const struct probe_set *probes)
     for (size_t at = 0; probes && at < probe_set_count(probes); at++) {
         const struct probe_params *params = &probe_set_state(probes, at)->params;
 
-        row(walk, "judged-down", params->name, probe_schedule_longest_ns(params, params->fall),
+        row(walk, "judged-down", params->name, probe_schedule_worst_case_ns(params, params->fall),
             "from when it begins to fail until it is down");
-        row(walk, "judged-up", params->name, probe_schedule_longest_ns(params, params->rise),
+        row(walk, "judged-up", params->name, probe_schedule_worst_case_ns(params, params->rise),
             "from when it is well again until it is up");
     }
 }

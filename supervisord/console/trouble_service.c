@@ -50,7 +50,7 @@ static bool is_other_store(struct trouble_report *report, const struct probe_sta
 /* No node that is heard can read from the storage that this probe, which is down, asks. */
 static bool is_unreadable(struct trouble_report *report, const struct probe_state *probe)
 {
-    const bool is_read = probe->params.type == PROBE_TYPE_S3 || probe->params.file.room
+    const bool is_read = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
                              ? probe->readable != PROBE_ABILITY_YES
                              : probe->params.type == PROBE_TYPE_MINIO &&
                                    probe->params.check == PROBE_CHECK_CLUSTER_READ;
@@ -71,21 +71,21 @@ static void probe(struct trouble_report *report, const struct probe_state *probe
         trouble_report_add(
             report, TROUBLE_DOWN, look,
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
-            trouble_report_since(probe->changed.ns, report->now, ago), probe->params.name,
+            trouble_report_since(probe->health_changed_at.ns, report->now, ago), probe->params.name,
             probe->text);
     else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ABILITY_NO &&
              probe->readable == PROBE_ABILITY_YES)
         trouble_report_add(report, TROUBLE_DEGRADED, look,
                            "pushes fail: %s; probe %s can read the storage, and not write to it %s",
-                           probe->text + probe->cause_at, probe->params.name,
-                           trouble_report_since(probe->changed.ns, report->now, ago));
+                           probe->text + probe->cause_offset, probe->params.name,
+                           trouble_report_since(probe->health_changed_at.ns, report->now, ago));
     else if (probe->health == PROBE_DOWN)
-        trouble_report_add(report, TROUBLE_DEGRADED, look, "probe %s (%s, %s) is down %s: %s",
-                           probe->params.name,
-                           probe_params_type_name((enum probe_type)probe->params.type),
-                           probe_params_scope_name((enum probe_scope)probe->params.scope),
-                           trouble_report_since(probe->changed.ns, report->now, ago), probe->text);
-    else if (probe->obstacle != PROBE_OBSTACLE_NONE)
+        trouble_report_add(
+            report, TROUBLE_DEGRADED, look, "probe %s (%s, %s) is down %s: %s", probe->params.name,
+            probe_params_type_name((enum probe_type)probe->params.type),
+            probe_params_scope_name((enum probe_scope)probe->params.scope),
+            trouble_report_since(probe->health_changed_at.ns, report->now, ago), probe->text);
+    else if (probe->blocker != PROBE_BLOCKER_NONE)
         trouble_report_add(report, TROUBLE_DEGRADED, look, "pulls may fail: probe %s: %s",
                            probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
@@ -132,7 +132,7 @@ static bool is_coming(const struct world_registry *registry, struct monotime now
 static bool do_reads_fail(const struct probe_state *ready)
 {
     return ready && ready->outcome == PROBE_OUTCOME_FAILURE &&
-           (ready->fault == PROBE_FAULT_READS || ready->fault == PROBE_FAULT_WAITS) &&
+           (ready->fault == PROBE_FAULT_READ_FAILS || ready->fault == PROBE_FAULT_READ_HANGS) &&
            (ready->health != PROBE_UP || ready->streak > 1);
 }
 
@@ -145,7 +145,7 @@ static const char *cause_of(const struct trouble_report *report, const struct pr
     const struct probe_state *told =
         store && store->outcome == PROBE_OUTCOME_FAILURE ? store : ready;
 
-    return told->text + told->cause_at;
+    return told->text + told->cause_offset;
 }
 
 static void collection(struct trouble_report *report, const struct world_registry *registry)
@@ -190,7 +190,7 @@ static void wanted_registry(struct trouble_report *report, const struct world_re
     else if (runs(report->world, registry) && ready && ready->health == PROBE_DOWN)
         trouble_report_add(report, TROUBLE_DOWN, look,
                            "registry %s runs here and does not serve %s: probe %s: %s", name,
-                           trouble_report_since(ready->changed.ns, report->now, ago),
+                           trouble_report_since(ready->health_changed_at.ns, report->now, ago),
                            ready->params.name, ready->text);
     else if (runs(report->world, registry) && ready && !world_ready_serves(report->world, registry))
         trouble_report_add(report, TROUBLE_DEGRADED, look,
@@ -270,7 +270,7 @@ static bool obstacle(struct trouble_report *report, const struct world_registry 
                      const struct probe_state *own, enum world_clients seen)
 {
     const bool is_down = seen == WORLD_CLIENTS_NONE;
-    const char *cause = own && own->obstacle != PROBE_OBSTACLE_NONE ? own->text : NULL;
+    const char *cause = own && own->blocker != PROBE_BLOCKER_NONE ? own->text : NULL;
     const struct world_node *other =
         cause ? NULL : world_clients_obstacle(report->world, registry, report->now, &cause);
     char look[128];

@@ -34,7 +34,7 @@ static void try_bucket(const struct probe_params *probe, struct s3_config *s3, F
 
     if (loop_new(NS_PER_S, &loop, &why) == 0 &&
         probe_set_new(loop, handle_result, loop, &set, &why) == 0)
-        probe_set_keys(set, (struct probe_keys){.owner = s3, .find = find_keys});
+        probe_set_key_source(set, (struct probe_key_source){.owner = s3, .find = find_keys});
     if (!set || probe_set_apply(set, probe, 1, &why) < 0)
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, why.text);
     else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)

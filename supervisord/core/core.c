@@ -224,7 +224,7 @@ static void handle_hurry(struct loop_timer *timer, struct monotime now)
             core->world.registries[at]->ready_pid == registry->status.pid ||
             monotime_reached(end, now))
             continue;
-        probe_set_hurry(core->world.probes, registry->settings.ready, now);
+        probe_set_run_now(core->world.probes, registry->settings.ready, now);
         waits = true;
     }
     if (waits)

@@ -40,7 +40,7 @@ static int ask(void *owner, const struct probe_params *params, uint32_t serial)
 void exec_probes_open(struct core *core)
 {
     probe_set_exec_runner(core->world.probes,
-                          (struct probe_exec_runner){.owner = core, .ask = ask});
+                          (struct probe_exec_runner){.owner = core, .run = ask});
 }
 
 int exec_probes_send(struct core *core)
@@ -72,8 +72,8 @@ void exec_probes_take(struct core *core, const struct registry_exec_status *stat
         [REGISTRY_EXEC_END_TIMEOUT] = PROBE_EXEC_TIMEOUT,
         [REGISTRY_EXEC_END_REFUSED] = PROBE_EXEC_REFUSED,
     };
-    struct probe_exec_end end = {.kind = kinds[status->end], .code = status->code};
+    struct probe_exec_result end = {.kind = kinds[status->end], .code = status->code};
 
-    snprintf(end.words, sizeof(end.words), "%.95s", status->words);
-    probe_set_exec_ended(core->world.probes, status->name, status->serial, &end, now);
+    snprintf(end.output, sizeof(end.output), "%.95s", status->words);
+    probe_set_exec_result(core->world.probes, status->name, status->serial, &end, now);
 }

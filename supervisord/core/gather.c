@@ -56,7 +56,7 @@ static struct role_shared shared_of(const struct core *core, const struct probe_
 {
     struct role_shared shared = {
         .health = state->health,
-        .changed = state->changed,
+        .changed = state->health_changed_at,
         .failure_started = state->failure_started,
         .failed = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started.ns : 0},
         .interval_ns = state->params.interval_ns,
@@ -81,7 +81,7 @@ static bool is_well(const struct world *world, const struct world_registry *regi
 
     return is_up && world_ready_is_alive(registry) && world_ready_serves(world, registry) &&
            monotime_since(started, now) >= MENDED_NS &&
-           (!ready || monotime_since(ready->changed, now) >= MENDED_NS);
+           (!ready || monotime_since(ready->health_changed_at, now) >= MENDED_NS);
 }
 
 /* With a new configuration that does not serve it is the former one that comes first. */
@@ -151,8 +151,8 @@ static bool is_in_doubt(const struct core *core, const struct probe_state *state
 
     if (!behind)
         return false;
-    struct role_store_behind store = {behind->health, behind->changed, behind->success_started,
-                                      core->store_failed};
+    struct role_store_behind store = {behind->health, behind->health_changed_at,
+                                      behind->success_started, core->store_failed};
     if (behind->health == PROBE_NOT_APPLICABLE)
         read_elsewhere(core, state, now, &store);
     const int64_t recover_ns =

@@ -117,7 +117,7 @@ static void collect_probes(const struct probe_set *probes, struct peers_news *ne
             .health = (uint8_t)state->health,
             .success_age_ns = age_ns(state->success_started, now),
             .failure_age_ns = age_ns(state->failure_started, now),
-            .obstacle = (uint8_t)state->obstacle,
+            .obstacle = (uint8_t)state->blocker,
         };
     }
 }

@@ -60,7 +60,8 @@ static void ask_as_client(struct core *core, const struct world_router *router, 
 {
     for (size_t at = 0; at < core->world.registry_count; at++)
         if (core->world.registries[at]->follows == router)
-            probe_set_hurry(core->world.probes, core->world.registries[at]->settings.clients, now);
+            probe_set_run_now(core->world.probes, core->world.registries[at]->settings.clients,
+                              now);
 }
 
 static void take_status(struct core *core, const struct vrrp_status *status, struct monotime now)
@@ -431,7 +432,8 @@ void reports_take_probe(void *owner, const struct probe_state *state, bool healt
         note_ready(core, core->world.registries[at], state);
     store_watch_probe(core, state, now);
     /* Its health does not change, so nothing else would tell. A store need not be MinIO. */
-    const bool is_helpless = state->helpless > 0 && state->helpless == state->params.fall &&
+    const bool is_helpless = state->misconfigured_streak > 0 &&
+                             state->misconfigured_streak == state->params.fall &&
                              state->reason != PROBE_REASON_CONTENT;
     if (!health_changed && !is_helpless)
         return;

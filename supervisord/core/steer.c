@@ -515,13 +515,14 @@ static void apply_applicable(struct core *core, struct monotime now)
         const struct world_registry *registry = core->world.registries[at];
 
         /* A cluster that starts serves nobody yet. */
-        probe_set_patience(probes, registry->settings.clients,
-                           monotime_add(core->world.started, registry->settings.start_timeout_ns));
+        probe_set_grace_period(
+            probes, registry->settings.clients,
+            monotime_add(core->world.started, registry->settings.start_timeout_ns));
         if (registry->settings.ready[0] == '\0')
             continue;
-        probe_set_patience(core->world.probes, registry->settings.ready,
-                           monotime_add((struct monotime){registry->status.started_ns},
-                                        registry->settings.start_timeout_ns));
+        probe_set_grace_period(core->world.probes, registry->settings.ready,
+                               monotime_add((struct monotime){registry->status.started_ns},
+                                            registry->settings.start_timeout_ns));
         /* Without a ready probe a registry that has survived its start is ready. */
         if (registry->status.state == REGISTRY_RUNNING &&
             !world_ready_probe(&core->world, registry))

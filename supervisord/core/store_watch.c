@@ -18,8 +18,8 @@ static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
 
 void store_watch_open(struct core *core)
 {
-    probe_set_keys(core->world.probes,
-                   (struct probe_keys){.owner = &core->facts, .find = find_keys});
+    probe_set_key_source(core->world.probes,
+                         (struct probe_key_source){.owner = &core->facts, .find = find_keys});
 }
 
 /* The virtual address, too, as clients see it: what one node finds the others confirm at once. */
@@ -35,7 +35,7 @@ void store_watch_hurry(struct core *core, struct monotime now)
     for (size_t at = 0; at < probe_set_count(probes); at++) {
         const struct probe_state *state = probe_set_state(probes, at);
         if (is_shared(state))
-            probe_set_hurry(probes, state->params.name, now);
+            probe_set_run_now(probes, state->params.name, now);
     }
 }
 
@@ -45,7 +45,7 @@ void store_watch_ready(struct core *core, const struct world_registry *registry,
     const struct probe_state *bucket = world_ready_bucket(&core->world, registry);
 
     if (bucket)
-        probe_set_hurry(core->world.probes, bucket->params.name, now);
+        probe_set_run_now(core->world.probes, bucket->params.name, now);
 }
 
 void store_watch_news(struct core *core, const struct peers_news *before,
@@ -114,6 +114,6 @@ void store_watch_tick(struct core *core, struct monotime now)
         const bool owes = contradicts || store_watch_owes(&core->world, state, now);
 
         if ((is_shared(state) && owes) || (is_store(state) && is_due(state, now)))
-            probe_set_hurry(probes, state->params.name, now);
+            probe_set_run_now(probes, state->params.name, now);
     }
 }

@@ -25,8 +25,8 @@
  */
 static bool role_tried_is_behind(const struct role_requirement *requirement)
 {
-    return requirement->fault == PROBE_FAULT_READS ||
-           (requirement->fault == PROBE_FAULT_WAITS && !requirement->reads_storage);
+    return requirement->fault == PROBE_FAULT_READ_FAILS ||
+           (requirement->fault == PROBE_FAULT_READ_HANGS && !requirement->reads_storage);
 }
 
 static bool has_failed_elsewhere(const struct role_evidence *evidence, size_t service)

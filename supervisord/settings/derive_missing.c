@@ -62,7 +62,7 @@ void derive_missing_warn(struct derive *derive)
                     settings->registries[at].on_transition_bytes);
     for (size_t at = 0; at < settings->probe_count; at++) {
         const struct probe_params *probe = &settings->probes[at];
-        if (probe->type == PROBE_TYPE_EXEC && probe_request_url_mistake(probe) == NULL)
+        if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)
             check_program(derive, probe_locator_program(probe), probe->url);
     }
 }

@@ -29,7 +29,7 @@ static void complete_status(struct derive *derive, struct probe_params *probe)
     if (derive_is_set(derive, probe->status))
         return;
     probe->status_count = 1;
-    probe->status[0] = (struct probe_span){STATUS_MIN, STATUS_MAX};
+    probe->status[0] = (struct probe_status_range){STATUS_MIN, STATUS_MAX};
     derive_note(derive, probe, "status", NULL);
 }
 

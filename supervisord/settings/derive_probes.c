@@ -425,7 +425,7 @@ static void choose_read(const struct addition *addition, struct probe_params *pr
     } else if (facts->is_proxy) {
         probe->type = PROBE_TYPE_HTTP;
         probe->status_count = 1;
-        probe->status[0] = (struct probe_span){API_STATUS_MIN, API_STATUS_MAX};
+        probe->status[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
         path = "/v2/";
         warn(addition, "is a pull-through cache, so its probe asks for /v2/ and reads nothing");
     } else {

@@ -34,16 +34,16 @@ static bool write_url(const struct registry_facts *facts, char url[PROBE_URL_BYT
 }
 
 /* "" and "/" are the bucket itself; other folders end without a slash. */
-static bool write_key(const char *root, const char *key, char text[PROBE_WORD_BYTES])
+static bool write_key(const char *root, const char *key, char text[PROBE_VALUE_BYTES])
 {
     const char *begin = root + strspn(root, "/");
     size_t root_bytes = strlen(begin);
 
     while (root_bytes > 0 && begin[root_bytes - 1] == '/')
         root_bytes--;
-    const int length = snprintf(text, PROBE_WORD_BYTES, "%.*s%s%s", (int)root_bytes, begin,
+    const int length = snprintf(text, PROBE_VALUE_BYTES, "%.*s%s%s", (int)root_bytes, begin,
                                 root_bytes > 0 ? "/" : "", key);
-    return length > 0 && length < PROBE_WORD_BYTES;
+    return length > 0 && length < PROBE_VALUE_BYTES;
 }
 
 /* Another registry may store there, too. */
@@ -77,7 +77,7 @@ static bool is_sound(const struct probe_params *probe)
 
     whole.interval_ns = whole.timeout_ns = NS_PER_S;
     whole.rise = whole.fall = 1;
-    return probe_request_mistake(&whole) == NULL;
+    return probe_request_validate(&whole) == NULL;
 }
 
 /* Distribution 3 needs no region with an endpoint, but the probe's key must have a valid value. */
@@ -162,7 +162,7 @@ static const char *add_folder(struct derive *derive, const struct settings_regis
     struct probe_params probe = {.type = PROBE_TYPE_FILE,
                                  .scope = PROBE_SCOPE_SHARED,
                                  .tls_verify = true,
-                                 .file.room = true,
+                                 .file.require_space = true,
                                  .timeout_ns = READ_TIMEOUT_NS,
                                  .interval_ns = WRITE_INTERVAL_NS,
                                  .name = DERIVE_FOLDER};

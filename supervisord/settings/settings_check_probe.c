@@ -22,10 +22,10 @@ static const struct {
     {KEY_AT(pull), OF(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {KEY_AT(debug_url), OF(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {KEY_AT(status_count), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {KEY_AT(wanted.header), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {KEY_AT(wanted.body), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {KEY_AT(wanted.json), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {KEY_AT(wanted.json_value), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(expected.header), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(expected.body), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(expected.json), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {KEY_AT(expected.json_value), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {KEY_AT(host), OF(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {KEY_AT(method), OF(HTTP) | OF(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
     {KEY_AT(bucket.name), OF(S3), SETTINGS_FAULT_ONLY_S3},
@@ -35,8 +35,8 @@ static const struct {
     {KEY_AT(keys_of), OF(S3), SETTINGS_FAULT_ONLY_S3},
     {KEY_AT(components), OF(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
     {KEY_AT(arguments), OF(EXEC), SETTINGS_FAULT_ONLY_EXEC},
-    {KEY_AT(file.mount), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
-    {KEY_AT(file.room), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {KEY_AT(file.require_mount), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {KEY_AT(file.require_space), OF(FILE), SETTINGS_FAULT_ONLY_FILE},
     {KEY_AT(credentials), OF(HTTP) | OF(REDIS) | OF(REGISTRY) | OF(S3),
      SETTINGS_FAULT_NO_CREDENTIALS},
     {KEY_AT(ca_file), OF_TLS, SETTINGS_FAULT_NO_TLS},
@@ -156,7 +156,7 @@ static bool is_ascii_word(const char *text)
 
 static void check_page(struct settings_check *check, const struct probe_params *probe)
 {
-    const struct probe_wanted *wanted = &probe->wanted;
+    const struct probe_expectation *wanted = &probe->expected;
 
     if (wanted->header[0] && !is_header(wanted->header))
         settings_check_find(check, SETTINGS_FAULT_HEADER_FORM, wanted->header, NULL);
@@ -250,7 +250,7 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
         return;
     }
     if (own != SETTINGS_FAULTS) {
-        if (probe_request_url_mistake(probe) != NULL ||
+        if (probe_request_validate_url(probe) != NULL ||
             (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
             settings_check_find(check, own, probe->url, NULL);
         return;

@@ -28,7 +28,7 @@ enum world_clients world_clients_judge(const struct world *world,
                 : NULL;
 
         served += asked && asked->health == PROBE_UP;
-        obstructed += asked && asked->obstacle != PROBE_OBSTACLE_NONE;
+        obstructed += asked && asked->obstacle != PROBE_BLOCKER_NONE;
         refused += asked && asked->health == PROBE_DOWN;
         if (asked && asked->health == PROBE_DOWN)
             add_name(names, node->settings.name);
@@ -44,12 +44,12 @@ const struct world_node *world_clients_obstacle(const struct world *world,
                                                 const struct world_registry *registry,
                                                 struct monotime now, const char **ret_words)
 {
-    static const char *const words[PROBE_OBSTACLES] = {
-        [PROBE_OBSTACLE_BLOB] = "a manifest is read, but not its blob",
-        [PROBE_OBSTACLE_REDIRECT] = "blobs are redirected to a server that does not hand them out",
-        [PROBE_OBSTACLE_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
-        [PROBE_OBSTACLE_NAME] = "its certificate lacks the name or address that clients use",
-        [PROBE_OBSTACLE_TOKEN] = "its token server is away, or fails",
+    static const char *const words[PROBE_BLOCKER_COUNT] = {
+        [PROBE_BLOCKER_BLOB] = "a manifest is read, but not its blob",
+        [PROBE_BLOCKER_REDIRECT] = "blobs are redirected to a server that does not hand them out",
+        [PROBE_BLOCKER_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
+        [PROBE_BLOCKER_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_BLOCKER_TOKEN] = "its token server is away, or fails",
     };
 
     for (size_t at = 0; at < world->node_count; at++) {
@@ -57,9 +57,10 @@ const struct world_node *world_clients_obstacle(const struct world *world,
         const struct peers_news_probe *asked =
             peers_news_probe(&node->news, registry->settings.clients);
 
-        if (!asked || asked->obstacle == PROBE_OBSTACLE_NONE || !world_node_is_fresh(node, now))
+        if (!asked || asked->obstacle == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
             continue;
-        *ret_words = asked->obstacle < PROBE_OBSTACLES ? words[asked->obstacle] : "see its probe";
+        *ret_words =
+            asked->obstacle < PROBE_BLOCKER_COUNT ? words[asked->obstacle] : "see its probe";
         return node;
     }
     return NULL;

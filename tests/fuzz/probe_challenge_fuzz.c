@@ -17,7 +17,7 @@ static void check(const struct probe_challenge *challenge, const char *asked)
     char url[PROBE_REQUEST_BYTES];
 
     memcpy(params.url, asked, strlen(asked) + 1);
-    if (probe_challenge_mistake(challenge, asked) != NULL)
+    if (probe_challenge_validate_realm(challenge, asked) != NULL)
         return;
     assert(strncmp(challenge->realm, asked, 5) == 0 || strncmp(asked, "https", 5) != 0);
     assert(probe_request_token_url(&params, challenge, url));

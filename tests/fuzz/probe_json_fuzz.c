@@ -28,7 +28,7 @@ static void look(const char *body, size_t bytes, struct probe_params *params)
     char shown[PROBE_JSON_TEXT_BYTES], token[PROBE_JSON_TOKEN_BYTES];
     int life_s;
 
-    (void)probe_json_find(body, bytes, &params->wanted, shown);
+    (void)probe_json_find(body, bytes, &params->expected, shown);
     check_shown(shown);
     (void)probe_json_harbor(body, bytes, params, shown);
     check_shown(shown);
@@ -49,9 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct probe_params params = {.type = 0};
     char *body;
 
-    if (divide == NULL || pointer_bytes >= sizeof(params.wanted.json))
+    if (divide == NULL || pointer_bytes >= sizeof(params.expected.json))
         return 0;
-    memcpy(params.wanted.json, bytes, pointer_bytes);
+    memcpy(params.expected.json, bytes, pointer_bytes);
     size -= pointer_bytes + 1;
     /* Memory of exactly this size, so that reading beyond it is seen. */
     body = malloc(size != 0 ? size : 1);

@@ -10,18 +10,18 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "probes/echo.h"
-#include "probes/redis_reply.h"
+#include "probes/prober/echo.h"
+#include "probes/prober/redis_reply.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 static enum probe_redis_progress take(struct probe_redis_reply *reply, const char *answer,
                                       size_t size, size_t piece)
 {
-    enum probe_redis_progress progress = PROBE_REDIS_MORE;
+    enum probe_redis_progress progress = PROBE_REDIS_NEED_MORE;
 
-    for (size_t from = 0; from < size && progress == PROBE_REDIS_MORE; from += piece)
-        progress = probe_redis_reply_take(reply, answer + from, MIN(size - from, piece));
+    for (size_t from = 0; from < size && progress == PROBE_REDIS_NEED_MORE; from += piece)
+        progress = probe_redis_reply_feed(reply, answer + from, MIN(size - from, piece));
     return progress;
 }
 
@@ -32,8 +32,8 @@ static void check_redis(bool with_login, const char *answer, size_t size, size_t
     probe_redis_reply_clear(&whole, with_login);
     probe_redis_reply_clear(&pieces, with_login);
     assert(take(&whole, answer, size, size + 1) == take(&pieces, answer, size, piece));
-    assert(strcmp(whole.kept, pieces.kept) == 0);
-    assert(strlen(whole.kept) == whole.kept_bytes && whole.kept_bytes < sizeof(whole.kept));
+    assert(strcmp(whole.text, pieces.text) == 0);
+    assert(strlen(whole.text) == whole.text_bytes && whole.text_bytes < sizeof(whole.text));
 }
 
 /* Only who has the token can answer: an input that is taken for an answer holds it. */
@@ -41,7 +41,7 @@ static void check_echo(bool is_ipv6, const uint8_t *answer, size_t size)
 {
     const struct probe_echo echo = {is_ipv6, 7, UINT64_C(0x4142434445464748)};
 
-    if (probe_echo_is_answer(&echo, answer, size))
+    if (probe_echo_is_reply(&echo, answer, size))
         assert(size >= 16 && memcmp(answer + 8, "ABCDEFGH", 8) == 0);
 }
 

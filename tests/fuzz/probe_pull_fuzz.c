@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
+#include "probes/http/redirect.h"
 #include "probes/json.h"
-#include "probes/target.h"
 
 #define OWN "https://h:5000"
 
@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     char *const url = strndup(input, size);
 
     assert(url != NULL);
-    if (probe_target_judge(&params, url).kind == PROBE_TARGET_OWN)
+    if (probe_redirect_classify(&params, url).kind == PROBE_REDIRECT_SAME_ORIGIN)
         assert(strncmp(url, OWN, strlen(OWN)) == 0 && strchr("/?#", url[strlen(OWN)]));
     free(url);
     (void)probe_json_manifest(input, size, digest);

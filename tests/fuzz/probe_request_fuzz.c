@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     fill(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
     if (divide != NULL)
         fill(params.read, sizeof(params.read), divide + 1, size - HEAD_BYTES - url_bytes - 1);
-    if (probe_request_mistake(&params) != NULL)
+    if (probe_request_validate(&params) != NULL)
         return 0;
     if (params.type == PROBE_TYPE_FILE || params.type == PROBE_TYPE_PING) {
         check_locator(&params);

@@ -12,10 +12,10 @@
 
 #include "base/macro.h"
 #include "probes/health.h"
-#include "probes/redis_reply.h"
-#include "probes/reply.h"
+#include "probes/http/reply.h"
+#include "probes/prober/redis_reply.h"
 #include "probes/request.h"
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 #define HEAD_BYTES 5
 
@@ -41,7 +41,7 @@ static void receive(struct probe_reply *reply, const uint8_t *bytes, size_t size
         const size_t length = end != NULL ? (size_t)(end - bytes) + 1 : size;
         char *const line = copy_of(bytes, length);
 
-        more = probe_reply_header(reply, line, length);
+        more = probe_reply_add_header(reply, line, length);
         free(line);
         bytes += length;
         size -= length;
@@ -50,7 +50,7 @@ static void receive(struct probe_reply *reply, const uint8_t *bytes, size_t size
         const size_t length = MIN(size, 100);
         char *const piece = copy_of(bytes, length);
 
-        more = probe_reply_body(reply, piece, length);
+        more = probe_reply_add_body(reply, piece, length);
         free(piece);
         bytes += length;
         size -= length;
@@ -67,7 +67,7 @@ static void check(const struct probe_facts *facts, const struct probe_verdict *v
     assert(verdict->outcome == PROBE_OUTCOME_SUCCESS || verdict->reason != PROBE_REASON_NONE);
     /* A registry answers, whatever its token server does; a write is one, whatever becomes of it. */
     assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->shallow ||
-           verdict->obstacle != PROBE_OBSTACLE_NONE || facts->step == PROBE_REQUEST_FORGET ||
+           verdict->blocker != PROBE_BLOCKER_NONE || facts->step == PROBE_REQUEST_DELETE ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));
     assert(memchr(verdict->server_status, '\0', sizeof(verdict->server_status)) != NULL);
     assert(verdict->write_quorum >= 0 && verdict->read_quorum >= 0);
@@ -90,19 +90,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .rise = 1,
         .fall = 1,
     };
-    static const uint8_t steps[] = {PROBE_REQUEST_PING, PROBE_REQUEST_WRITE, PROBE_REQUEST_FORGET};
-    struct probe_web web = {
-        .access = bytes[4] % (PROBE_WEB_HELD + 1),
-        .token = bytes[4] / 4 % (PROBE_WEB_TOKEN_GOOD + 1),
-        .token_asked = bytes[4] & 0x80,
-        .body = bytes[4] % (PROBE_WEB_BODY_UNSURE + 1),
+    static const uint8_t steps[] = {PROBE_REQUEST_PING, PROBE_REQUEST_WRITE, PROBE_REQUEST_DELETE};
+    struct probe_web_facts web = {
+        .credentials = bytes[4] % (PROBE_WEB_CREDENTIALS_LOADED + 1),
+        .token = bytes[4] / 4 % (PROBE_WEB_TOKEN_VALID + 1),
+        .token_requested = bytes[4] & 0x80,
+        .body = bytes[4] % (PROBE_WEB_BODY_UNCHECKED + 1),
         .read_status = 404,
         .read_code = "NoSuchKey",
         .version = {(char)(bytes[4] & 1)},
         .found = "found",
         .part = bytes[0] / 8 % (PROBE_JSON_BLOB + 1),
-        .target = {bytes[0] / 64, {(char)bytes[4]}},
-        .redirects = bytes[2] / 16,
+        .redirect = {bytes[0] / 64, {(char)bytes[4]}},
+        .redirect_count = bytes[2] / 16,
     };
     struct probe_state state = {.params = params};
     struct probe_reply reply = {.status = 0};
@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                                : 0,
         .transfer = bytes[2] % (PROBE_TRANSFER_OTHER + 1),
         .stage = bytes[3] % (PROBE_STAGE_FILE + 1),
-        .spent_ns = NS_PER_MS,
+        .elapsed_ns = NS_PER_MS,
         .detail = "words of the library",
         .reply = &reply,
         .web = &web,
@@ -130,13 +130,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     };
 
     probe_redis_reply_clear(&redis, bytes[1] & 1);
-    (void)probe_redis_reply_take(&redis, (const char *)bytes + HEAD_BYTES, size - HEAD_BYTES);
+    (void)probe_redis_reply_feed(&redis, (const char *)bytes + HEAD_BYTES, size - HEAD_BYTES);
     receive(&reply, bytes + HEAD_BYTES, size - HEAD_BYTES);
     probe_challenge_decode(reply.challenge, &web.challenge);
-    if (probe_verdict_judge(&facts, &verdict)) {
+    if (probe_verdict_evaluate(&facts, &verdict)) {
         check(&facts, &verdict);
-        probe_health_start(&state, true, (struct monotime){1});
-        (void)probe_health_count(&state, &verdict, (struct monotime){1}, (struct monotime){2});
+        probe_health_reset(&state, true, (struct monotime){1});
+        (void)probe_health_record(&state, &verdict, (struct monotime){1}, (struct monotime){2});
         if (verdict.outcome == PROBE_OUTCOME_UNKNOWN)
             return 0;
         assert((state.health == PROBE_UP) == (verdict.outcome == PROBE_OUTCOME_SUCCESS));

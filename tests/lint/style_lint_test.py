@@ -15,7 +15,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/fsm.c", '#include "vrrp/packet.h"\n#include "base/err.h"', None),
     ("vrrp/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
     ("vrrp/kernel/pace.c", '#include "vrrp/fsm.h"', "vrrp/kernel may not include vrrp/fsm.h"),
-    ("probes/http.c", '#include "vrrp/params.h"', "probes may not include vrrp/params.h"),
+    ("probes/http/http.c", '#include "vrrp/params.h"', "probes may not include vrrp/params.h"),
     ("supervisord/policy/role.c", '#include "vrrp/message.h"\n#include "probes/params.h"', None),
     ("supervisord/policy/role.c", '#include "vrrp/fsm.h"', "supervisord may not include vrrp/fsm.h"),
     ("supervisord/policy/role.c", '#include "supervisord/base/err.h"', "supervisord may not include supervisord/base/err.h"),

@@ -28,7 +28,7 @@ static const struct s3_config *load(const char *url, const char *bucket)
 {
     static struct probe_bucket_state state;
     struct probe_params params = {.type = PROBE_TYPE_S3, .keys_of = "/config.yml"};
-    const struct probe_keys keys = {.find = find_settings};
+    const struct probe_key_source keys = {.find = find_settings};
     struct err err;
 
     snprintf(params.url, sizeof(params.url), "%s", url);

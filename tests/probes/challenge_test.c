@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "probes/challenge.h"
+#include "probes/http/challenge.h"
 
 #define NONE   PROBE_SCHEME_NONE
 #define BASIC  PROBE_SCHEME_BASIC
@@ -16,7 +16,7 @@
 
 static const struct {
     const char *rule, *text;
-    enum probe_scheme scheme;
+    enum probe_auth_scheme scheme;
     const char *realm, *service;
 } rows[] = {
     {"nothing", "", NONE, "", ""},
@@ -90,7 +90,7 @@ static void test_mistakes(void **unused)
         const char *got;
 
         memcpy(challenge.realm, mistakes[at].realm, strlen(mistakes[at].realm) + 1);
-        got = probe_challenge_mistake(&challenge, mistakes[at].asked);
+        got = probe_challenge_validate_realm(&challenge, mistakes[at].asked);
         if ((got == NULL) != (mistakes[at].wanted == NULL) ||
             (got != NULL && strstr(got, mistakes[at].wanted) == NULL))
             fail_msg("%s: %s", mistakes[at].realm, got != NULL ? got : "no mistake");

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "probes/echo.h"
+#include "probes/prober/echo.h"
 
 static const struct probe_echo echo4 = {false, 0x1234, UINT64_C(0x0102030405060708)};
 static const struct probe_echo echo6 = {true, 0x1234, UINT64_C(0x0102030405060708)};
@@ -59,7 +59,7 @@ static void test_answers(void **unused)
         answer[0] = 0; /* RFC 792: echo reply */
         if (rows[at].at < sizeof(answer))
             answer[rows[at].at] = rows[at].byte;
-        assert_int_equal(probe_echo_is_answer(&echo4, answer, rows[at].size), rows[at].wanted);
+        assert_int_equal(probe_echo_is_reply(&echo4, answer, rows[at].size), rows[at].wanted);
     }
 }
 
@@ -71,10 +71,10 @@ static void test_families(void **unused)
     (void)unused;
     probe_echo_encode(&echo6, answer);
     answer[0] = 129;
-    assert_true(probe_echo_is_answer(&echo6, answer, sizeof(answer)));
-    assert_false(probe_echo_is_answer(&echo4, answer, sizeof(answer)));
+    assert_true(probe_echo_is_reply(&echo6, answer, sizeof(answer)));
+    assert_false(probe_echo_is_reply(&echo4, answer, sizeof(answer)));
     answer[0] = 0;
-    assert_false(probe_echo_is_answer(&echo6, answer, sizeof(answer)));
+    assert_false(probe_echo_is_reply(&echo6, answer, sizeof(answer)));
 }
 
 int main(void)

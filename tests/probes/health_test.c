@@ -67,7 +67,7 @@ static struct probe_state started_state(void)
 {
     struct probe_state state = {.params = {.rise = 2, .fall = 3}};
 
-    probe_health_start(&state, true, (struct monotime){START});
+    probe_health_reset(&state, true, (struct monotime){START});
     return state;
 }
 
@@ -80,7 +80,7 @@ static bool count(struct probe_state *state, char letter, size_t step)
 {
     const struct probe_verdict verdict = verdict_of(letter);
 
-    return probe_health_count(state, &verdict, at(step, 0), at(step, TOOK));
+    return probe_health_record(state, &verdict, at(step, 0), at(step, TOOK));
 }
 
 static void test_rows(void **unused)
@@ -95,7 +95,7 @@ static void test_rows(void **unused)
 
             if (state.health != health_of(rows[row].healths[step]) ||
                 changed != (state.health != before) ||
-                (changed && state.changed.ns != at(step, TOOK).ns))
+                (changed && state.health_changed_at.ns != at(step, TOOK).ns))
                 fail_msg("%s: step %zu: %s", rows[row].rule, step, probe_health_name(state.health));
             before = state.health;
         }
@@ -131,19 +131,19 @@ static void test_pending(void **unused)
     struct probe_state state = started_state();
 
     (void)unused;
-    assert_false(probe_health_is_pending(&state));
+    assert_false(probe_health_change_is_pending(&state));
     count(&state, 'F', 0);
-    assert_true(probe_health_is_pending(&state));
+    assert_true(probe_health_change_is_pending(&state));
     count(&state, 'S', 1);
-    assert_false(probe_health_is_pending(&state));
+    assert_false(probe_health_change_is_pending(&state));
     count(&state, '?', 2);
-    assert_false(probe_health_is_pending(&state));
+    assert_false(probe_health_change_is_pending(&state));
     for (size_t step = 3; step < 6; step++) {
         count(&state, 'F', step);
-        assert_int_equal(probe_health_is_pending(&state), step != 5);
+        assert_int_equal(probe_health_change_is_pending(&state), step != 5);
     }
     count(&state, 'S', 6);
-    assert_true(probe_health_is_pending(&state));
+    assert_true(probe_health_change_is_pending(&state));
 }
 
 static void test_not_applicable(void **unused)
@@ -152,12 +152,12 @@ static void test_not_applicable(void **unused)
 
     (void)unused;
     count(&state, 'S', 0);
-    probe_health_start(&state, false, at(1, 0));
+    probe_health_reset(&state, false, at(1, 0));
     assert_int_equal(state.health, PROBE_NOT_APPLICABLE);
-    assert_int_equal(state.changed.ns, at(1, 0).ns);
+    assert_int_equal(state.health_changed_at.ns, at(1, 0).ns);
     assert_false(count(&state, 'F', 2));
     assert_int_equal(state.attempts, 1);
-    probe_health_start(&state, true, at(3, 0));
+    probe_health_reset(&state, true, at(3, 0));
     assert_int_equal(state.health, PROBE_UNKNOWN);
     assert_int_equal(state.success_started.ns, 0);
     /* The failures before do not count. */
@@ -172,7 +172,7 @@ static void test_patience(void **unused)
     struct probe_state state = started_state();
 
     (void)unused;
-    state.patient_until = at(10, 0);
+    state.grace_until = at(10, 0);
     for (size_t step = 0; step < 10; step++)
         assert_false(count(&state, 'F', step));
     assert_int_equal(state.health, PROBE_UNKNOWN);
@@ -182,7 +182,7 @@ static void test_patience(void **unused)
     assert_int_equal(state.health, PROBE_DOWN);
     /* Once it has answered, it is judged like any other. */
     state = started_state();
-    state.patient_until = at(10, 0);
+    state.grace_until = at(10, 0);
     count(&state, 'S', 0);
     for (size_t step = 1; step < 4; step++)
         count(&state, 'F', step);
@@ -195,19 +195,19 @@ static void test_what_servers_said(void **unused)
     struct probe_verdict said = verdict_of('S');
 
     (void)unused;
-    said.answered = true;
+    said.responded = true;
     said.write_quorum = 3;
     said.shallow = true;
     memcpy(said.server_status, "offline", sizeof("offline"));
-    probe_health_count(&state, &said, at(0, 0), at(0, TOOK));
+    probe_health_record(&state, &said, at(0, 0), at(0, TOOK));
     /* No answer: the last word of the server stands. */
     count(&state, '?', 1);
     assert_int_equal(state.write_quorum, 3);
     assert_true(state.shallow);
     assert_string_equal(state.server_status, "offline");
     said = verdict_of('S');
-    said.answered = true;
-    probe_health_count(&state, &said, at(2, 0), at(2, TOOK));
+    said.responded = true;
+    probe_health_record(&state, &said, at(2, 0), at(2, TOOK));
     assert_int_equal(state.write_quorum, 0);
     assert_false(state.shallow);
     assert_string_equal(state.server_status, "");
@@ -218,10 +218,10 @@ static void test_names(void **unused)
     (void)unused;
     assert_string_equal(probe_health_name(PROBE_UP), "up");
     assert_string_equal(probe_health_name(PROBE_NOT_APPLICABLE), "not-applicable");
-    assert_string_equal(probe_health_name(PROBE_HEALTHS), "unknown");
+    assert_string_equal(probe_health_name(PROBE_HEALTH_COUNT), "unknown");
     assert_string_equal(probe_params_type_name(PROBE_TYPE_REGISTRY), "registry");
     assert_string_equal(probe_params_scope_name(PROBE_SCOPE_SHARED), "shared");
-    for (enum probe_reason reason = 0; reason < PROBE_REASONS; reason++)
+    for (enum probe_reason reason = 0; reason < PROBE_REASON_COUNT; reason++)
         assert_non_null(probe_verdict_reason_name(reason));
 }
 
@@ -234,25 +234,25 @@ static void test_history(void **unused)
                                     .writable = PROBE_ABILITY_NO};
 
     (void)unused;
-    probe_health_start(&state, true, (struct monotime){1});
+    probe_health_reset(&state, true, (struct monotime){1});
     for (unsigned at = 0; at < PROBE_HISTORY + 2; at++) {
         verdict.outcome = at == PROBE_HISTORY ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
         verdict.reason = at == PROBE_HISTORY ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
-        (void)probe_health_count(&state, &verdict, (struct monotime){at + 2},
-                                 (struct monotime){at + 3});
+        (void)probe_health_record(&state, &verdict, (struct monotime){at + 2},
+                                  (struct monotime){at + 3});
         verdict.readable = verdict.writable = PROBE_ABILITY_UNKNOWN;
     }
     assert_int_equal(state.history_count, PROBE_HISTORY);
-    assert_int_equal(state.history_at, 2);
+    assert_int_equal(state.history_next, 2);
     assert_int_equal(state.history[0], PROBE_OUTCOME_FAILURE);
     assert_int_equal(state.history[1], PROBE_OUTCOME_SUCCESS);
     assert_int_equal(state.readable, PROBE_ABILITY_YES);
     assert_int_equal(state.writable, PROBE_ABILITY_NO);
     assert_int_equal(state.readable_changed.ns, 3);
     verdict.readable = PROBE_ABILITY_NO;
-    (void)probe_health_count(&state, &verdict, (struct monotime){98}, (struct monotime){99});
+    (void)probe_health_record(&state, &verdict, (struct monotime){98}, (struct monotime){99});
     assert_int_equal(state.readable_changed.ns, 99);
-    probe_health_start(&state, true, (struct monotime){100});
+    probe_health_reset(&state, true, (struct monotime){100});
     assert_int_equal(state.writable, PROBE_ABILITY_UNKNOWN);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The results of libcurl at the end of a transfer: one row for each result that depends on its version. */
-#include "probes/http_end.h"
+#include "probes/http/result.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,21 +11,21 @@
 #include "base/macro.h"
 
 static const struct {
-    struct probe_http_end end;
+    struct probe_http_result end;
     enum probe_transfer transfer;
 } rows[] = {
     {{.code = 0, .detail = ""}, PROBE_TRANSFER_DONE},
     /* A header line of 100 KB: libcurl 7 says that it has no memory, libcurl 8.6 that it is too large. */
-    {{.code = 27, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS},
-    {{.code = 100, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS},
-    {{.code = 27, .detail = ""}, PROBE_TRANSFER_OURS},
+    {{.code = 27, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
+    {{.code = 100, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
+    {{.code = 27, .detail = ""}, PROBE_TRANSFER_LOCAL_ERROR},
 };
 
 static void test_versions(void **state)
 {
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        assert_int_equal(probe_http_end_transfer(&rows[at].end), rows[at].transfer);
+        assert_int_equal(probe_http_result_classify(&rows[at].end), rows[at].transfer);
 }
 
 int main(void)

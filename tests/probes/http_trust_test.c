@@ -3,7 +3,7 @@
  * Certificates that an https probe trusts, with a libcurl that looks into a folder, as Debian's, and one
  * that has nothing but a bundle, as that of the RHEL family.
  */
-#include "probes/http.h"
+#include "probes/http/http.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 #include <cmocka.h>
 #include <curl/curl.h>
 
-#include "probes/http_tls.h"
+#include "probes/http/tls.h"
 
 #undef curl_easy_setopt /* a macro that checks types */
 
@@ -60,7 +60,7 @@ CURLcode __wrap_curl_easy_setopt(CURL *easy, CURLoption option, ...)
 static void open_probe(const char *libcurls_folder, const char *ca_file)
 {
     struct probe_params params = {.type = PROBE_TYPE_HTTP, .tls_verify = true};
-    struct probe_asker asker = {.params = &params};
+    struct probe_prober asker = {.params = &params};
     struct probe_http *http;
 
     folder = libcurls_folder;
@@ -105,11 +105,11 @@ static void the_registrys_file_adds_to_the_system(void **state)
 
     (void)state;
     folder = "/etc/ssl/certs";
-    assert_int_equal(probe_http_tls_open(easy, &params), 0);
+    assert_int_equal(probe_http_tls_setup(easy, &params), 0);
     assert_ptr_equal(set[0], params.ca_file);
     assert_ptr_equal(set[1], folder);
     strcpy(params.ca_file, BUNDLE);
-    assert_int_equal(probe_http_tls_open(easy, &params), 0);
+    assert_int_equal(probe_http_tls_setup(easy, &params), 0);
     assert_null(set[0]);
     curl_easy_cleanup(easy);
 }

@@ -10,8 +10,8 @@
 #include "base/macro.h"
 #include "probes/json.h"
 
-#define FITS    PROBE_JSON_FITS
-#define BROKEN  PROBE_JSON_BROKEN
+#define FITS    PROBE_JSON_MATCH
+#define BROKEN  PROBE_JSON_INVALID
 #define MISSING PROBE_JSON_MISSING
 #define DIFFERS PROBE_JSON_DIFFERS
 
@@ -44,7 +44,7 @@ static void test_find(void **unused)
 {
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(finds); at++) {
-        struct probe_wanted wanted = {.header = ""};
+        struct probe_expectation wanted = {.header = ""};
         char found[PROBE_JSON_TEXT_BYTES];
         enum probe_json got;
 

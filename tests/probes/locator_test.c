@@ -59,7 +59,7 @@ static void test_urls(void **unused)
 
         print_message("%s\n", rows[at].url);
         snprintf(params.url, sizeof(params.url), "%s", rows[at].url);
-        assert_int_equal(probe_locator_mistake(&params) == NULL, rows[at].place != NULL);
+        assert_int_equal(probe_locator_validate(&params) == NULL, rows[at].place != NULL);
         if (rows[at].place == NULL)
             continue;
         probe_locator_host(&params, host);

@@ -9,7 +9,7 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "probes/outcome.h"
+#include "probes/verdict/outcome.h"
 
 static void test_spans(void **unused)
 {

@@ -14,8 +14,8 @@ static void fill(struct probe_params *params)
 {
     memset(params, 'x', sizeof(*params));
     params->tls_verify = true;
-    params->file.mount = true;
-    params->status_count = PROBE_SPANS;
+    params->file.require_mount = true;
+    params->status_count = PROBE_STATUS_RANGES_MAX;
     params->components_bytes = sizeof(params->components);
     params->arguments_bytes = sizeof(params->arguments);
 #define END(field) params->field[sizeof(params->field) - 1] = '\0'
@@ -23,10 +23,10 @@ static void fill(struct probe_params *params)
     END(url);
     END(read);
     END(debug_url);
-    END(wanted.header);
-    END(wanted.body);
-    END(wanted.json);
-    END(wanted.json_value);
+    END(expected.header);
+    END(expected.body);
+    END(expected.json);
+    END(expected.json_value);
     END(host);
     END(bucket.name);
     END(bucket.region);
@@ -61,7 +61,7 @@ static void test_each_byte(void **unused)
 
         memcpy(&b, &a, sizeof(a));
         if (at == offsetof(struct probe_params, tls_verify) ||
-            at == offsetof(struct probe_params, file.mount))
+            at == offsetof(struct probe_params, file.require_mount))
             *byte = 0;
         else if (at == offsetof(struct probe_params, status_count))
             *byte = 1;
@@ -89,8 +89,8 @@ static void test_what_does_not_count(void **unused)
     (void)unused;
     assert_true(probe_params_are_equal(&a, &b));
     memset(b.name + 2, 'x', sizeof(b.name) - 2);
-    memset(b.wanted.json + 1, 'x', sizeof(b.wanted.json) - 1);
-    b.status[0].most = 3;
+    memset(b.expected.json + 1, 'x', sizeof(b.expected.json) - 1);
+    b.status[0].max = 3;
     b.components[0] = 'x';
     assert_true(probe_params_are_equal(&a, &b));
     b.name[1] = 'x';

@@ -76,10 +76,10 @@ static const struct text_key texts[] = {
     TEXT("read_key", bucket.read_key),
     TEXT("write_key", bucket.write_key),
     TEXT("region", bucket.region),
-    TEXT("header", wanted.header),
-    TEXT("body", wanted.body),
-    TEXT("json", wanted.json),
-    TEXT("json_value", wanted.json_value),
+    TEXT("header", expected.header),
+    TEXT("body", expected.body),
+    TEXT("json", expected.json),
+    TEXT("json_value", expected.json_value),
     TEXT("host", host),
 };
 
@@ -117,9 +117,9 @@ static int set_key(struct probe_params *params, const char *key, const char *val
     if (strcmp(key, "max_age") == 0)
         return duration_parse(value, &params->file.max_age_ns);
     if (strcmp(key, "room") == 0)
-        params->file.room = strcmp(value, "true") == 0;
+        params->file.require_space = strcmp(value, "true") == 0;
     else if (strcmp(key, "mount") == 0)
-        params->file.mount = strcmp(value, "true") == 0;
+        params->file.require_mount = strcmp(value, "true") == 0;
     else if (strcmp(key, "pull") == 0)
         params->pull = strcmp(value, "true") == 0;
     else if (strcmp(key, "tls_verify") == 0)

@@ -9,11 +9,11 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "probes/redis_reply.h"
+#include "probes/prober/redis_reply.h"
 
-#define MORE    PROBE_REDIS_MORE
+#define MORE    PROBE_REDIS_NEED_MORE
 #define DONE    PROBE_REDIS_DONE
-#define GARBAGE PROBE_REDIS_GARBAGE
+#define GARBAGE PROBE_REDIS_BAD_PROTOCOL
 
 static const struct {
     const char *rule;
@@ -49,14 +49,14 @@ static void check(size_t at, size_t piece)
 
     probe_redis_reply_clear(&reply, rows[at].with_login);
     for (size_t from = 0; from < size && progress == MORE; from += piece)
-        progress = probe_redis_reply_take(&reply, rows[at].wire + from,
+        progress = probe_redis_reply_feed(&reply, rows[at].wire + from,
                                           size - from < piece ? size - from : piece);
     assert_int_equal(progress, rows[at].progress);
-    assert_string_equal(reply.kept, rows[at].kept);
+    assert_string_equal(reply.text, rows[at].kept);
     if (progress != DONE)
         return;
     assert_int_equal(reply.is_error, rows[at].is_error);
-    assert_int_equal(reply.is_login, rows[at].is_login);
+    assert_int_equal(reply.is_auth_reply, rows[at].is_login);
 }
 
 static void test_answers(void **unused)
@@ -79,11 +79,11 @@ static void test_long(void **unused)
     memset(line, 'a', sizeof(line));
     line[0] = '-';
     probe_redis_reply_clear(&reply, false);
-    assert_int_equal(probe_redis_reply_take(&reply, line, sizeof(line)), GARBAGE);
+    assert_int_equal(probe_redis_reply_feed(&reply, line, sizeof(line)), GARBAGE);
     memcpy(line + 200, "\r\n", 2);
     probe_redis_reply_clear(&reply, false);
-    assert_int_equal(probe_redis_reply_take(&reply, line, 202), DONE);
-    assert_int_equal(strlen(reply.kept), PROBE_REDIS_KEPT_BYTES - 1);
+    assert_int_equal(probe_redis_reply_feed(&reply, line, 202), DONE);
+    assert_int_equal(strlen(reply.text), PROBE_REDIS_TEXT_BYTES - 1);
 }
 
 static void test_words(void **unused)
@@ -92,7 +92,7 @@ static void test_words(void **unused)
 
     (void)unused;
     probe_redis_reply_clear(&reply, false);
-    assert_int_equal(probe_redis_reply_take(&reply, "-NOAUTH Authentication required.\r\n", 34),
+    assert_int_equal(probe_redis_reply_feed(&reply, "-NOAUTH Authentication required.\r\n", 34),
                      DONE);
     assert_true(probe_redis_reply_is(&reply, "NOAUTH"));
     assert_false(probe_redis_reply_is(&reply, "NO"));

@@ -8,11 +8,11 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "probes/reply.h"
+#include "probes/http/reply.h"
 
 static bool line(struct probe_reply *reply, const char *text)
 {
-    return probe_reply_header(reply, text, strlen(text));
+    return probe_reply_add_header(reply, text, strlen(text));
 }
 
 static void test_fields(void **unused)
@@ -39,7 +39,7 @@ static void test_fields(void **unused)
     assert_int_equal(reply.read_quorum, 2);
     assert_true(reply.registry_api);
     assert_true(reply.content_digest);
-    assert_true(reply.html);
+    assert_true(reply.is_html);
     assert_string_equal(reply.version, "3HL4kqtJvjVBH40Nrjfkd-x");
     assert_true(line(&reply, "HTTP/1.1 200 OK\r\n"));
     assert_true(line(&reply, "x-amz-version-id: null\r\n"));
@@ -114,9 +114,9 @@ static void test_bodies_end(void **unused)
     (void)unused;
     probe_reply_clear(&reply);
     for (size_t bytes = 0; bytes < PROBE_REPLY_BODY_BYTES; bytes += sizeof(piece))
-        assert_true(probe_reply_body(&reply, piece, sizeof(piece)));
-    assert_int_equal(reply.kept_bytes, PROBE_REPLY_KEPT_BYTES);
-    assert_false(probe_reply_body(&reply, piece, 1));
+        assert_true(probe_reply_add_body(&reply, piece, sizeof(piece)));
+    assert_int_equal(reply.body_prefix_bytes, PROBE_REPLY_PREFIX_BYTES);
+    assert_false(probe_reply_add_body(&reply, piece, 1));
 }
 
 static void test_error_codes(void **unused)
@@ -144,10 +144,10 @@ static void test_error_codes(void **unused)
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_reply reply = {.status = 0};
-        char code[PROBE_REPLY_WORD_BYTES] = "untouched";
+        char code[PROBE_REPLY_VALUE_BYTES] = "untouched";
 
         probe_reply_clear(&reply);
-        probe_reply_body(&reply, rows[at].body, strlen(rows[at].body));
+        probe_reply_add_body(&reply, rows[at].body, strlen(rows[at].body));
         assert_int_equal(probe_reply_error_code(&reply, code), rows[at].wanted[0] != '\0');
         assert_string_equal(code, rows[at].wanted);
     }
@@ -187,10 +187,10 @@ static void test_s3_codes(void **unused)
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct probe_reply reply = {.status = 0};
-        char code[PROBE_REPLY_WORD_BYTES];
+        char code[PROBE_REPLY_VALUE_BYTES];
 
         probe_reply_clear(&reply);
-        assert_true(probe_reply_body(&reply, rows[at].body, strlen(rows[at].body)));
+        assert_true(probe_reply_add_body(&reply, rows[at].body, strlen(rows[at].body)));
         assert_int_equal(probe_reply_s3_code(&reply, code), rows[at].code[0] != '\0');
         assert_string_equal(code, rows[at].code);
     }
@@ -200,16 +200,16 @@ static void test_s3_codes(void **unused)
 static void test_whole_body(void **unused)
 {
     char whole[8] = "#######";
-    struct probe_reply reply = {.whole = whole, .whole_room_bytes = 6};
+    struct probe_reply reply = {.full_body = whole, .full_body_capacity_bytes = 6};
 
     (void)unused;
     probe_reply_clear(&reply);
-    assert_true(probe_reply_body(&reply, "abc", 3));
-    assert_true(probe_reply_body(&reply, "def", 3));
-    assert_false(probe_reply_is_cut(&reply));
-    assert_true(probe_reply_body(&reply, "ghi", 3));
-    assert_true(probe_reply_is_cut(&reply));
-    assert_int_equal(reply.whole_bytes, 6);
+    assert_true(probe_reply_add_body(&reply, "abc", 3));
+    assert_true(probe_reply_add_body(&reply, "def", 3));
+    assert_false(probe_reply_is_truncated(&reply));
+    assert_true(probe_reply_add_body(&reply, "ghi", 3));
+    assert_true(probe_reply_is_truncated(&reply));
+    assert_int_equal(reply.full_body_bytes, 6);
     assert_memory_equal(whole, "abcdef#", 7);
 }
 

@@ -67,7 +67,7 @@ static void test_urls(void **unused)
         char url[PROBE_REQUEST_BYTES];
 
         params.check = (uint8_t)urls[at].check;
-        assert_null(probe_request_mistake(&params));
+        assert_null(probe_request_validate(&params));
         probe_request_url(&params, urls[at].step, url);
         assert_string_equal(url, urls[at].wanted);
     }
@@ -121,7 +121,8 @@ static void test_mistakes(void **unused)
     for (size_t at = 0; at < ARRAY_SIZE(mistakes); at++) {
         const struct probe_params params =
             params_of(mistakes[at].type, mistakes[at].url, mistakes[at].read);
-        const char *const got = probe_request_mistake(&params), *const wanted = mistakes[at].wanted;
+        const char *const got = probe_request_validate(&params), *const wanted =
+                                                                     mistakes[at].wanted;
 
         if ((got == NULL) != (wanted == NULL) || (wanted != NULL && strstr(got, wanted) == NULL))
             fail_msg("%s %s: %s", params.url, params.read, got != NULL ? got : "no mistake");
@@ -133,21 +134,21 @@ static void test_mistakes_of_numbers(void **unused)
     struct probe_params params = params_of(HTTP, "http://h", "");
 
     (void)unused;
-    assert_null(probe_request_mistake(&params));
+    assert_null(probe_request_validate(&params));
     params.rise = 0;
-    assert_non_null(probe_request_mistake(&params));
+    assert_non_null(probe_request_validate(&params));
     params = params_of(HTTP, "http://h", "");
     params.timeout_ns = 0;
-    assert_non_null(probe_request_mistake(&params));
+    assert_non_null(probe_request_validate(&params));
     params = params_of(HTTP, "http://h", "");
-    params.status[0].least = 400;
-    assert_non_null(probe_request_mistake(&params));
+    params.status[0].min = 400;
+    assert_non_null(probe_request_validate(&params));
     params = params_of(HTTP, "http://h", "");
     params.type = PROBE_TYPES;
-    assert_non_null(probe_request_mistake(&params));
+    assert_non_null(probe_request_validate(&params));
     params = params_of(MINIO, "http://h", "");
     params.check = PROBE_CHECK_MAINTENANCE + 1;
-    assert_non_null(probe_request_mistake(&params));
+    assert_non_null(probe_request_validate(&params));
 }
 
 static struct probe_params store(void)
@@ -165,24 +166,24 @@ static void test_store(void **unused)
     char url[PROBE_REQUEST_BYTES];
 
     (void)unused;
-    assert_null(probe_request_mistake(&params));
+    assert_null(probe_request_validate(&params));
     probe_request_url(&params, PROBE_REQUEST_PING, url);
     assert_string_equal(url, "https://[fd00::1]:9000/");
     params.credentials[0] = '\0';
-    assert_string_equal(probe_request_mistake(&params), "it has no credentials");
+    assert_string_equal(probe_request_validate(&params), "it has no credentials");
     params = store();
     params.bucket.write_key[6] = params.bucket.read_key[6] = '\0';
     params.bucket.write_key[5] = params.bucket.read_key[5] = 'x';
-    assert_string_equal(probe_request_mistake(&params), "its write_key is its read_key");
+    assert_string_equal(probe_request_validate(&params), "its write_key is its read_key");
     params = store();
     params.bucket.name[3] = '/';
-    assert_non_null(strstr(probe_request_mistake(&params), "its bucket"));
+    assert_non_null(strstr(probe_request_validate(&params), "its bucket"));
     params = store();
     params.bucket.read_key[0] = '/';
-    assert_non_null(strstr(probe_request_mistake(&params), "its read_key"));
+    assert_non_null(strstr(probe_request_validate(&params), "its read_key"));
     params = store();
     params.bucket.write_key[2] = '?';
-    assert_non_null(strstr(probe_request_mistake(&params), "its write_key"));
+    assert_non_null(strstr(probe_request_validate(&params), "its write_key"));
 }
 
 static const struct {
@@ -260,7 +261,7 @@ static void test_own_servers(void **unused)
         struct probe_params params = params_of(REGISTRY, servers[at].url, "");
 
         memcpy(params.server_name, servers[at].name, strlen(servers[at].name) + 1);
-        if (probe_request_is_own(&params, servers[at].other) != servers[at].own)
+        if (probe_request_is_same_server(&params, servers[at].other) != servers[at].own)
             fail_msg("%s %s: %s", servers[at].url, servers[at].name, servers[at].other);
     }
 }

@@ -105,10 +105,11 @@ static void test_hurry(void **unused)
     const struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(probe_schedule_hurry(&params, (struct monotime){0}, now).ns, NOW);
-    assert_int_equal(probe_schedule_hurry(&params, (struct monotime){NOW - NS_PER_S}, now).ns, NOW);
+    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){0}, now).ns, NOW);
+    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_S}, now).ns,
+                     NOW);
     /* However often it is wanted. */
-    assert_int_equal(probe_schedule_hurry(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
+    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
                      NOW + 49 * NS_PER_MS);
 }
 
@@ -124,7 +125,7 @@ static void test_longest(void **unused)
     for (size_t at = 0; at < ARRAY_SIZE(spans); at++) {
         const struct probe_params params = {.interval_ns = spans[at].interval_ms * NS_PER_MS,
                                             .timeout_ns = spans[at].timeout_ms * NS_PER_MS};
-        const int64_t bound_ns = probe_schedule_longest_ns(&params, spans[at].attempts);
+        const int64_t bound_ns = probe_schedule_worst_case_ns(&params, spans[at].attempts);
         int64_t longest_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {

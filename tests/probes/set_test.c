@@ -434,7 +434,7 @@ static void test_down_and_up_again(void **unused)
     stage_run(&stage, is_down);
     assert_int_equal(state->streak, params.fall);
     assert_true(state->failure_started.ns > state->success_started.ns);
-    assert_int_equal(state->changed.ns, state->ended.ns);
+    assert_int_equal(state->health_changed_at.ns, state->ended.ns);
     server.manner = MANNER_ANSWER;
     stage_run(&stage, is_up);
     assert_int_equal(state->streak, params.rise);
@@ -536,7 +536,7 @@ static void test_not_applicable(void **unused)
     apply(&stage, params, 2);
     state = probe_set_find(stage.set, "registry");
     probe_set_applicable(stage.set, 0, false, monotime_now());
-    probe_set_hurry(stage.set, "registry", monotime_now());
+    probe_set_run_now(stage.set, "registry", monotime_now());
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
     assert_false(state->applicable);
     stage_run(&stage, is_ten_ended);
@@ -555,8 +555,8 @@ static void test_not_applicable(void **unused)
 
 static void hurry(struct stage *stage, const struct probe_state *state, struct monotime now)
 {
-    probe_set_hurry(stage->set, state->params.name, now);
-    probe_set_hurry(stage->set, state->params.name, now);
+    probe_set_run_now(stage->set, state->params.name, now);
+    probe_set_run_now(stage->set, state->params.name, now);
 }
 
 static void test_hurry(void **unused)
@@ -576,8 +576,8 @@ static void test_hurry(void **unused)
     stage_run(&stage, is_ten_ended);
     state = probe_set_state(stage.set, 0);
     /* Nine pauses of a twentieth of the interval, where there were nine intervals. */
-    assert_true(monotime_since(state->changed, state->ended) >= 9 * 50 * NS_PER_MS);
-    assert_true(monotime_since(state->changed, state->ended) < 4 * NS_PER_S);
+    assert_true(monotime_since(state->health_changed_at, state->ended) >= 9 * 50 * NS_PER_MS);
+    assert_true(monotime_since(state->health_changed_at, state->ended) < 4 * NS_PER_S);
     assert_int_equal(server.most_open, 1);
     server_close(&server);
     stage_close(&stage);
@@ -586,7 +586,7 @@ static void test_hurry(void **unused)
 static void hurry_slow(struct stage *stage, const struct probe_state *state, struct monotime now)
 {
     if (strcmp(state->params.name, "quick") == 0)
-        probe_set_hurry(stage->set, "slow", now);
+        probe_set_run_now(stage->set, "slow", now);
 }
 
 static bool is_slow_asked_twice(struct stage *stage)

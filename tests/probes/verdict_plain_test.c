@@ -10,8 +10,8 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "probes/redis_reply.h"
-#include "probes/verdict.h"
+#include "probes/prober/redis_reply.h"
+#include "probes/verdict/verdict.h"
 
 #define SUCCESS PROBE_OUTCOME_SUCCESS
 #define FAILURE PROBE_OUTCOME_FAILURE
@@ -27,7 +27,7 @@ static struct probe_verdict judge(const struct probe_facts *facts)
 {
     struct probe_verdict verdict;
 
-    assert_true(probe_verdict_judge(facts, &verdict));
+    assert_true(probe_verdict_evaluate(facts, &verdict));
     return verdict;
 }
 
@@ -66,14 +66,14 @@ static void test_redis(void **unused)
     struct probe_redis_reply reply;
     const struct probe_facts facts = {.params = &params,
                                       .transfer = PROBE_TRANSFER_DONE,
-                                      .spent_ns = 2 * NS_PER_MS,
+                                      .elapsed_ns = 2 * NS_PER_MS,
                                       .detail = "",
                                       .redis = &reply};
 
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(answers); at++) {
         probe_redis_reply_clear(&reply, answers[at].with_login);
-        assert_int_equal(probe_redis_reply_take(&reply, answers[at].wire, strlen(answers[at].wire)),
+        assert_int_equal(probe_redis_reply_feed(&reply, answers[at].wire, strlen(answers[at].wire)),
                          PROBE_REDIS_DONE);
         const struct probe_verdict verdict = judge(&facts);
         check(&verdict, answers[at].outcome, answers[at].reason, answers[at].text);
@@ -132,10 +132,10 @@ static void test_files(void **unused)
         const struct probe_params params = {
             .type = PROBE_TYPE_FILE,
             .timeout_ns = NS_PER_S,
-            .file = {.max_age_ns = files[at].max_age_ns, .mount = files[at].mount}};
+            .file = {.max_age_ns = files[at].max_age_ns, .require_mount = files[at].mount}};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
-                                          .spent_ns = 2 * NS_PER_MS,
+                                          .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
                                           .file = &files[at].file};
 
@@ -161,13 +161,13 @@ static void test_room(void **unused)
          "its file system is mounted read-only"},
         {{.error = ENOENT}, PROBE_ABILITY_NO, PROBE_ABILITY_UNKNOWN, "there is no such file"},
     };
-    const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.room = true};
+    const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.require_space = true};
 
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(rooms); at++) {
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
-                                          .spent_ns = 2 * NS_PER_MS,
+                                          .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
                                           .file = &rooms[at].file};
         const struct probe_verdict verdict = judge(&facts);
@@ -180,7 +180,7 @@ static void test_room(void **unused)
 }
 
 static const struct {
-    struct probe_exec_end end;
+    struct probe_exec_result end;
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
@@ -217,7 +217,7 @@ static void test_commands(void **unused)
         const struct probe_params params = {.type = PROBE_TYPE_EXEC, .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
-                                          .spent_ns = 2 * NS_PER_MS,
+                                          .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
                                           .exec = &commands[at].end};
 
@@ -243,9 +243,9 @@ static const struct {
      "no echo, but it answers ARP", true},
     {PROBE_TYPE_FILE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_FILE, FAILURE, PROBE_REASON_TIMEOUT,
      "its file system did not answer in 1 s", false},
-    {PROBE_TYPE_REDIS, PROBE_TRANSFER_GARBAGE, PROBE_STAGE_ANSWER, FAILURE, CONTENT,
+    {PROBE_TYPE_REDIS, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_RESPONSE, FAILURE, CONTENT,
      "what answers is not Redis", false},
-    {PROBE_TYPE_REDIS, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, FAILURE, PROBE_REASON_TIMEOUT,
+    {PROBE_TYPE_REDIS, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, FAILURE, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 1 s", false},
 };
 
@@ -257,9 +257,9 @@ static void test_breaks(void **unused)
                                             .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = breaks[at].transfer,
-                                          .by_arp = breaks[at].by_arp,
+                                          .answers_arp = breaks[at].by_arp,
                                           .stage = breaks[at].stage,
-                                          .spent_ns = 2 * NS_PER_MS,
+                                          .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = ""};
         const struct probe_verdict verdict = judge(&facts);
 

@@ -10,7 +10,7 @@
 #include "base/macro.h"
 #include "probes/health.h"
 #include "probes/request.h"
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 #define HEX   "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define STORE "https://s3.example/b?Signature=secret"
@@ -48,24 +48,24 @@ static void test_targets(void **unused)
 {
     static const struct {
         const char *url;
-        enum probe_target_kind kind;
+        enum probe_redirect_kind kind;
     } rows[] = {
-        {"https://192.0.2.1:5000/x", PROBE_TARGET_OWN},
-        {"http://192.0.2.1:5000/x", PROBE_TARGET_FOREIGN},
-        {"https://192.0.2.1/x", PROBE_TARGET_FOREIGN},
-        {"https://192.0.2.1:5000@other.example/", PROBE_TARGET_NONE},
-        {"http://127.0.1.1:9000/", PROBE_TARGET_LOOPBACK},
-        {"http://[::1]/", PROBE_TARGET_LOOPBACK},
-        {"http://localhost?a", PROBE_TARGET_LOOPBACK},
-        {"http://localhost.example/", PROBE_TARGET_FOREIGN},
-        {"http://127.example/", PROBE_TARGET_FOREIGN},
-        {"file:///x", PROBE_TARGET_NONE},
-        {"http:///x", PROBE_TARGET_NONE},
+        {"https://192.0.2.1:5000/x", PROBE_REDIRECT_SAME_ORIGIN},
+        {"http://192.0.2.1:5000/x", PROBE_REDIRECT_THIRD_PARTY},
+        {"https://192.0.2.1/x", PROBE_REDIRECT_THIRD_PARTY},
+        {"https://192.0.2.1:5000@other.example/", PROBE_REDIRECT_INVALID},
+        {"http://127.0.1.1:9000/", PROBE_REDIRECT_LOOPBACK},
+        {"http://[::1]/", PROBE_REDIRECT_LOOPBACK},
+        {"http://localhost?a", PROBE_REDIRECT_LOOPBACK},
+        {"http://localhost.example/", PROBE_REDIRECT_THIRD_PARTY},
+        {"http://127.example/", PROBE_REDIRECT_THIRD_PARTY},
+        {"file:///x", PROBE_REDIRECT_INVALID},
+        {"http:///x", PROBE_REDIRECT_INVALID},
     };
 
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (probe_target_judge(&params, rows[at].url).kind != rows[at].kind)
+        if (probe_redirect_classify(&params, rows[at].url).kind != rows[at].kind)
             fail_msg("%s", rows[at].url);
 }
 
@@ -75,26 +75,26 @@ static const struct {
     int status;
     const char *body;
     bool fails;
-    enum probe_obstacle obstacle;
+    enum probe_blocker obstacle;
     const char *text;
 } ends[] = {
-    {STORE, DONE, 200, "", false, PROBE_OBSTACLE_NONE, "with a blob from s3.example"},
-    {"", DONE, 404, "", false, PROBE_OBSTACLE_BLOB, "but not its blob: 404"},
-    {"", DONE, 500, "", true, PROBE_OBSTACLE_BLOB, "but not its blob: 500"},
-    {"", DONE, 307, "", false, PROBE_OBSTACLE_BLOB, "307 without a place"},
-    {STORE, DONE, 403, "<Code>AccessDenied<", false, PROBE_OBSTACLE_REDIRECT, "403, AccessDenied"},
-    {STORE, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_OBSTACLE_REDIRECT, "NotMatch"},
-    {STORE, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_OBSTACLE_REDIRECT, "no answer in 1 s"},
-    {STORE, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_OBSTACLE_REDIRECT, "s3.example: detail"},
-    {STORE, DONE, 302, "", true, PROBE_OBSTACLE_REDIRECT, "the redirects do not end"},
-    {"http://[::1]/", DONE, 307, "", true, PROBE_OBSTACLE_LOOPBACK, "the client itself"},
+    {STORE, DONE, 200, "", false, PROBE_BLOCKER_NONE, "with a blob from s3.example"},
+    {"", DONE, 404, "", false, PROBE_BLOCKER_BLOB, "but not its blob: 404"},
+    {"", DONE, 500, "", true, PROBE_BLOCKER_BLOB, "but not its blob: 500"},
+    {"", DONE, 307, "", false, PROBE_BLOCKER_BLOB, "307 without a place"},
+    {STORE, DONE, 403, "<Code>AccessDenied<", false, PROBE_BLOCKER_REDIRECT, "403, AccessDenied"},
+    {STORE, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_BLOCKER_REDIRECT, "NotMatch"},
+    {STORE, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_BLOCKER_REDIRECT, "no answer in 1 s"},
+    {STORE, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_BLOCKER_REDIRECT, "s3.example: detail"},
+    {STORE, DONE, 302, "", true, PROBE_BLOCKER_REDIRECT, "the redirects do not end"},
+    {"http://[::1]/", DONE, 307, "", true, PROBE_BLOCKER_LOOPBACK, "the client itself"},
 };
 
 static void test_ends(void **unused)
 {
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(ends); at++) {
-        struct probe_web web = {.target = probe_target_judge(&params, ends[at].place)};
+        struct probe_web_facts web = {.redirect = probe_redirect_classify(&params, ends[at].place)};
         struct probe_reply reply = {.status = ends[at].status};
         const struct probe_facts facts = {.params = &params,
                                           .step = PROBE_REQUEST_REDIRECT,
@@ -104,11 +104,11 @@ static void test_ends(void **unused)
                                           .web = &web};
         struct probe_verdict verdict;
 
-        probe_reply_body(&reply, ends[at].body, strlen(ends[at].body));
-        while (!probe_verdict_judge(&facts, &verdict))
-            assert_true(++web.redirects <= 10);
+        probe_reply_add_body(&reply, ends[at].body, strlen(ends[at].body));
+        while (!probe_verdict_evaluate(&facts, &verdict))
+            assert_true(++web.redirect_count <= 10);
         if (verdict.outcome != (ends[at].fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS) ||
-            verdict.obstacle != ends[at].obstacle || !strstr(verdict.text, ends[at].text) ||
+            verdict.blocker != ends[at].obstacle || !strstr(verdict.text, ends[at].text) ||
             strstr(verdict.text, "secret"))
             fail_msg("row %zu: %s", at, verdict.text);
     }
@@ -116,14 +116,14 @@ static void test_ends(void **unused)
 
 static void test_index_of_indexes_ends(void **unused)
 {
-    const struct probe_web web = {.part = PROBE_JSON_IMAGE};
+    const struct probe_web_facts web = {.part = PROBE_JSON_IMAGE};
     const struct probe_reply reply = {.status = 200};
     const struct probe_facts facts = {
         .params = &params, .step = PROBE_REQUEST_IMAGE, .reply = &reply, .web = &web};
     struct probe_verdict verdict;
 
     (void)unused;
-    assert_true(probe_verdict_judge(&facts, &verdict));
+    assert_true(probe_verdict_evaluate(&facts, &verdict));
     assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
 }
 
@@ -134,14 +134,14 @@ static void test_one_obstacle_is_not_told(void **unused)
     const struct monotime now = {1};
 
     (void)unused;
-    probe_health_start(&state, true, now);
+    probe_health_reset(&state, true, now);
     for (size_t at = 0; at < ARRAY_SIZE(met); at++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                              .obstacle = met[at] ? PROBE_OBSTACLE_NAME
-                                                                  : PROBE_OBSTACLE_NONE};
+                                              .blocker = met[at] ? PROBE_BLOCKER_NAME
+                                                                 : PROBE_BLOCKER_NONE};
 
-        probe_health_count(&state, &verdict, now, now);
-        assert_int_equal(state.obstacle == PROBE_OBSTACLE_NAME, told[at]);
+        probe_health_record(&state, &verdict, now, now);
+        assert_int_equal(state.blocker == PROBE_BLOCKER_NAME, told[at]);
         assert_int_equal(state.health, PROBE_UP);
     }
 }
@@ -151,28 +151,29 @@ static void test_token_server(void **unused)
     static const struct {
         enum probe_transfer transfer;
         int status;
-        enum probe_obstacle obstacle;
+        enum probe_blocker obstacle;
     } rows[] = {
-        {PROBE_TRANSFER_REFUSED, 0, PROBE_OBSTACLE_TOKEN},
-        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_OBSTACLE_TOKEN},
-        {DONE, 503, PROBE_OBSTACLE_TOKEN},
-        {DONE, 401, PROBE_OBSTACLE_NONE},
-        {PROBE_TRANSFER_TLS, 0, PROBE_OBSTACLE_NONE},
+        {PROBE_TRANSFER_REFUSED, 0, PROBE_BLOCKER_TOKEN},
+        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_BLOCKER_TOKEN},
+        {DONE, 503, PROBE_BLOCKER_TOKEN},
+        {DONE, 401, PROBE_BLOCKER_NONE},
+        {PROBE_TRANSFER_TLS, 0, PROBE_BLOCKER_NONE},
     };
 
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct probe_facts facts = {.params = &params,
-                                          .step = PROBE_REQUEST_TOKEN,
-                                          .transfer = rows[at].transfer,
-                                          .detail = "",
-                                          .reply = &(struct probe_reply){.status = rows[at].status},
-                                          .web = &(struct probe_web){.access = PROBE_WEB_HELD}};
+        const struct probe_facts facts = {
+            .params = &params,
+            .step = PROBE_REQUEST_TOKEN,
+            .transfer = rows[at].transfer,
+            .detail = "",
+            .reply = &(struct probe_reply){.status = rows[at].status},
+            .web = &(struct probe_web_facts){.credentials = PROBE_WEB_CREDENTIALS_LOADED}};
         struct probe_verdict verdict;
 
-        assert_true(probe_verdict_judge(&facts, &verdict));
+        assert_true(probe_verdict_evaluate(&facts, &verdict));
         assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
-        assert_int_equal(verdict.obstacle, rows[at].obstacle);
+        assert_int_equal(verdict.blocker, rows[at].obstacle);
     }
 }
 

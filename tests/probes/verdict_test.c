@@ -9,7 +9,7 @@
 
 #include "base/macro.h"
 #include "probes/request.h"
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 #define SUCCESS PROBE_OUTCOME_SUCCESS
 #define FAILURE PROBE_OUTCOME_FAILURE
@@ -148,23 +148,23 @@ static void receive(struct probe_reply *reply, const char *wire)
         const char *const end = strchr(wire, '\n');
         const size_t bytes = end != NULL ? (size_t)(end - wire) : strlen(wire);
 
-        assert_true(probe_reply_header(reply, wire, bytes));
+        assert_true(probe_reply_add_header(reply, wire, bytes));
         wire += bytes + (end != NULL);
     }
     if (*wire == '\n')
-        assert_true(probe_reply_body(reply, wire + 1, strlen(wire + 1)));
+        assert_true(probe_reply_add_body(reply, wire + 1, strlen(wire + 1)));
 }
 
 static void check_answer(const struct answer *row, const struct probe_facts *facts)
 {
     struct probe_verdict verdict;
-    const bool final = probe_verdict_judge(facts, &verdict);
+    const bool final = probe_verdict_evaluate(facts, &verdict);
 
     if (final != (row->text != GOES_ON))
         fail_msg("%s: %s", row->rule, final ? verdict.text : "goes on");
     if (!final)
         return;
-    if (verdict.outcome != row->outcome || verdict.reason != row->reason || !verdict.answered)
+    if (verdict.outcome != row->outcome || verdict.reason != row->reason || !verdict.responded)
         fail_msg("%s: outcome %d, reason %s: %s", row->rule, (int)verdict.outcome,
                  probe_verdict_reason_name(verdict.reason), verdict.text);
     assert_string_equal(verdict.text, row->text);
@@ -186,7 +186,7 @@ static void check_answers(const struct answer *rows, size_t count, enum probe_ty
             .params = &params,
             .step = type == PROBE_TYPE_REGISTRY ? rows[at].which : 0,
             .transfer = PROBE_TRANSFER_DONE,
-            .spent_ns = 2 * NS_PER_MS,
+            .elapsed_ns = 2 * NS_PER_MS,
             .detail = "",
             .reply = &reply,
         };
@@ -233,41 +233,41 @@ static const struct {
      PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done in 500 ms"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TLS, PROBE_STAGE_HANDSHAKE, 0, "self-signed certificate",
      FAILURE, PROBE_REASON_TLS, "TLS failed: self-signed certificate"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESET, PROBE_STAGE_ANSWER, 0, "Empty reply", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESET, PROBE_STAGE_RESPONSE, 0, "Empty reply", FAILURE,
      PROBE_REASON_RESET, "the connection ended before the answer did: Empty reply"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_GARBAGE, PROBE_STAGE_ANSWER, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_CONTENT, "what answers is not an HTTP server"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_HEADERS, PROBE_STAGE_ANSWER, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_HEADERS_TOO_LONG, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_CONTENT, "the answer's headers do not end"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_OURS, PROBE_STAGE_CONNECT, 0, "Failed to connect", UNKNOWN,
-     PROBE_REASON_OTHER, "regha itself could not ask: Failed to connect"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_OTHER, PROBE_STAGE_ANSWER, 0, "odd", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_LOCAL_ERROR, PROBE_STAGE_CONNECT, 0, "Failed to connect",
+     UNKNOWN, PROBE_REASON_OTHER, "regha itself could not ask: Failed to connect"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_OTHER, PROBE_STAGE_RESPONSE, 0, "odd", FAILURE,
      PROBE_REASON_OTHER, "failed: odd"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_BODY, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "200, but its end did not come in 500 ms"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 125, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 125, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
     /* A process that was stopped does not blame the server. */
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 126, "", UNKNOWN,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 126, "", UNKNOWN,
      PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms, but regha itself was late by 126 ms"},
-    {PROBE_TYPE_REGISTRY, PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "", FAILURE,
+    {PROBE_TYPE_REGISTRY, PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_REGISTRY, READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "", FAILURE,
+    {PROBE_TYPE_REGISTRY, READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "/v2/ is well, the read hangs: connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "", FAILURE,
-     PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_READY, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "",
+    {PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
      FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "",
+    {PROBE_TYPE_MINIO, PROBE_CHECK_READY, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
+     FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
+    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
      UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER_READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "",
-     UNKNOWN, PROBE_REASON_TIMEOUT,
+    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER_READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0,
+     "", UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_MAINTENANCE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ANSWER, 0, "",
+    {PROBE_TYPE_MINIO, PROBE_CHECK_MAINTENANCE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
      UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
     {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0, "",
@@ -287,18 +287,18 @@ static void test_broken_transfers(void **unused)
             .step = broken[at].type == PROBE_TYPE_REGISTRY ? broken[at].which : 0,
             .transfer = broken[at].transfer,
             .stage = broken[at].stage,
-            .spent_ns = 2 * NS_PER_MS,
-            .overslept_ns = broken[at].overslept_ms * NS_PER_MS,
+            .elapsed_ns = 2 * NS_PER_MS,
+            .stall_ns = broken[at].overslept_ms * NS_PER_MS,
             .detail = broken[at].detail,
             .reply = &reply,
         };
         struct probe_verdict verdict;
 
-        assert_true(probe_verdict_judge(&facts, &verdict));
+        assert_true(probe_verdict_evaluate(&facts, &verdict));
         assert_string_equal(verdict.text, broken[at].text);
         assert_int_equal(verdict.outcome, broken[at].outcome);
         assert_int_equal(verdict.reason, broken[at].reason);
-        assert_int_equal(verdict.answered, broken[at].transfer == PROBE_TRANSFER_DONE);
+        assert_int_equal(verdict.responded, broken[at].transfer == PROBE_TRANSFER_DONE);
     }
 }
 

@@ -9,7 +9,7 @@
 
 #include "base/macro.h"
 #include "probes/request.h"
-#include "probes/verdict.h"
+#include "probes/verdict/verdict.h"
 
 #define SUCCESS PROBE_OUTCOME_SUCCESS
 #define FAILURE PROBE_OUTCOME_FAILURE
@@ -19,7 +19,7 @@
 #define TOKEN   PROBE_REQUEST_TOKEN
 #define HEALTH  PROBE_REQUEST_HEALTH
 #define WRITE   PROBE_REQUEST_WRITE
-#define FORGET  PROBE_REQUEST_FORGET
+#define FORGET  PROBE_REQUEST_DELETE
 #define NONE    PROBE_REASON_NONE
 #define STATUS  PROBE_REASON_STATUS
 #define CONTENT PROBE_REASON_CONTENT
@@ -38,7 +38,7 @@ struct case_of {
     const char *rule;
     unsigned step;
     enum probe_transfer transfer;
-    struct probe_web web;
+    struct probe_web_facts web;
     const char *wire;
     /* The verdict that must come of it; text NULL: step `next` comes first. */
     enum probe_outcome outcome;
@@ -288,7 +288,7 @@ static const struct case_of stores[] = {
      false},
     {"no secret, no word",
      PING,
-     PROBE_TRANSFER_OURS,
+     PROBE_TRANSFER_LOCAL_ERROR,
      {0},
      "",
      UNKNOWN,
@@ -302,12 +302,12 @@ static const struct case_of stores[] = {
 
 #define HELD(...)                                                                                  \
     {                                                                                              \
-        .access = PROBE_WEB_HELD, __VA_ARGS__                                                      \
+        .credentials = PROBE_WEB_CREDENTIALS_LOADED, __VA_ARGS__                                   \
     }
 #define BY_BASIC  .challenge.scheme = PROBE_SCHEME_BASIC
 #define BY_BEARER .challenge.scheme = PROBE_SCHEME_BEARER, .challenge.realm = "http://t/x"
-#define GOOD      .token = PROBE_WEB_TOKEN_GOOD
-#define OLD       .token = PROBE_WEB_TOKEN_OLD
+#define GOOD      .token = PROBE_WEB_TOKEN_VALID
+#define OLD       .token = PROBE_WEB_TOKEN_EXPIRING
 
 static const struct case_of registries[] = {
     {"nobody asks", PING, 0, HELD(.token = 0), "HTTP/1.1 200 OK\n" API "\n{}", 0, 0, NULL, READ, 0,
@@ -334,7 +334,7 @@ static const struct case_of registries[] = {
     {"credentials that are not there",
      PING,
      0,
-     {.access = PROBE_WEB_UNREADABLE, BY_BASIC},
+     {.credentials = PROBE_WEB_CREDENTIALS_UNREADABLE, BY_BASIC},
      "HTTP/1.1 401 No\n" BASIC,
      SUCCESS,
      NONE,
@@ -363,8 +363,9 @@ static const struct case_of registries[] = {
      "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0, true},
     {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS, HELD(BY_BEARER), "", SUCCESS,
      NONE, "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
-    {"whom to trust cannot be read", TOKEN, PROBE_TRANSFER_OURS, HELD(BY_BEARER), "", SUCCESS, NONE,
-     "/v2/ is well, the token server: x does not exist: nothing was read", 0, 0, 0, true},
+    {"whom to trust cannot be read", TOKEN, PROBE_TRANSFER_LOCAL_ERROR, HELD(BY_BEARER), "",
+     SUCCESS, NONE, "/v2/ is well, the token server: x does not exist: nothing was read", 0, 0, 0,
+     true},
     {"the token server hangs", TOKEN, PROBE_TRANSFER_TIMEOUT, HELD(BY_BEARER, OLD), "", SUCCESS,
      NONE, "/v2/ is well, the token server does not answer in time: nothing was read", 0, 0, 0,
      true},
@@ -372,7 +373,7 @@ static const struct case_of registries[] = {
      0, 0, 0, false},
     {"a token that was taken back", READ, 0, HELD(BY_BEARER, GOOD), "HTTP/1.1 401 No\n" API, 0, 0,
      NULL, TOKEN, 0, 0, false},
-    {"only once in an attempt", READ, 0, HELD(BY_BEARER, GOOD, .token_asked = true),
+    {"only once in an attempt", READ, 0, HELD(BY_BEARER, GOOD, .token_requested = true),
      "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
      "401 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
     {"a wrong password", READ, 0, HELD(BY_BASIC), "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
@@ -598,7 +599,7 @@ static const struct case_of pages[] = {
     {"our memory is no fault of theirs",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_UNSURE},
+     {.body = PROBE_WEB_BODY_UNCHECKED},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      UNKNOWN,
      PROBE_REASON_OTHER,
@@ -612,16 +613,16 @@ static const struct case_of pages[] = {
 static void receive(struct probe_reply *reply, const struct probe_params *params, const char *wire)
 {
     *reply = (struct probe_reply){
-        .wanted_header = params->type == PROBE_TYPE_HTTP ? params->wanted.header : NULL};
+        .expected_header = params->type == PROBE_TYPE_HTTP ? params->expected.header : NULL};
     while (*wire != '\0' && *wire != '\n') {
         const char *const end = strchr(wire, '\n');
         const size_t bytes = end != NULL ? (size_t)(end - wire) : strlen(wire);
 
-        assert_true(probe_reply_header(reply, wire, bytes));
+        assert_true(probe_reply_add_header(reply, wire, bytes));
         wire += bytes + (end != NULL);
     }
     if (*wire == '\n')
-        assert_true(probe_reply_body(reply, wire + 1, strlen(wire + 1)));
+        assert_true(probe_reply_add_body(reply, wire + 1, strlen(wire + 1)));
 }
 
 static void check(const struct case_of *row, const struct probe_params *params)
@@ -632,21 +633,21 @@ static void check(const struct case_of *row, const struct probe_params *params)
         .params = params,
         .step = row->step,
         .transfer = row->transfer,
-        .stage = PROBE_STAGE_ANSWER,
-        .spent_ns = 3 * NS_PER_MS,
-        .overslept_ns = -1,
-        .detail = row->transfer == PROBE_TRANSFER_OURS  ? "x does not exist"
-                  : row->transfer == PROBE_TRANSFER_TLS ? "no trust"
-                                                        : "",
+        .stage = PROBE_STAGE_RESPONSE,
+        .elapsed_ns = 3 * NS_PER_MS,
+        .stall_ns = -1,
+        .detail = row->transfer == PROBE_TRANSFER_LOCAL_ERROR ? "x does not exist"
+                  : row->transfer == PROBE_TRANSFER_TLS       ? "no trust"
+                                                              : "",
         .reply = &reply,
         .web = &row->web,
     };
 
     receive(&reply, params, row->wire);
-    if (probe_verdict_judge(&facts, &got) != (row->text != NULL))
+    if (probe_verdict_evaluate(&facts, &got) != (row->text != NULL))
         fail_msg("%s: %s", row->rule, row->text == NULL ? got.text : "goes on");
-    if (row->text == NULL && got.next != row->next)
-        fail_msg("%s: goes on with %u", row->rule, got.next);
+    if (row->text == NULL && got.next_step != row->next)
+        fail_msg("%s: goes on with %u", row->rule, got.next_step);
     if (row->text == NULL)
         return;
     if (got.outcome != row->outcome || got.reason != row->reason || got.shallow != row->shallow ||
@@ -718,11 +719,11 @@ static void test_faults_of_a_registry(void **unused)
          "connected, but no answer in 1 s"},
         {"a proxy without it", PING, 0, "HTTP/1.1 502 No\n", PROBE_FAULT_SERVER, "502 in 3 ms"},
         {"its own health checks", PING, 0,
-         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}", PROBE_FAULT_READS,
+         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}", PROBE_FAULT_READ_FAILS,
          "503 in 3 ms, UNAVAILABLE"},
         {"a read", READ, 0, "HTTP/1.1 500 No\n\n{\"errors\":[{\"code\":\"UNKNOWN\"}]}",
-         PROBE_FAULT_READS, "500 in 3 ms, UNKNOWN"},
-        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "", PROBE_FAULT_WAITS,
+         PROBE_FAULT_READ_FAILS, "500 in 3 ms, UNKNOWN"},
+        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "", PROBE_FAULT_READ_HANGS,
          "the read hangs: connected, but no answer in 1 s"},
         {"it ends meanwhile", READ, PROBE_TRANSFER_REFUSED, "", PROBE_FAULT_SERVER,
          "connection refused"},
@@ -737,15 +738,15 @@ static void test_faults_of_a_registry(void **unused)
         const struct probe_facts facts = {.params = &params,
                                           .step = faults[at].step,
                                           .transfer = faults[at].transfer,
-                                          .stage = PROBE_STAGE_ANSWER,
-                                          .spent_ns = 3 * NS_PER_MS,
+                                          .stage = PROBE_STAGE_RESPONSE,
+                                          .elapsed_ns = 3 * NS_PER_MS,
                                           .detail = "",
                                           .reply = &reply};
 
         receive(&reply, &params, faults[at].wire);
-        assert_true(probe_verdict_judge(&facts, &got));
+        assert_true(probe_verdict_evaluate(&facts, &got));
         if (got.outcome != FAILURE || got.fault != faults[at].fault ||
-            strcmp(got.text + got.cause_at, faults[at].cause) != 0)
+            strcmp(got.text + got.cause_offset, faults[at].cause) != 0)
             fail_msg("%s: %d, %s", faults[at].rule, (int)got.fault, got.text);
     }
 }
@@ -789,7 +790,7 @@ static void test_pages(void **unused)
     const struct probe_params page = {.type = PROBE_TYPE_HTTP,
                                       .status_count = 2,
                                       .status = {{200, 299}, {401, 401}},
-                                      .wanted = {.header = "X-Role: primary", .json = "/status"}};
+                                      .expected = {.header = "X-Role: primary", .json = "/status"}};
 
     (void)unused;
     CHECK(harbors, &harbor);

@@ -181,7 +181,7 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     probe->outcome = PROBE_OUTCOME_SUCCESS;
     probe->applicable = true;
     probe->streak = 899;
-    probe->changed = AGO(899);
+    probe->health_changed_at = AGO(899);
     probe->started = AGO(0.4);
     probe->ended = AGO(0.398);
     probe->success_started = AGO(0.4);
@@ -208,12 +208,12 @@ static void init_probes(struct world_fixture *fixture)
     probe->failures[PROBE_REASON_STATUS] = 4;
     probe->failures[PROBE_REASON_TIMEOUT] = 1;
     probe->failure_started = AGO(75);
-    probe->changed = AGO(60);
+    probe->health_changed_at = AGO(60);
     probe->write_quorum = 9;
     probe->writable = PROBE_ABILITY_NO;
     memset(probe->history + 20, PROBE_OUTCOME_FAILURE, 4);
     probe->history[24] = PROBE_OUTCOME_UNKNOWN;
-    probe->history_at = 25;
+    probe->history_next = 25;
     NAME(probe->text, "503 in 2 ms");
     probe = init_probe(fixture, "minio-read", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
     probe->params.check = PROBE_CHECK_CLUSTER_READ;

@@ -95,7 +95,8 @@ static void test_unknown(void **state)
     fixture.registries[0].known = false;
     fixture.probes.states[0].attempts = 0;
     fixture.probes.states[0].health = PROBE_UNKNOWN;
-    fixture.probes.states[0].changed = fixture.probes.states[0].ended = (struct monotime){0};
+    fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended =
+        (struct monotime){0};
     fixture.peers[0].seen.ns = 0;
     fixture.peers[0].reachable = false;
     check(&show, SHOW_ROUTERS, "routers_unknown");

@@ -270,7 +270,7 @@ static void test_registry_serves_nothing(void **state)
     (void)state;
     world_fixture_init_well(&fixture);
     ready->health = PROBE_DOWN;
-    ready->changed.ns = fixture.now.ns - 3 * NS_PER_S;
+    ready->health_changed_at.ns = fixture.now.ns - 3 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
     expect_trouble(2, "registry registry runs here and does not serve for 3.0 s: probe "
                       "registry-read: 500 in 2 ms");
@@ -286,7 +286,7 @@ static void test_reads_fail(void **state)
     (void)state;
     world_fixture_init_well(&fixture);
     ready->outcome = PROBE_OUTCOME_FAILURE;
-    ready->fault = PROBE_FAULT_READS;
+    ready->fault = PROBE_FAULT_READ_FAILS;
     ready->streak = 1;
     ready->failure_started.ns = fixture.now.ns - 2 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
@@ -298,7 +298,7 @@ static void test_reads_fail(void **state)
     store->outcome = PROBE_OUTCOME_FAILURE;
     snprintf(store->text, sizeof(store->text),
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
-    store->cause_at = strlen("404 in 1 ms, ");
+    store->cause_offset = strlen("404 in 1 ms, ");
     expect_trouble(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
     ready->health = PROBE_UNKNOWN; /* it has just been started, and one error is enough */
     ready->streak = 0;
@@ -318,7 +318,7 @@ static void test_pushes_fail(void **state)
     store->writable = PROBE_ABILITY_NO;
     snprintf(store->text, sizeof(store->text),
              "but write 507 in 2 ms, XMinioStorageFull: it is full");
-    store->cause_at = strlen("but write 507 in 2 ms, ");
+    store->cause_offset = strlen("but write 507 in 2 ms, ");
     expect_trouble(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe minio-read can "
                       "read the storage, and not write to it");
 }
@@ -421,16 +421,16 @@ static void test_obstacle_of_pulls(void **state)
 
     (void)state;
     world_fixture_init_well(&fixture);
-    own->obstacle = PROBE_OBSTACLE_NAME;
+    own->blocker = PROBE_BLOCKER_NAME;
     snprintf(own->text, sizeof(own->text), "the cause");
     expect_trouble(1, "pulls may fail: probe minio-read: the cause");
     memcpy(fixture.registries[0].settings.clients, own->params.name, PROBE_NAME_BYTES);
     expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
-    own->obstacle = PROBE_OBSTACLE_NONE;
+    own->blocker = PROBE_BLOCKER_NONE;
     fixture.peers[0].news_at = fixture.now;
     fixture.peers[0].news.probe_count = 1;
     fixture.peers[0].news.probes[0] = (struct peers_news_probe){
-        peers_news_hash(own->params.name), PROBE_UP, 0, -1, PROBE_OBSTACLE_REDIRECT};
+        peers_news_hash(own->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
     expect_trouble(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].news.probes[0].health = PROBE_DOWN;
     fixture.peers[0].news.probes[0].obstacle = UINT8_MAX;

@@ -65,10 +65,10 @@ static void test_reads_change(void **unused)
     (void)unused;
     world_fixture_init(&fixture);
     struct probe_state *bucket = &fixture.probes.states[fixture.probes.count - 1];
-    bucket->changed.ns = fixture.now.ns - 300 * NS_PER_S;
+    bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
     bucket->readable_changed.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.evidence.stores[2].shared.changed.ns, bucket->changed.ns);
+    assert_int_equal(got.evidence.stores[2].shared.changed.ns, bucket->health_changed_at.ns);
     assert_int_equal(got.evidence.stores[3].shared.changed.ns, bucket->readable_changed.ns);
     gather(&rows[2], &fixture, &got);
     assert_int_equal(got.evidence.stores[3].shared.failure_started.ns, bucket->readable_changed.ns);
@@ -100,10 +100,10 @@ static void test_mended(void **unused)
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.service_count, 1);
     assert_true(got.evidence.services[0].is_well);
-    ready->changed = monotime_add(fixture.now, -4 * NS_PER_S);
+    ready->health_changed_at = monotime_add(fixture.now, -4 * NS_PER_S);
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.services[0].is_well);
-    ready->changed = monotime_add(fixture.now, -5 * NS_PER_S);
+    ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
     ready->failure_started = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.services[0].is_well);

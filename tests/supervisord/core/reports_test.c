@@ -251,7 +251,8 @@ static void a_probe_that_is_refused_is_told_once(void **slot)
                                 .text = "403 in 3 ms, AccessDenied"};
     const uint64_t before = stage->core.world.event_count;
 
-    for (state.helpless = 1; state.helpless < 10; state.helpless++)
+    for (state.misconfigured_streak = 1; state.misconfigured_streak < 10;
+         state.misconfigured_streak++)
         reports_take_probe(&stage->core, &state, false, now);
     assert_int_equal(stage->core.world.event_count, before + 1);
     assert_string_equal(last_event(stage)->text, "needs attention: 403 in 3 ms, AccessDenied");

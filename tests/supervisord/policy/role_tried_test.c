@@ -34,15 +34,16 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {"reads fail, nobody can ask the storage: one other node tries", PROBE_FAULT_READS, .moves = 1},
-    {"with preemption, too", PROBE_FAULT_READS, .preempt = true, .moves = 1},
-    {"reads hang", PROBE_FAULT_WAITS, .moves = 1},
-    {"reads fail though the store is read", PROBE_FAULT_READS, .has_store = true, .moves = 1},
-    {"reads fail on one node: the other one serves", PROBE_FAULT_READS, .is_local = true,
+    {"reads fail, nobody can ask the storage: one other node tries", PROBE_FAULT_READ_FAILS,
      .moves = 1},
-    {"the one that tried dies: a third holds, and nobody tries again", PROBE_FAULT_READS,
+    {"with preemption, too", PROBE_FAULT_READ_FAILS, .preempt = true, .moves = 1},
+    {"reads hang", PROBE_FAULT_READ_HANGS, .moves = 1},
+    {"reads fail though the store is read", PROBE_FAULT_READ_FAILS, .has_store = true, .moves = 1},
+    {"reads fail on one node: the other one serves", PROBE_FAULT_READ_FAILS, .is_local = true,
+     .moves = 1},
+    {"the one that tried dies: a third holds, and nobody tries again", PROBE_FAULT_READ_FAILS,
      .active_dies = true, .moves = 2},
-    {"another registry serves at the address: it is not cut", PROBE_FAULT_READS,
+    {"another registry serves at the address: it is not cut", PROBE_FAULT_READ_FAILS,
      .has_second = true},
     {"a cache that does not start: one other node tries", PROBE_FAULT_UNKNOWN, .is_cache = true,
      .moves = 1},

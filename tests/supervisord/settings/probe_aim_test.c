@@ -56,7 +56,7 @@ static int judge(const struct row *row)
     return can && (strcmp(aimed.url, row->aimed) != 0 ||
                    strcmp(aimed.server_name, row->server_name) != 0 || aimed.debug_url[0] ||
                    aimed.depends[0] || aimed.rise != 1 || aimed.fall != 1 ||
-                   probe_request_url_mistake(&aimed) != NULL);
+                   probe_request_validate_url(&aimed) != NULL);
 }
 
 static void each_rule(void **unused)

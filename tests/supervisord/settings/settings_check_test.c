@@ -520,7 +520,7 @@ static void file(struct bench *bench)
 {
     bench->probes[0].type = PROBE_TYPE_FILE;
     SET(bench->probes[0].url, "file:///srv");
-    bench->probes[0].file.mount = true;
+    bench->probes[0].file.require_mount = true;
     bench->probes[0].file.max_age_ns = NS_PER_S;
 }
 
@@ -532,7 +532,7 @@ static void only_file_age(struct bench *bench)
 
 static void only_file_mount(struct bench *bench)
 {
-    bench->probes[0].file.mount = true;
+    bench->probes[0].file.require_mount = true;
 }
 
 static void only_minio(struct bench *bench)
@@ -661,23 +661,23 @@ static void object_form(struct bench *bench)
 
 static void header_form(struct bench *bench)
 {
-    SET(bench->probes[2].wanted.header, "X y");
+    SET(bench->probes[2].expected.header, "X y");
 }
 
 static void pointer_form(struct bench *bench)
 {
-    SET(bench->probes[2].wanted.json, "status");
+    SET(bench->probes[2].expected.json, "status");
 }
 
 static void value_alone(struct bench *bench)
 {
-    SET(bench->probes[2].wanted.json_value, "up");
+    SET(bench->probes[2].expected.json_value, "up");
 }
 
 static void head_body(struct bench *bench)
 {
     bench->probes[2].method = PROBE_METHOD_HEAD;
-    SET(bench->probes[2].wanted.body, "up");
+    SET(bench->probes[2].expected.body, "up");
 }
 
 static void debug_url(struct bench *bench)

@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/http/http.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/net/curl_options.h"
+#include "probes/http/result.h"
+#include "probes/http/tls.h"
+#include "probes/request.h"
+
+/* By the handle, so that connections which began together do not end together. */
+#define CONNECTION_LIFETIME_MIN_S 6L
+#define CONNECTION_LIFETIME_MAX_S 10L
+#define BUFFER_BYTES              4096L
+#define FULL_BODY_BYTES           16384 /* of a body that is searched */
+
+struct probe_http {
+    struct probe_curl_transfer transfer; /* first: libcurl hands it back */
+    struct probe_prober *prober;
+    probe_http_done_fn *on_done;
+    CURL *easy;
+    struct curl_slist *headers;    /* of each request */
+    struct curl_slist *s3_headers; /* of the last S3 request */
+    struct curl_slist *connect_to;
+    struct probe_http_request request;
+    bool connect_only;
+    bool has_s3_ca; /* the last S3 request replaced the trusted CAs */
+    bool
+        last_was_plain_get; /* the last request was an anonymous GET: libcurl's options are those of one */
+    bool is_added;          /* libcurl has it */
+    bool lookup_lingering; /* stopped, but its lookup is not done */
+    bool request_queued;   /* lingering, and a new request waits for that */
+    bool looking_up;       /* the resolver was asked and has not answered */
+    bool new_connection;   /* this request has its own connection */
+    int fd;                /* the last one it opened; libcurl's */
+    bool body_truncated;   /* we cut the body */
+    bool headers_too_long; /* the headers were too long */
+    bool out_of_sockets;   /* this process could not open a socket */
+    struct probe_reply reply;
+    char detail[CURL_ERROR_SIZE];
+};
+
+static size_t receive_header(char *line, size_t item_size, size_t bytes, void *owner)
+{
+    struct probe_http *const http = owner;
+
+    (void)item_size; /* is 1 */
+    http->headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
+    return http->headers_too_long ? 0 : bytes;
+}
+
+static size_t receive_body(char *chunk, size_t item_size, size_t bytes, void *owner)
+{
+    struct probe_http *const http = owner;
+
+    (void)item_size;
+    http->body_truncated = !probe_reply_add_body(&http->reply, chunk, bytes);
+    return http->body_truncated ? 0 : bytes;
+}
+
+static int begin_lookup(void *resolver, void *reserved, void *owner)
+{
+    struct probe_http *const http = owner;
+
+    (void)resolver;
+    (void)reserved;
+    http->looking_up = true;
+    return 0;
+}
+
+/* After the lookup, for each address that is tried. */
+static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    struct probe_http *const http = owner;
+
+    (void)purpose;
+    http->looking_up = false;
+    http->new_connection = true;
+    if (http->lookup_lingering)
+        return CURL_SOCKET_BAD; /* only the addresses were wanted: libcurl remembers them */
+    http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    http->out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
+    return http->fd;
+}
+
+static enum probe_transfer classify_result(const struct probe_http *http, int code)
+{
+    long error = 0;
+
+    curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &error);
+    return probe_http_result_classify(&(struct probe_http_result){
+        .code = code,
+        .error = (int)error,
+        .detail = http->detail,
+        .has_headers = http->reply.header_bytes > 0,
+        .headers_too_long = http->headers_too_long,
+        .body_truncated = http->body_truncated,
+        .out_of_sockets = http->out_of_sockets,
+    });
+}
+
+/* Returns 0 or -ENOMEM; the list is as it was then. */
+static int add_header(struct curl_slist **headers, const char *line)
+{
+    struct curl_slist *const extended = curl_slist_append(*headers, line);
+
+    if (extended == NULL)
+        return -ENOMEM;
+    *headers = extended;
+    return 0;
+}
+
+static void set_method(struct probe_http *http)
+{
+    /* GET takes back what HEAD has set. */
+    curl_easy_setopt(http->easy, CURLOPT_HTTPGET, 1L);
+    if (http->request.method == PROBE_HTTP_HEAD)
+        curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
+}
+
+/* libcurl copies the texts; its copies are wiped when it frees them, see curl_loop. */
+static CURLcode set_auth(struct probe_http *http)
+{
+    static const long schemes[] = {
+        [PROBE_HTTP_ANONYMOUS] = (long)CURLAUTH_NONE,
+        [PROBE_HTTP_BASIC] = (long)CURLAUTH_BASIC,
+        [PROBE_HTTP_BEARER] = (long)CURLAUTH_BEARER,
+    };
+    const struct probe_http_request *const request = &http->request;
+    const bool has_user = request->auth == PROBE_HTTP_BASIC;
+    CURL *const easy = http->easy;
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_HTTPAUTH, schemes[request->auth]);
+
+    if (code == CURLE_OK)
+        code = curl_easy_setopt(easy, CURLOPT_USERNAME, has_user ? request->user : NULL);
+    if (code == CURLE_OK)
+        code = curl_easy_setopt(easy, CURLOPT_PASSWORD, has_user ? request->password : NULL);
+    if (code == CURLE_OK)
+        code = curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER,
+                                request->auth == PROBE_HTTP_BEARER ? request->token : NULL);
+    return code;
+}
+
+static void set_tls_verification(struct probe_http *http)
+{
+    const bool verify = http->prober->params->tls_verify || http->request.verify;
+
+    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
+    curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYHOST,
+                     verify || http->request.is_third_party ? 2L : 0L);
+}
+
+/* Most requests are like the one before, and cost nothing here. */
+static int set_request_options(struct probe_http *http)
+{
+    const struct probe_http_request *const request = &http->request;
+    const bool is_plain = request->auth == PROBE_HTTP_ANONYMOUS &&
+                          request->method == PROBE_HTTP_GET && !request->verify &&
+                          !request->is_third_party;
+
+    if (http->connect_only || (is_plain && http->last_was_plain_get))
+        return 0;
+    http->last_was_plain_get = is_plain;
+    if (probe_http_tls_use_client_cert(http->easy, http->prober->params, !request->is_third_party) <
+        0)
+        return -ENOMEM;
+    set_tls_verification(http);
+    set_method(http);
+    curl_easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
+    return set_auth(http) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+static int set_s3_request(struct probe_http *http)
+{
+    const struct s3_config *const config = http->request.s3;
+    struct err err;
+
+    /* The registry's CA settings can change between two attempts. */
+    if (http->has_s3_ca && probe_http_tls_reset(http->easy, http->prober->params) < 0)
+        return -ENOMEM;
+    http->has_s3_ca = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
+    const int r =
+        s3_prepare(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
+    if (r < 0)
+        (void)snprintf(http->detail, sizeof(http->detail), "%s", err.text);
+    return r;
+}
+
+static int set_request(struct probe_http *http)
+{
+    if (http->request.s3 != NULL)
+        return set_s3_request(http);
+    if (set_request_options(http) < 0 ||
+        curl_easy_setopt(http->easy, CURLOPT_URL, http->request.url) != CURLE_OK)
+        return -ENOMEM;
+    return 0;
+}
+
+static int start_transfer(struct probe_http *http, struct monotime now)
+{
+    int r;
+
+    http->looking_up = http->new_connection = http->body_truncated = http->headers_too_long =
+        http->out_of_sockets = false;
+    http->detail[0] = '\0';
+    r = set_request(http);
+    if (r == 0)
+        r = probe_curl_loop_add(http->prober->curl, http->easy, now);
+    http->is_added = r == 0;
+    return r;
+}
+
+static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
+                                 struct monotime now)
+{
+    struct probe_http *const http = (struct probe_http *)transfer;
+    const bool was_lingering = http->lookup_lingering, was_queued = http->request_queued;
+    enum probe_transfer result = classify_result(http, code);
+
+    /* A connection that is all that was wanted stays, to be used, until it is stopped. */
+    if (!http->connect_only || was_lingering || result != PROBE_TRANSFER_DONE) {
+        probe_curl_loop_remove(http->prober->curl, http->easy, now);
+        http->is_added = false;
+    }
+    http->lookup_lingering = http->request_queued = false;
+    if (was_lingering && !was_queued)
+        return;
+    if (was_lingering && result != PROBE_TRANSFER_RESOLVE) {
+        if (start_transfer(http, now) == 0)
+            return;
+        result = PROBE_TRANSFER_LOCAL_ERROR;
+    }
+    http->on_done(http->prober, result, now);
+}
+
+static int build_headers(struct probe_http *http, const struct probe_params *params)
+{
+    char line[sizeof("Host: ") + PROBE_HOST_BYTES];
+
+    /* Without these a registry converts the manifest to an older kind, or says there is none. */
+    if (params->type == PROBE_TYPE_REGISTRY)
+        return add_header(&http->headers,
+                          "Accept: application/vnd.oci.image.index.v1+json, "
+                          "application/vnd.oci.image.manifest.v1+json, "
+                          "application/vnd.docker.distribution.manifest.list.v2+json, "
+                          "application/vnd.docker.distribution.manifest.v2+json");
+    if (params->type != PROBE_TYPE_HTTP || params->host[0] == '\0')
+        return 0;
+    (void)snprintf(line, sizeof(line), "Host: %s", params->host);
+    return add_header(&http->headers, line);
+}
+
+static long connection_lifetime_s(const struct probe_http *http)
+{
+    const uintptr_t slot = (uintptr_t)http / sizeof(*http);
+
+    return CONNECTION_LIFETIME_MIN_S +
+           (long)(slot % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
+}
+
+/* Each of these only keeps a number or a pointer, or copies a short text. */
+static void set_options(struct probe_http *http)
+{
+    CURL *const easy = http->easy;
+
+    curl_easy_setopt(easy, CURLOPT_PRIVATE, &http->transfer);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->detail);
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L); /* a renewed ca_file counts at once */
+    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT,
+                     1L); /* else a stop waits for the resolver: 9.5 s were seen */
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
+    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
+    curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, BUFFER_BYTES);
+    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, connection_lifetime_s(http));
+    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, http->connect_only ? 1L : 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, http->connect_only ? 0L : 1L); /* no HTTP */
+    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(easy, CURLOPT_HEADERDATA, http);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
+    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
+    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_DATA, http);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
+}
+
+static int set_connect_to(struct probe_http *http, const struct probe_params *params)
+{
+    char text[PROBE_REQUEST_BYTES] = "";
+
+    if (params->type != PROBE_TYPE_TCP)
+        probe_request_connect_to(params, text);
+    if (text[0] == '\0')
+        return 0;
+    if (add_header(&http->connect_to, text) < 0)
+        return -ENOMEM;
+    return curl_easy_setopt(http->easy, CURLOPT_CONNECT_TO, http->connect_to) == CURLE_OK ? 0
+                                                                                          : -ENOMEM;
+}
+
+/* Else the first bytes of a body are enough to judge it. */
+static bool needs_full_body(const struct probe_params *params)
+{
+    return params->type == PROBE_TYPE_HARBOR || params->pull ||
+           (params->type == PROBE_TYPE_HTTP &&
+            (params->expected.body[0] != '\0' || params->expected.json[0] != '\0')) ||
+           (params->type == PROBE_TYPE_REGISTRY && params->credentials[0] != '\0');
+}
+
+static int setup_reply(struct probe_http *http, const struct probe_params *params)
+{
+    if (params->type == PROBE_TYPE_HTTP && params->expected.header[0] != '\0')
+        http->reply.expected_header = params->expected.header;
+    if (!needs_full_body(params))
+        return 0;
+    /* With a NUL behind it, for sanitizers read to there, though REG_STARTEND sets an end. */
+    http->reply.full_body = calloc(1, FULL_BODY_BYTES + 1);
+    http->reply.full_body_capacity_bytes = FULL_BODY_BYTES;
+    return http->reply.full_body != NULL ? 0 : -ENOMEM;
+}
+
+int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
+                   struct probe_http **ret_http)
+{
+    const struct probe_params *const params = prober->params;
+    struct probe_http *const http = calloc(1, sizeof(*http));
+
+    if (http == NULL)
+        return -ENOMEM;
+    http->transfer.on_done = handle_transfer_done;
+    http->prober = prober;
+    http->on_done = on_done;
+    http->connect_only = params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
+    http->easy = curl_easy_init();
+    *ret_http = http; /* also one that is not complete: the asker frees it */
+    if (http->easy == NULL)
+        return -ENOMEM;
+    set_options(http);
+    set_tls_verification(http);
+    return probe_http_tls_setup(http->easy, params) < 0 || build_headers(http, params) < 0 ||
+                   set_connect_to(http, params) < 0 || setup_reply(http, params) < 0
+               ? -ENOMEM
+               : 0;
+}
+
+void probe_http_free(struct probe_http *http, struct monotime now)
+{
+    if (http == NULL)
+        return;
+    if (http->is_added)
+        probe_curl_loop_remove(http->prober->curl, http->easy, now);
+    curl_easy_cleanup(http->easy);
+    curl_slist_free_all(http->headers);
+    curl_slist_free_all(http->s3_headers);
+    curl_slist_free_all(http->connect_to);
+    free(http->reply.full_body);
+    free(http);
+}
+
+int probe_http_start(struct probe_http *http, const struct probe_http_request *request,
+                     struct monotime now)
+{
+    http->request = *request;
+    probe_reply_clear(&http->reply);
+    if (!http->lookup_lingering)
+        return start_transfer(http, now);
+    http->request_queued = true;
+    return 0;
+}
+
+void probe_http_stop(struct probe_http *http, struct monotime now)
+{
+    http->request_queued = false;
+    if (!http->is_added)
+        return;
+    if (http->looking_up) {
+        http->lookup_lingering = true;
+        return;
+    }
+    probe_curl_loop_remove(http->prober->curl, http->easy, now);
+    http->is_added = false;
+}
+
+/* libcurl's own word comes only after the TLS handshake. */
+static bool is_connected(const struct probe_http *http)
+{
+    struct sockaddr_storage peer;
+    socklen_t bytes = sizeof(peer);
+
+    return getpeername(http->fd, (struct sockaddr *)&peer, &bytes) == 0;
+}
+
+enum probe_stage probe_http_stage(const struct probe_http *http)
+{
+    curl_off_t handshake_us = 0;
+
+    if (http->looking_up)
+        return PROBE_STAGE_LOOKUP;
+    curl_easy_getinfo(http->easy, CURLINFO_APPCONNECT_TIME_T, &handshake_us);
+    if (http->new_connection && !is_connected(http))
+        return PROBE_STAGE_CONNECT;
+    if (http->new_connection && handshake_us == 0 && strncmp(http->request.url, "https:", 6) == 0)
+        return PROBE_STAGE_HANDSHAKE;
+    return http->reply.status >= 200 ? PROBE_STAGE_BODY : PROBE_STAGE_RESPONSE;
+}
+
+const struct probe_reply *probe_http_reply(const struct probe_http *http)
+{
+    return &http->reply;
+}
+
+const char *probe_http_location(const struct probe_http *http)
+{
+    char *url = NULL;
+
+    curl_easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &url);
+    return url != NULL ? url : "";
+}
+
+const char *probe_http_certificate(const struct probe_http *http)
+{
+    return probe_http_tls_certificate(http->easy);
+}
+
+void probe_http_wipe_body(struct probe_http *http)
+{
+    explicit_bzero(http->reply.body_prefix, http->reply.body_prefix_bytes);
+    explicit_bzero(http->reply.full_body, http->reply.full_body_bytes);
+}
+
+const char *probe_http_detail(const struct probe_http *http)
+{
+    const char *const marker = strstr(http->detail, "SSL routines::");
+
+    return marker != NULL ? strstr(marker, "::") + 2 : http->detail;
+}
+
+void *probe_http_connection(struct probe_http *http)
+{
+    return http->easy;
+}

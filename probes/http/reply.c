@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/http/reply.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/macro.h"
+
+/* A part of the answer; no NUL follows it. */
+struct slice {
+    const char *data;
+    size_t bytes;
+};
+
+void probe_reply_clear(struct probe_reply *reply)
+{
+    memset(reply, 0, offsetof(struct probe_reply, body_prefix));
+}
+
+static bool is_space(char c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+/* Ignores case. */
+static bool starts_with(struct slice slice, const char *text)
+{
+    return slice.bytes >= strlen(text) && strncasecmp(slice.data, text, strlen(text)) == 0;
+}
+
+static struct slice skip(struct slice slice, size_t bytes)
+{
+    return (struct slice){slice.data + bytes, slice.bytes - bytes};
+}
+
+static struct slice skip_spaces(struct slice slice)
+{
+    while (slice.bytes > 0 && is_space(*slice.data))
+        slice = skip(slice, 1);
+    return slice;
+}
+
+static struct slice trim(struct slice slice)
+{
+    slice = skip_spaces(slice);
+    while (slice.bytes > 0 && is_space(slice.data[slice.bytes - 1]))
+        slice.bytes--;
+    return slice;
+}
+
+static void copy_value(struct slice slice, char dest[PROBE_REPLY_VALUE_BYTES])
+{
+    if (slice.bytes > PROBE_REPLY_VALUE_BYTES - 1)
+        slice.bytes = PROBE_REPLY_VALUE_BYTES - 1;
+    memcpy(dest, slice.data, slice.bytes);
+    dest[slice.bytes] = '\0';
+}
+
+/* A whole number of at most six digits, which no quorum and no status exceeds; else 0. */
+static int parse_number(struct slice slice)
+{
+    int value = 0;
+
+    if (slice.bytes == 0 || slice.bytes > 6)
+        return 0;
+    for (size_t i = 0; i < slice.bytes; i++) {
+        if (!is_digit(slice.data[i]))
+            return 0;
+        value = value * 10 + (slice.data[i] - '0');
+    }
+    return value;
+}
+
+/* "HTTP/1.1 200 OK": a new answer, what came before was informational. */
+static void parse_status_line(struct probe_reply *reply, struct slice line)
+{
+    const size_t header_bytes = reply->header_bytes;
+    struct slice status;
+
+    probe_reply_clear(reply);
+    reply->header_bytes = header_bytes;
+    while (line.bytes > 0 && !is_space(*line.data))
+        line = skip(line, 1);
+    status = skip_spaces(line);
+    for (line = status; line.bytes > 0 && is_digit(*line.data);)
+        line = skip(line, 1);
+    reply->status = parse_number((struct slice){status.data, status.bytes - line.bytes});
+}
+
+/* RFC 9110 section 5.3: several lines are one list. */
+static void add_challenge(struct probe_reply *reply, struct slice value)
+{
+    const size_t used = strlen(reply->challenge);
+    const size_t comma = used > 0 ? 2 : 0;
+
+    if (used + comma + value.bytes >= sizeof(reply->challenge))
+        return;
+    memcpy(reply->challenge + used, ", ", comma);
+    memcpy(reply->challenge + used + comma, value.data, value.bytes);
+    reply->challenge[used + comma + value.bytes] = '\0';
+}
+
+/* "null" is the one that the next write replaces. */
+static void store_version(struct probe_reply *reply, struct slice value)
+{
+    if (value.bytes >= sizeof(reply->version) || (value.bytes == 4 && starts_with(value, "null")))
+        return;
+    memcpy(reply->version, value.data, value.bytes);
+    reply->version[value.bytes] = '\0';
+}
+
+static bool is_same_name(struct slice a, struct slice b)
+{
+    return a.bytes == b.bytes && strncasecmp(a.data, b.data, a.bytes) == 0;
+}
+
+static struct slice name_of(struct slice line)
+{
+    size_t colon = 0;
+
+    while (colon < line.bytes && line.data[colon] != ':')
+        colon++;
+    return (struct slice){line.data, colon};
+}
+
+/* One of several lines of that name is enough. */
+static void match_expected_header(struct probe_reply *reply, struct slice line)
+{
+    const struct slice expected = {reply->expected_header, strlen(reply->expected_header)};
+    const struct slice name = name_of(expected), actual_name = name_of(line);
+    struct slice value, actual;
+
+    if (!is_same_name(name, actual_name))
+        return;
+    reply->has_header = true;
+    if (name.bytes == expected.bytes) {
+        reply->header_matches = true;
+        return;
+    }
+    value = trim(skip(expected, name.bytes + 1));
+    actual = trim(skip(line, actual_name.bytes + 1));
+    if (actual.bytes == value.bytes && memcmp(actual.data, value.data, value.bytes) == 0)
+        reply->header_matches = true;
+}
+
+#define OFFSET(name) offsetof(struct probe_reply, name)
+
+static void store_header(struct probe_reply *reply, struct slice line, struct slice value)
+{
+    static const struct {
+        const char *name;
+        enum { FLAG, NUMBER, STRING, CHALLENGE, VERSION } kind;
+        size_t offset;
+        const char *prefix; /* of the value: then a FLAG is set */
+    } fields[] = {
+        {"docker-distribution-api-version:", FLAG, OFFSET(registry_api), "registry/2."},
+        {"docker-content-digest:", FLAG, OFFSET(content_digest), ""},
+        {"content-type:", FLAG, OFFSET(is_html), "text/html"},
+        {"x-minio-write-quorum:", NUMBER, OFFSET(write_quorum), ""},
+        {"x-minio-read-quorum:", NUMBER, OFFSET(read_quorum), ""},
+        {"x-minio-healing-drives:", NUMBER, OFFSET(healing_drives), ""},
+        {"x-minio-server-status:", STRING, OFFSET(server_status), ""},
+        {"x-minio-error-code:", STRING, OFFSET(error_code), ""},
+        {"server:", STRING, OFFSET(server), ""},
+        {"www-authenticate:", CHALLENGE, OFFSET(challenge), ""},
+        {"x-amz-version-id:", VERSION, OFFSET(version), ""},
+    };
+    size_t i = 0;
+
+    while (i < ARRAY_SIZE(fields) && !starts_with(line, fields[i].name))
+        i++;
+    if (i == ARRAY_SIZE(fields))
+        return;
+    void *const member = (char *)reply + fields[i].offset;
+    switch (fields[i].kind) {
+    case FLAG:
+        *(bool *)member = value.bytes > 0 && starts_with(value, fields[i].prefix);
+        break;
+    case NUMBER:
+        *(int *)member = parse_number(value);
+        break;
+    case STRING:
+        copy_value(value, member);
+        break;
+    case CHALLENGE:
+        add_challenge(reply, value);
+        break;
+    case VERSION:
+        store_version(reply, value);
+        break;
+    }
+}
+
+bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t bytes)
+{
+    const struct slice header = {line, bytes};
+    size_t colon = 0;
+
+    reply->header_bytes += bytes;
+    if (reply->header_bytes > PROBE_REPLY_HEADERS_BYTES)
+        return false;
+    if (starts_with(header, "http/")) {
+        parse_status_line(reply, header);
+        return true;
+    }
+    while (colon < bytes && line[colon] != ':')
+        colon++;
+    if (colon < bytes && reply->expected_header != NULL)
+        match_expected_header(reply, header);
+    if (colon < bytes)
+        store_header(reply, header, trim(skip(header, colon + 1)));
+    return true;
+}
+
+static void append_full_body(struct probe_reply *reply, const char *chunk, size_t bytes)
+{
+    const size_t free_bytes = reply->full_body_capacity_bytes - reply->full_body_bytes;
+
+    if (reply->full_body == NULL || bytes == 0)
+        return;
+    memcpy(reply->full_body + reply->full_body_bytes, chunk, MIN(bytes, free_bytes));
+    reply->full_body_bytes += MIN(bytes, free_bytes);
+}
+
+bool probe_reply_is_truncated(const struct probe_reply *reply)
+{
+    return reply->body_bytes > reply->full_body_capacity_bytes;
+}
+
+bool probe_reply_add_body(struct probe_reply *reply, const char *chunk, size_t bytes)
+{
+    const size_t free_bytes = sizeof(reply->body_prefix) - reply->body_prefix_bytes;
+    const size_t copy_bytes = MIN(bytes, free_bytes);
+
+    if (copy_bytes > 0)
+        memcpy(reply->body_prefix + reply->body_prefix_bytes, chunk, copy_bytes);
+    reply->body_prefix_bytes += copy_bytes;
+    append_full_body(reply, chunk, bytes);
+    reply->body_bytes += bytes;
+    return reply->body_bytes <= PROBE_REPLY_BODY_BYTES;
+}
+
+/* The text after `"code" : "`, up to its quote; of no bytes if that is not what stands here. */
+static struct slice parse_code_member(struct slice body)
+{
+    struct slice code;
+
+    if (!starts_with(body, "\"code\""))
+        return (struct slice){NULL, 0};
+    body = skip_spaces(skip(body, strlen("\"code\"")));
+    if (!starts_with(body, ":"))
+        return (struct slice){NULL, 0};
+    body = skip_spaces(skip(body, 1));
+    if (!starts_with(body, "\""))
+        return (struct slice){NULL, 0};
+    code = body = skip(body, 1);
+    while (body.bytes > 0 && *body.data != '"')
+        body = skip(body, 1);
+    return (struct slice){code.data, body.bytes > 0 ? code.bytes - body.bytes : 0};
+}
+
+bool probe_reply_error_code(const struct probe_reply *reply, char ret_code[PROBE_REPLY_VALUE_BYTES])
+{
+    struct slice body = trim((struct slice){reply->body_prefix, reply->body_prefix_bytes});
+
+    ret_code[0] = '\0';
+    if (!starts_with(body, "{"))
+        return false;
+    while (body.bytes > 0 && !starts_with(body, "\"errors\""))
+        body = skip(body, 1);
+    for (; body.bytes > 0; body = skip(body, 1)) {
+        const struct slice code = parse_code_member(body);
+
+        if (code.bytes == 0)
+            continue;
+        copy_value(code, ret_code);
+        return true;
+    }
+    return false;
+}
+
+bool probe_reply_starts_with(const struct probe_reply *reply, const char *text)
+{
+    const size_t bytes = strlen(text);
+
+    return reply->body_prefix_bytes >= bytes && memcmp(reply->body_prefix, text, bytes) == 0;
+}
+
+bool probe_reply_s3_code(const struct probe_reply *reply, char ret_code[PROBE_REPLY_VALUE_BYTES])
+{
+    struct slice body = {reply->body_prefix, reply->body_prefix_bytes}, code;
+
+    ret_code[0] = '\0';
+    while (body.bytes > 0 && !starts_with(body, "<code>"))
+        body = skip(body, 1);
+    if (body.bytes == 0)
+        return false;
+    code = body = skip(body, strlen("<code>"));
+    while (body.bytes > 0 && *body.data != '<')
+        body = skip(body, 1);
+    copy_value((struct slice){code.data, body.bytes > 0 ? code.bytes - body.bytes : 0}, ret_code);
+    return ret_code[0] != '\0';
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/http/tls.h"
+
+#include <errno.h>
+#include <string.h>
+
+/*
+ * Without a ca_file those that libcurl was built to trust. Where it has a folder of them, as on Debian, it
+ * finds one by a hash of its name there, and need not parse a bundle of a hundred and more; the RHEL family
+ * has nothing but a bundle.
+ */
+static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
+{
+    const char *const directory = curl_version_info(CURLVERSION_NOW)->capath;
+    const bool has_file = params->ca_file[0] != '\0' &&
+                          !(params->adds_ca && probe_http_tls_is_redundant(params->ca_file));
+
+    if (!has_file && directory == NULL)
+        return true;
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, has_file ? params->ca_file : NULL) == CURLE_OK &&
+           curl_easy_setopt(easy, CURLOPT_CAPATH,
+                            has_file && !params->adds_ca ? NULL : directory) == CURLE_OK;
+}
+
+bool probe_http_tls_is_redundant(const char *ca_file)
+{
+    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+
+    return defaults->capath && defaults->cainfo && strcmp(ca_file, defaults->cainfo) == 0;
+}
+
+int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
+{
+    if (params->pull) {
+        curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
+        /* A resumed session shows no certificate. */
+        curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    }
+    return set_trusted_cas(easy, params) ? probe_http_tls_use_client_cert(easy, params, true)
+                                         : -ENOMEM;
+}
+
+int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
+{
+    const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
+
+    return curl_easy_setopt(easy, CURLOPT_CAINFO, defaults->cainfo) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_CAPATH, defaults->capath) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, defaults->cainfo) == CURLE_OK &&
+                   curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, defaults->capath) == CURLE_OK &&
+                   set_trusted_cas(easy, params)
+               ? 0
+               : -ENOMEM;
+}
+
+/* libcurl reads the files at each new connection, so that renewed ones are noticed. */
+int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable)
+{
+    const char *const key = params->key_file[0] != '\0' ? params->key_file : params->cert_file;
+
+    if (params->cert_file[0] == '\0')
+        return 0;
+    if (curl_easy_setopt(easy, CURLOPT_SSLCERT, enable ? params->cert_file : NULL) != CURLE_OK)
+        return -ENOMEM;
+    return curl_easy_setopt(easy, CURLOPT_SSLKEY, enable ? key : NULL) == CURLE_OK ? 0 : -ENOMEM;
+}
+
+const char *probe_http_tls_certificate(CURL *easy)
+{
+    struct curl_certinfo *chain = NULL;
+
+    if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain == NULL ||
+        chain->num_of_certs < 1)
+        return NULL;
+    for (const struct curl_slist *line = chain->certinfo[0]; line != NULL; line = line->next)
+        if (strncmp(line->data, "Cert:", strlen("Cert:")) == 0)
+            return line->data + strlen("Cert:");
+    return NULL;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/prober/echo.h"
+
+#include <string.h>
+
+#define IPV4_REPLY   0
+#define IPV4_REQUEST 8
+#define IPV6_REQUEST 128
+#define IPV6_REPLY   129
+
+/* Type, code, checksum, identifier, sequence number; then data of ours. */
+#define SEQUENCE_OFFSET 6
+#define HEADER_BYTES    8
+#define TOKEN_BYTES     8
+
+static void put_token(const struct probe_echo *echo, uint8_t token[TOKEN_BYTES])
+{
+    for (int i = 0; i < TOKEN_BYTES; i++)
+        token[i] = (uint8_t)(echo->token >> (8 * (TOKEN_BYTES - 1 - i)));
+}
+
+void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_BYTES])
+{
+    memset(ret_request, 0, PROBE_ECHO_BYTES);
+    ret_request[0] = echo->is_ipv6 ? IPV6_REQUEST : IPV4_REQUEST;
+    ret_request[SEQUENCE_OFFSET] = (uint8_t)(echo->sequence >> 8);
+    ret_request[SEQUENCE_OFFSET + 1] = (uint8_t)echo->sequence;
+    put_token(echo, ret_request + HEADER_BYTES);
+}
+
+bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, size_t size)
+{
+    uint8_t token[TOKEN_BYTES];
+
+    put_token(echo, token);
+    return size >= HEADER_BYTES + TOKEN_BYTES &&
+           bytes[0] == (echo->is_ipv6 ? IPV6_REPLY : IPV4_REPLY) && bytes[1] == 0 &&
+           bytes[SEQUENCE_OFFSET] == (uint8_t)(echo->sequence >> 8) &&
+           bytes[SEQUENCE_OFFSET + 1] == (uint8_t)echo->sequence &&
+           memcmp(bytes + HEADER_BYTES, token, TOKEN_BYTES) == 0;
+}

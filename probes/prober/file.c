@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The asker of file probes.
+ *
+ * A process that looks at a file of a server that is gone sleeps in the kernel and cannot even be
+ * killed. So a helper process looks, one question at a time, and reghad waits for its answer as for
+ * any other. It is a child of init, for its parent ends at once, so reghad need not reap it. It
+ * ends when its socket is closed, at the latest when the kernel wakes it.
+ *
+ * Each probe makes one helper, at its first attempt. While that is stuck no second question and no
+ * second helper is sent after it; the attempts end at their deadlines.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "base/os/system.h"
+#include "probes/locator.h"
+#include "probes/prober/prober.h"
+
+#define FREE_SPACE_MIN_BYTES (1024 * 1024) /* with less a file system is full */
+
+struct request {
+    uint32_t serial;
+    char path[PROBE_URL_BYTES]; /* ends in NUL */
+};
+
+struct reply {
+    uint32_t serial; /* of the question */
+    struct probe_file_facts facts;
+};
+
+struct file {
+    struct probe_prober prober;
+    struct loop_io io; /* of the helper; fd < 0: there is none */
+    struct request request;
+    bool helper_busy; /* the helper has a question, perhaps of a former attempt */
+    bool is_waiting;  /* an attempt waits for the answer to `question` */
+    struct probe_file_facts facts;
+    char detail[64];
+};
+
+/* A line of mountinfo, proc(5): "ID ... - TYPE SOURCE ro,...", with the superblock's options last. */
+static bool mountinfo_line_is_readonly(const char *line, uint64_t mount_id)
+{
+    const char *p = strtoull(line, NULL, 10) == mount_id ? strstr(line, " - ") : NULL;
+
+    for (int field = 0; field < 3 && p != NULL; field++)
+        p = strchr(p + 1, ' ');
+    return p != NULL && strncmp(p, " ro", 3) == 0;
+}
+
+/* The file system itself, and not only this mount of it. */
+static bool is_superblock_readonly(uint64_t mount_id)
+{
+    CLEANUP(cleanup_close)
+    int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+    char bytes[4096], line[4096]; /* of a longer line the beginning */
+    size_t used = 0;
+    ssize_t length;
+
+    while (fd >= 0 && (length = read(fd, bytes, sizeof(bytes))) > 0) {
+        for (ssize_t i = 0; i < length; i++) {
+            if (used < sizeof(line))
+                line[used++] = bytes[i];
+            if (bytes[i] != '\n')
+                continue;
+            line[used - 1] = '\0';
+            used = 0;
+            if (mountinfo_line_is_readonly(line, mount_id))
+                return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * In the unit of reghad (ProtectSystem=strict) each mount from the root down is read-only, though
+ * the registry can write there. Then only the file system's own state counts.
+ */
+static bool is_readonly(const struct statx *status, const struct statvfs *fs)
+{
+    struct statvfs root;
+
+    if (!(fs->f_flag & ST_RDONLY))
+        return false;
+    if (statvfs("/", &root) == 0 && !(root.f_flag & ST_RDONLY))
+        return true;
+    return (status->stx_mask & STATX_MNT_ID) && is_superblock_readonly(status->stx_mnt_id);
+}
+
+/*
+ * Asks the file's server, not the cache. Whether the path is a mount point is known since Linux
+ * 5.8.
+ */
+static void check_path(const char *path, struct probe_file_facts *ret_facts)
+{
+    struct timespec now;
+    struct statx status;
+    struct statvfs fs;
+
+    *ret_facts = (struct probe_file_facts){0};
+    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME | STATX_MNT_ID, &status) < 0) {
+        ret_facts->error = errno;
+        return;
+    }
+    if (statvfs(path, &fs) == 0) {
+        /* As for who is not root; some file systems count no files. */
+        ret_facts->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
+                             (fs.f_files > 0 && fs.f_favail == 0);
+        ret_facts->is_readonly = is_readonly(&status, &fs);
+    }
+    clock_gettime(CLOCK_REALTIME, &now); /* a file's times are of this clock */
+    ret_facts->is_mount =
+        (status.stx_attributes & status.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0;
+    ret_facts->age_ns = (now.tv_sec - status.stx_mtime.tv_sec) * NS_PER_S +
+                        (now.tv_nsec - (int64_t)status.stx_mtime.tv_nsec);
+}
+
+/* Only calls that are safe behind fork() in a program with threads: no memory is asked for. */
+static int helper_main(void *unused)
+{
+    struct request request;
+    struct reply reply;
+
+    (void)unused;
+    (void)prctl(PR_SET_NAME, "reghad-file", 0, 0, 0);
+    loop_signals_reset();
+    while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
+        reply = (struct reply){.serial = request.serial};
+        check_path(request.path, &reply.facts);
+        if (send(STDIN_FILENO, &reply, sizeof(reply), MSG_NOSIGNAL) < 0)
+            break;
+    }
+    return 0;
+}
+
+/* The socket becomes the only descriptor: no other of the parent's may stay open because of us. */
+static int fork_detached_helper(void *socket)
+{
+    if (dup2(*(const int *)socket, STDIN_FILENO) < 0 ||
+        close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0)
+        return 1;
+    return process_child_start(helper_main, NULL) < 0;
+}
+
+/*
+ * Returns its socket (SOCK_SEQPACKET: a question in, an answer out; it does not block), or a
+ * negative errno.
+ */
+static int start_helper(void)
+{
+    int fds[2], child, r;
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
+        return -errno;
+    child = process_child_start(fork_detached_helper, &fds[1]);
+    close(fds[1]);
+    /* It forks and ends, so this does not last. */
+    r = child < 0 ? child : process_child_reap(child);
+    if (r == 0 && fcntl(fds[0], F_SETFL, O_NONBLOCK) < 0)
+        r = -errno;
+    if (r == 0)
+        return fds[0];
+    close(fds[0]);
+    return r < 0 ? r : -EAGAIN;
+}
+
+static void drop_helper(struct file *file)
+{
+    if (file->io.fd < 0)
+        return;
+    loop_io_stop(file->prober.loop, &file->io);
+    close(file->io.fd);
+    file->io.fd = -1;
+    file->helper_busy = false;
+}
+
+static int send_request(struct file *file)
+{
+    if (send(file->io.fd, &file->request, sizeof(file->request), MSG_NOSIGNAL) < 0)
+        return -errno;
+    file->helper_busy = true;
+    return 0;
+}
+
+static void finish_step(struct file *file, enum probe_transfer transfer, struct monotime now)
+{
+    file->is_waiting = false;
+    file->prober.on_step_done(file->prober.owner, transfer, now);
+}
+
+static void handle_helper_lost(struct file *file, struct monotime now)
+{
+    drop_helper(file);
+    if (!file->is_waiting)
+        return;
+    snprintf(file->detail, sizeof(file->detail), "the process that looks at files ended");
+    finish_step(file, PROBE_TRANSFER_LOCAL_ERROR, now);
+}
+
+static void handle_helper_reply(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct file *const file = io->owner;
+    struct reply reply;
+    const ssize_t bytes = recv(io->fd, &reply, sizeof(reply), 0);
+
+    (void)events;
+    if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
+        return;
+    if (bytes != (ssize_t)sizeof(reply)) {
+        handle_helper_lost(file, now);
+        return;
+    }
+    file->helper_busy = false;
+    if (!file->is_waiting)
+        return;
+    /* The helper was stuck, and its answer is too old for this attempt. */
+    if (reply.serial != file->request.serial) {
+        if (send_request(file) < 0)
+            handle_helper_lost(file, now);
+        return;
+    }
+    file->facts = reply.facts;
+    finish_step(file, PROBE_TRANSFER_DONE, now);
+}
+
+static int attach_helper(struct file *file)
+{
+    const int fd = start_helper();
+    int r;
+
+    if (fd < 0)
+        return fd;
+    file->io.fd = fd;
+    r = loop_io_start(file->prober.loop, &file->io, LOOP_READ);
+    if (r < 0)
+        drop_helper(file);
+    return r;
+}
+
+static int file_start(struct probe_prober *prober, unsigned step, struct monotime now)
+{
+    struct file *const file = (struct file *)prober;
+    int r = file->io.fd < 0 ? attach_helper(file) : 0;
+
+    (void)step;
+    (void)now;
+    file->detail[0] = '\0';
+    file->request.serial++;
+    snprintf(file->request.path, sizeof(file->request.path), "%s",
+             probe_locator_path(prober->params));
+    if (r == 0 && !file->helper_busy)
+        r = send_request(file);
+    if (r < 0) {
+        drop_helper(file);
+        snprintf(file->detail, sizeof(file->detail), "no process to look at files: %s",
+                 strerror(-r));
+        return r;
+    }
+    file->is_waiting = true;
+    return 0;
+}
+
+static void file_report(const struct probe_prober *prober, struct probe_facts *facts)
+{
+    const struct file *const file = (const struct file *)prober;
+
+    facts->stage = PROBE_STAGE_FILE;
+    facts->detail = file->detail;
+    facts->file = &file->facts;
+}
+
+static void file_stop(struct probe_prober *prober, struct monotime now)
+{
+    (void)now;
+    ((struct file *)prober)->is_waiting = false;
+}
+
+static void file_close(struct probe_prober *prober, struct monotime now)
+{
+    (void)now;
+    drop_helper((struct file *)prober);
+}
+
+static int file_open(struct probe_prober *prober)
+{
+    struct file *const file = (struct file *)prober;
+
+    file->io = (struct loop_io){
+        .name = "probe file", .fd = -1, .handle = handle_helper_reply, .owner = file};
+    return 0;
+}
+
+const struct probe_prober_ops probe_file_ops = {.size_bytes = sizeof(struct file),
+                                                .open = file_open,
+                                                .start = file_start,
+                                                .report = file_report,
+                                                .stop = file_stop,
+                                                .close = file_close};

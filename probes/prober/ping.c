@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The asker of ping probes: one ICMP echo for each attempt, over a socket that needs no capability.
+ *
+ * The kernel opens such sockets to the groups of net.ipv4.ping_group_range only, for IPv6 as well;
+ * to others the probe says so. Source: icmp(7).
+ *
+ * A host that drops pings answers ARP all the same, so of IPv4 the kernel's table of neighbours is
+ * looked at, too. Netlink would say more, and also of IPv6, but waits while devices are taken down.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <netdb.h>
+#include <netinet/icmp6.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "probes/locator.h"
+#include "probes/prober/echo.h"
+#include "probes/prober/prober.h"
+#include "probes/transfer.h"
+
+#define DATAGRAM_BYTES 512 /* of an answer; what is longer is none of ours */
+#define DATAGRAMS_MAX  16  /* read in one callback */
+
+/* So long after an echo silence counts at once; then ARP may say that the target is there. */
+#define ECHO_EXPECTED_NS (60 * NS_PER_S)
+
+/* Not /proc/net: a service may see nothing of /proc but processes. */
+#define ARP_TABLE "/proc/self/net/arp"
+
+struct ping {
+    struct probe_prober prober;
+    struct in_addr target;      /* of IPv4 */
+    struct monotime started;    /* this attempt */
+    struct monotime last_reply; /* the last echo that came back; 0: none */
+    struct loop_io io;          /* fd < 0: none */
+    struct probe_echo echo;
+    enum probe_transfer start_error; /* the result, if the attempt could not begin */
+    char detail[128];
+};
+
+static void close_socket(struct ping *ping)
+{
+    if (ping->io.fd < 0)
+        return;
+    loop_io_stop(ping->prober.loop, &ping->io);
+    close(ping->io.fd);
+    ping->io.fd = -1;
+}
+
+/* A late answer to a former request is read and forgotten. */
+static void handle_socket(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct ping *const ping = io->owner;
+    uint8_t datagram[DATAGRAM_BYTES];
+
+    (void)events;
+    for (int count = 0; count < DATAGRAMS_MAX; count++) {
+        const ssize_t bytes = recv(io->fd, datagram, sizeof(datagram), 0);
+
+        if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
+            return;
+        if (bytes < 0) {
+            /* An ICMP error from a router, or there is no route. */
+            const enum probe_transfer transfer = probe_transfer_from_errno(errno);
+
+            snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(errno));
+            close_socket(ping);
+            ping->prober.on_step_done(ping->prober.owner, transfer, now);
+            return;
+        }
+        if (probe_echo_is_reply(&ping->echo, datagram, (size_t)bytes)) {
+            ping->last_reply = now;
+            close_socket(ping);
+            ping->prober.on_step_done(ping->prober.owner, PROBE_TRANSFER_DONE, now);
+            return;
+        }
+    }
+}
+
+/* Never asks a name server. Returns 0 or a negative errno. */
+static int parse_address(const struct probe_params *params, struct sockaddr_storage *ret_address,
+                         socklen_t *ret_bytes)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+    char host[PROBE_LOCATOR_HOST_BYTES];
+    struct addrinfo *found = NULL;
+
+    probe_locator_host(params, host);
+    if (getaddrinfo(host, NULL, &hints, &found) != 0)
+        return -ENODEV; /* of a checked address most likely the interface is missing */
+    memcpy(ret_address, found->ai_addr, found->ai_addrlen);
+    *ret_bytes = found->ai_addrlen;
+    freeaddrinfo(found);
+    return 0;
+}
+
+/* Errors that routers send back are wanted; of other packets of ICMPv6 none is. */
+static void enable_icmp_errors(int fd, bool is_ipv6)
+{
+    const int enable = 1;
+
+    if (is_ipv6)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &enable, sizeof(enable));
+    else
+        (void)setsockopt(fd, IPPROTO_IP, IP_RECVERR, &enable, sizeof(enable));
+}
+
+/* Returns the socket, or a negative errno. */
+static int open_socket(bool is_ipv6)
+{
+    const int family = is_ipv6 ? AF_INET6 : AF_INET;
+    const int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
+                          is_ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
+
+    if (fd < 0)
+        return -errno;
+    enable_icmp_errors(fd, is_ipv6);
+    return fd;
+}
+
+/* Half a sentence for why nothing could be asked. Returns `code`. */
+static int set_error_detail(struct ping *ping, int code)
+{
+    if (code == -EACCES || code == -EPERM)
+        snprintf(ping->detail, sizeof(ping->detail),
+                 "the kernel lets no group of reghad ping, see net.ipv4.ping_group_range");
+    else if (code == -ENODEV)
+        snprintf(ping->detail, sizeof(ping->detail), "there is no such address or interface");
+    else
+        snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(-code));
+    return code;
+}
+
+static int send_echo(struct ping *ping, int fd, const struct sockaddr_storage *address,
+                     socklen_t bytes)
+{
+    uint8_t request[PROBE_ECHO_BYTES];
+
+    probe_echo_encode(&ping->echo, request);
+    /* A connected socket reports errors, and receives from its target only. */
+    if (connect(fd, (const struct sockaddr *)address, bytes) < 0 ||
+        send(fd, request, sizeof(request), 0) < 0)
+        return -errno;
+    return 0;
+}
+
+static int ping_start(struct probe_prober *prober, unsigned step, struct monotime now)
+{
+    struct ping *const ping = (struct ping *)prober;
+    struct sockaddr_storage address = {0};
+    socklen_t bytes = 0;
+    int r = parse_address(prober->params, &address, &bytes);
+
+    (void)step;
+    ping->started = now;
+    ping->detail[0] = '\0';
+    ping->start_error = PROBE_TRANSFER_LOCAL_ERROR;
+    if (r < 0)
+        return set_error_detail(ping, r);
+    ping->echo.is_ipv6 = address.ss_family == AF_INET6;
+    if (!ping->echo.is_ipv6)
+        ping->target = ((const struct sockaddr_in *)&address)->sin_addr;
+    ping->echo.sequence++;
+    CLEANUP(cleanup_close)
+    int fd = open_socket(ping->echo.is_ipv6);
+    if (fd < 0)
+        return set_error_detail(ping, fd);
+    r = send_echo(ping, fd, &address, bytes);
+    if (r < 0) {
+        ping->start_error = probe_transfer_from_errno(-r); /* no route is an answer, too */
+        return set_error_detail(ping, r);
+    }
+    ping->io.fd = fd;
+    r = loop_io_start(ping->prober.loop, &ping->io, LOOP_READ);
+    if (r < 0) {
+        ping->io.fd = -1;
+        return set_error_detail(ping, r);
+    }
+    (void)cleanup_take_fd(&fd);
+    return 0;
+}
+
+/*
+ * Whether the kernel has the hardware address of a neighbour. It forgets one that does not answer
+ * ARP within a minute. Hosts behind a router are not in the table, and entries made by hand do not
+ * count.
+ */
+static bool has_arp_entry(struct in_addr address)
+{
+    char text[INET_ADDRSTRLEN], line[256];
+    bool is_known = false;
+    FILE *const table = fopen(ARP_TABLE, "re");
+
+    while (table != NULL && !is_known && fgets(line, sizeof(line), table) != NULL) {
+        struct in_addr found;
+        unsigned flags;
+
+        is_known = sscanf(line, "%15s %*s %x", text, &flags) == 2 &&
+                   inet_pton(AF_INET, text, &found) == 1 && found.s_addr == address.s_addr &&
+                   flags == ATF_COM;
+    }
+    if (table != NULL)
+        (void)fclose(table); /* only read */
+    return is_known;
+}
+
+static void ping_report(const struct probe_prober *prober, struct probe_facts *facts)
+{
+    const struct ping *const ping = (const struct ping *)prober;
+    const bool reply_expected = ping->last_reply.ns != 0 &&
+                                monotime_since(ping->last_reply, ping->started) < ECHO_EXPECTED_NS;
+
+    facts->stage = PROBE_STAGE_ECHO;
+    /* Without an echo on its way the kernel asks no neighbour, and its table is old. */
+    facts->answers_arp = facts->transfer != PROBE_TRANSFER_DONE &&
+                         facts->transfer != PROBE_TRANSFER_LOCAL_ERROR && !ping->echo.is_ipv6 &&
+                         !reply_expected && has_arp_entry(ping->target);
+    if (facts->transfer == PROBE_TRANSFER_LOCAL_ERROR)
+        facts->transfer = ping->start_error;
+    facts->detail = ping->detail;
+}
+
+static void ping_stop(struct probe_prober *prober, struct monotime now)
+{
+    (void)now;
+    close_socket((struct ping *)prober);
+}
+
+static int ping_open(struct probe_prober *prober)
+{
+    struct ping *const ping = (struct ping *)prober;
+
+    ping->io =
+        (struct loop_io){.name = "probe echo", .fd = -1, .handle = handle_socket, .owner = ping};
+    /* Without it the token is 0, and the sequence number alone tells answers apart. */
+    (void)!getrandom(&ping->echo.token, sizeof(ping->echo.token), GRND_NONBLOCK);
+    return 0;
+}
+
+const struct probe_prober_ops probe_ping_ops = {.size_bytes = sizeof(struct ping),
+                                                .open = ping_open,
+                                                .start = ping_start,
+                                                .report = ping_report,
+                                                .stop = ping_stop};

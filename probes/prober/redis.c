@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The asker of redis probes: connects, proves who asks if it has credentials, and sends PING.
+ *
+ * A connection for each attempt, for that new ones are taken is part of the question. libcurl makes
+ * it, so names are resolved as for every other probe. A user without a name of their own is
+ * "default" since Redis 6. Source: Redis commands AUTH and PING.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probes/credential.h"
+#include "probes/http/http.h"
+#include "probes/prober/prober.h"
+#include "probes/prober/redis_reply.h"
+#include "probes/request.h"
+
+#define CHUNK_BYTES   1024
+#define REQUEST_BYTES (2 * PROBE_CREDENTIAL_BYTES + 128)
+
+struct redis {
+    struct probe_prober prober;
+    struct probe_http *http;
+    struct loop_io io; /* watched while an answer is waited for */
+    bool request_sent;
+    bool has_credential;
+    struct probe_credential credential;
+    struct probe_redis_reply reply;
+    char credential_error[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
+    char url[PROBE_REQUEST_BYTES];
+};
+
+static void finish_step(struct redis *redis, enum probe_transfer transfer, struct monotime now)
+{
+    loop_io_stop(redis->prober.loop, &redis->io);
+    redis->prober.on_step_done(redis->prober.owner, transfer, now);
+}
+
+/* Until nothing is left: the socket is not readable for bytes that TLS has read already. */
+static void handle_reply(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct redis *const redis = io->owner;
+    enum probe_redis_progress progress = PROBE_REDIS_NEED_MORE;
+    char chunk[CHUNK_BYTES];
+
+    (void)events;
+    while (progress == PROBE_REDIS_NEED_MORE) {
+        const ssize_t bytes =
+            probe_curl_loop_receive(probe_http_connection(redis->http), chunk, sizeof(chunk));
+
+        if (bytes == -EAGAIN)
+            return;
+        if (bytes <= 0) {
+            finish_step(redis, PROBE_TRANSFER_RESET, now);
+            return;
+        }
+        progress = probe_redis_reply_feed(&redis->reply, chunk, (size_t)bytes);
+    }
+    finish_step(redis,
+                progress == PROBE_REDIS_DONE ? PROBE_TRANSFER_DONE : PROBE_TRANSFER_BAD_PROTOCOL,
+                now);
+}
+
+/*
+ * Both at once: the answers come in order, and after a refused AUTH the second is not read. Before
+ * version 6 there was no other user than "default", and AUTH took a password alone, as it still does.
+ */
+static size_t format_request(const struct redis *redis, char request[REQUEST_BYTES])
+{
+    const struct probe_credential *const credential = &redis->credential;
+    int bytes = 0;
+
+    if (redis->has_credential && strcmp(credential->user, "default") == 0)
+        bytes = snprintf(request, REQUEST_BYTES, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n",
+                         strlen(credential->password), credential->password);
+    else if (redis->has_credential)
+        bytes = snprintf(request, REQUEST_BYTES, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n%s\r\n",
+                         strlen(credential->user), credential->user, strlen(credential->password),
+                         credential->password);
+    bytes += snprintf(request + bytes, REQUEST_BYTES - (size_t)bytes, "*1\r\n$4\r\nPING\r\n");
+    return (size_t)bytes;
+}
+
+static int send_request(struct redis *redis)
+{
+    void *const connection = probe_http_connection(redis->http);
+    char request[REQUEST_BYTES];
+    const size_t bytes = format_request(redis, request);
+    int r = probe_curl_loop_send(connection, request, bytes);
+
+    explicit_bzero(request, sizeof(request));
+    redis->io.fd = probe_curl_loop_socket(connection);
+    if (r == 0)
+        r = loop_io_start(redis->prober.loop, &redis->io, LOOP_READ);
+    return r;
+}
+
+/* It is connected, or will not be. */
+static void handle_connected(void *owner, enum probe_transfer transfer, struct monotime now)
+{
+    struct redis *const redis = owner;
+    int r;
+
+    if (transfer != PROBE_TRANSFER_DONE) {
+        finish_step(redis, transfer, now);
+        return;
+    }
+    redis->request_sent = true;
+    r = send_request(redis);
+    if (r < 0)
+        finish_step(redis, r == -ENOMEM ? PROBE_TRANSFER_LOCAL_ERROR : PROBE_TRANSFER_RESET, now);
+}
+
+static int redis_start(struct probe_prober *prober, unsigned step, struct monotime now)
+{
+    struct redis *const redis = (struct redis *)prober;
+    const struct probe_http_request request = {.url = redis->url};
+
+    if (redis->credential_error[0] != '\0')
+        return -EACCES;
+    redis->request_sent = false;
+    probe_redis_reply_clear(&redis->reply, redis->has_credential);
+    probe_request_url(prober->params, step, redis->url);
+    return probe_http_start(redis->http, &request, now);
+}
+
+static void redis_report(const struct probe_prober *prober, struct probe_facts *facts)
+{
+    const struct redis *const redis = (const struct redis *)prober;
+
+    facts->stage = redis->request_sent ? PROBE_STAGE_RESPONSE : probe_http_stage(redis->http);
+    facts->detail = redis->credential_error[0] != '\0' ? redis->credential_error
+                                                       : probe_http_detail(redis->http);
+    facts->redis = &redis->reply;
+}
+
+static void redis_stop(struct probe_prober *prober, struct monotime now)
+{
+    struct redis *const redis = (struct redis *)prober;
+
+    loop_io_stop(prober->loop, &redis->io);
+    probe_http_stop(redis->http, now);
+}
+
+static void redis_close(struct probe_prober *prober, struct monotime now)
+{
+    struct redis *const redis = (struct redis *)prober;
+
+    loop_io_stop(prober->loop, &redis->io);
+    probe_http_free(redis->http, now);
+    probe_credential_wipe(&redis->credential);
+}
+
+/* Without the secret the answer would be the one that a client without credentials gets. */
+static void redis_reload(struct probe_prober *prober)
+{
+    struct redis *const redis = (struct redis *)prober;
+    struct err err = {.text = ""};
+
+    if (prober->params->credentials[0] != '\0' &&
+        probe_credential_read(prober->params->credentials, &redis->credential, &err) == 0)
+        redis->has_credential = true;
+    (void)snprintf(redis->credential_error, sizeof(redis->credential_error), "%.*s",
+                   (int)sizeof(redis->credential_error) - 1, err.text);
+}
+
+static int redis_open(struct probe_prober *prober)
+{
+    struct redis *const redis = (struct redis *)prober;
+
+    redis->io =
+        (struct loop_io){.name = "probe answer", .fd = -1, .handle = handle_reply, .owner = redis};
+    redis_reload(prober);
+    return probe_http_new(prober, handle_connected, &redis->http);
+}
+
+const struct probe_prober_ops probe_redis_ops = {.size_bytes = sizeof(struct redis),
+                                                 .open = redis_open,
+                                                 .start = redis_start,
+                                                 .report = redis_report,
+                                                 .stop = redis_stop,
+                                                 .close = redis_close,
+                                                 .reload = redis_reload};

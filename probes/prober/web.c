@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The asker of all types that speak HTTP: which step with which method and proof, and what its body
+ * shows.
+ *
+ * It holds the credentials that the parameters name, and a registry's token as long as that is
+ * good. Both are wiped when they are not needed any more.
+ */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <regex.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/net/certificate.h"
+#include "probes/bucket.h"
+#include "probes/credential.h"
+#include "probes/http/http.h"
+#include "probes/request.h"
+
+/* A token is renewed when this part of its life is left. */
+#define RENEWAL_DIVISOR 5
+
+struct token {
+    char text[PROBE_JSON_TOKEN_BYTES];
+    struct monotime requested_at;
+    struct monotime renew_at;
+    struct monotime expires_at;
+};
+
+struct web {
+    struct probe_prober prober;
+    struct probe_http *main_http;
+    struct probe_http
+        *aux_http;           /* for tokens and redirects: their names may hang in the resolver */
+    struct probe_http *http; /* the one of this step */
+    unsigned step;
+    struct monotime attempt_started;
+    struct probe_web_facts facts;
+    struct probe_credential credential; /* if `known.access` is HELD */
+    struct token *token;                /* NULL: the parameters have no use for one */
+    char *location;                     /* of the last redirect; NULL: the probe does not pull */
+    struct probe_bucket_state *s3;      /* NULL: not an s3 probe */
+    bool has_pattern;
+    regex_t pattern;
+    char setup_error[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
+    char url[PROBE_REQUEST_BYTES];
+};
+
+static void wipe_token(struct token *token)
+{
+    if (token != NULL)
+        explicit_bzero(token, sizeof(*token));
+}
+
+static enum probe_web_token token_state(const struct token *token, struct monotime now)
+{
+    if (token == NULL || token->text[0] == '\0' || monotime_reached(token->expires_at, now))
+        return PROBE_WEB_TOKEN_NONE;
+    return monotime_reached(token->renew_at, now) ? PROBE_WEB_TOKEN_EXPIRING
+                                                  : PROBE_WEB_TOKEN_VALID;
+}
+
+static void parse_token(struct web *web, const struct probe_reply *reply)
+{
+    struct token *const token = web->token;
+    int lifetime_s = 0;
+
+    if (reply->status != 200 || probe_reply_is_truncated(reply) ||
+        !probe_json_token(reply->full_body, reply->full_body_bytes, token->text, &lifetime_s))
+        return;
+    /* From before the question, for the server counts from its answer. */
+    token->expires_at = monotime_add(token->requested_at, lifetime_s * NS_PER_S);
+    token->renew_at = monotime_add(token->requested_at,
+                                   lifetime_s * NS_PER_S / RENEWAL_DIVISOR * (RENEWAL_DIVISOR - 1));
+    /* One that is over when it arrives can still be tried, once. */
+    web->facts.token = PROBE_WEB_TOKEN_VALID;
+}
+
+static enum probe_web_body match_pattern(const struct web *web, const struct probe_reply *reply)
+{
+    regmatch_t range = {.rm_so = 0, .rm_eo = (regoff_t)reply->full_body_bytes};
+
+    switch (regexec(&web->pattern, reply->full_body, 1, &range, REG_STARTEND)) {
+    case 0:
+        return PROBE_WEB_BODY_MATCHES;
+    case REG_NOMATCH:
+        return PROBE_WEB_BODY_DIFFERS;
+    default:
+        return PROBE_WEB_BODY_UNCHECKED;
+    }
+}
+
+static enum probe_web_body body_result_of(enum probe_json json)
+{
+    static const enum probe_web_body results[] = {
+        [PROBE_JSON_MATCH] = PROBE_WEB_BODY_MATCHES,
+        [PROBE_JSON_INVALID] = PROBE_WEB_BODY_NO_JSON,
+        [PROBE_JSON_MISSING] = PROBE_WEB_BODY_NO_MEMBER,
+        [PROBE_JSON_DIFFERS] = PROBE_WEB_BODY_OTHER_VALUE,
+    };
+
+    return results[json];
+}
+
+static enum probe_web_body check_page_body(struct web *web, const struct probe_reply *reply)
+{
+    const struct probe_expectation *const expected = &web->prober.params->expected;
+    const bool is_truncated = probe_reply_is_truncated(reply);
+    enum probe_web_body body = PROBE_WEB_BODY_MATCHES;
+
+    if (web->has_pattern)
+        body = match_pattern(web, reply);
+    /* The part that is missing may have it. */
+    if (is_truncated && (body == PROBE_WEB_BODY_DIFFERS || expected->json[0] != '\0'))
+        return PROBE_WEB_BODY_TOO_LONG;
+    if (body != PROBE_WEB_BODY_MATCHES || expected->json[0] == '\0')
+        return body;
+    return body_result_of(
+        probe_json_find(reply->full_body, reply->full_body_bytes, expected, web->facts.found));
+}
+
+static enum probe_web_body check_harbor_body(struct web *web, const struct probe_reply *reply)
+{
+    if (probe_reply_is_truncated(reply))
+        return PROBE_WEB_BODY_TOO_LONG;
+    return body_result_of(probe_json_harbor(reply->full_body, reply->full_body_bytes,
+                                            web->prober.params, web->facts.found));
+}
+
+/*
+ * Looked at after the handshake, for a registry logs each one that is broken off. A probe that knows
+ * only an address cannot tell which name leads clients there, so any name will do.
+ */
+static void check_certificate_name(struct web *web)
+{
+    const char *const pem = probe_http_certificate(web->http);
+    char host[PROBE_HOST_BYTES];
+    uint8_t address[16];
+
+    if (pem == NULL)
+        return;
+    probe_request_host(web->prober.params, host);
+    const size_t bytes = inet_pton(AF_INET, host, address) == 1    ? 4
+                         : inet_pton(AF_INET6, host, address) == 1 ? 16
+                                                                   : 0;
+    const struct certificate_host expected = {bytes == 0 ? host : NULL, address, bytes};
+    web->facts.cert_name_mismatch = certificate_lacks_host(pem, strlen(pem), &expected);
+}
+
+static void select_next_part(struct web *web, const struct probe_reply *reply)
+{
+    const char *const digest_separator = strchr(web->prober.params->read, '@');
+    struct probe_web_facts *const web_facts = &web->facts;
+
+    web_facts->part = PROBE_JSON_NO_PART;
+    if (digest_separator != NULL && reply->status < 400) {
+        web_facts->part = PROBE_JSON_BLOB;
+        (void)snprintf(web_facts->digest, sizeof(web_facts->digest), "%s", digest_separator + 1);
+    } else if (reply->status == 200) {
+        web_facts->part =
+            probe_json_manifest(reply->full_body, reply->full_body_bytes, web_facts->digest);
+    }
+}
+
+static void inspect_pull_response(struct web *web, const struct probe_reply *reply)
+{
+    if (web->step == PROBE_REQUEST_PING || web->step == PROBE_REQUEST_READ ||
+        web->step == PROBE_REQUEST_IMAGE || web->step == PROBE_REQUEST_BLOB)
+        check_certificate_name(web);
+    if (web->step == PROBE_REQUEST_READ || web->step == PROBE_REQUEST_IMAGE) {
+        select_next_part(web, reply);
+    } else if (probe_request_is_pull(web->step) && reply->status / 100 == 3) {
+        const char *const location = probe_http_location(web->http);
+
+        web->facts.redirect = probe_redirect_classify(web->prober.params, location);
+        (void)snprintf(web->location, PROBE_REDIRECT_URL_BYTES, "%s", location);
+    }
+}
+
+/* Tokens, patterns and JSON need libraries, which the pure verdict cannot call. */
+static void inspect_response(struct web *web, struct monotime now)
+{
+    const struct probe_reply *const reply = probe_http_reply(web->http);
+    const struct probe_params *const params = web->prober.params;
+
+    if (params->pull)
+        inspect_pull_response(web, reply);
+    if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
+        web->facts.body = check_harbor_body(web, reply);
+    if (params->type == PROBE_TYPE_HTTP && reply->full_body != NULL)
+        web->facts.body = check_page_body(web, reply);
+    if (params->type == PROBE_TYPE_REGISTRY && web->step == PROBE_REQUEST_PING)
+        probe_challenge_decode(reply->challenge, &web->facts.challenge);
+    if (web->step == PROBE_REQUEST_TOKEN) {
+        parse_token(web, reply);
+        probe_http_wipe_body(web->http);
+    }
+    if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_WRITE) {
+        web->facts.write_ns = monotime_since(web->attempt_started, now) - web->facts.read_ns;
+        probe_bucket_note_write(web->s3, reply);
+        memcpy(web->facts.version, web->s3->version, sizeof(web->facts.version));
+    }
+    if (web->step == PROBE_REQUEST_DELETE)
+        probe_bucket_note_delete(web->s3, reply);
+    if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_PING) {
+        web->facts.read_status = reply->status;
+        web->facts.read_ns = monotime_since(web->attempt_started, now);
+        if (reply->status != 200 && !probe_reply_s3_code(reply, web->facts.read_code))
+            memcpy(web->facts.read_code, reply->error_code, sizeof(web->facts.read_code));
+    }
+}
+
+static void handle_request_done(void *owner, enum probe_transfer transfer, struct monotime now)
+{
+    struct web *const web = owner;
+
+    if (transfer == PROBE_TRANSFER_DONE)
+        inspect_response(web, now);
+    web->prober.on_step_done(web->prober.owner, transfer, now);
+}
+
+static void prepare_token_request(struct web *web, bool was_rejected, struct monotime now)
+{
+    if (was_rejected) {
+        wipe_token(web->token);
+        web->facts.token = PROBE_WEB_TOKEN_NONE;
+    }
+    web->facts.token_requested = true;
+    web->token->requested_at = now;
+}
+
+/* /v2/ is asked without credentials: of a password file each proof costs the registry a bcrypt. */
+static enum probe_http_auth auth_of(const struct web *web)
+{
+    const uint8_t type = web->prober.params->type;
+    const enum probe_auth_scheme scheme = web->facts.challenge.scheme;
+
+    if (web->facts.credentials != PROBE_WEB_CREDENTIALS_LOADED)
+        return PROBE_HTTP_ANONYMOUS;
+    if (type != PROBE_TYPE_REGISTRY)
+        return PROBE_HTTP_BASIC;
+    if (web->step == PROBE_REQUEST_TOKEN)
+        return PROBE_HTTP_BASIC;
+    if (web->step == PROBE_REQUEST_PING || web->step == PROBE_REQUEST_HEALTH ||
+        scheme == PROBE_SCHEME_NONE)
+        return PROBE_HTTP_ANONYMOUS;
+    return scheme == PROBE_SCHEME_BASIC ? PROBE_HTTP_BASIC : PROBE_HTTP_BEARER;
+}
+
+static enum probe_http_method method_of(const struct web *web)
+{
+    const struct probe_params *const params = web->prober.params;
+
+    if (params->type == PROBE_TYPE_HTTP)
+        return params->method == PROBE_METHOD_HEAD ? PROBE_HTTP_HEAD : PROBE_HTTP_GET;
+    return web->step == PROBE_REQUEST_READ && probe_request_is_blob(params) ? PROBE_HTTP_HEAD
+                                                                            : PROBE_HTTP_GET;
+}
+
+static int read_secret(struct web *web, struct err *err)
+{
+    const struct probe_params *const params = web->prober.params;
+
+    if (web->s3 != NULL)
+        return probe_bucket_load(web->s3, params, web->prober.key_source, err);
+    return probe_credential_read(params->credentials, &web->credential, err);
+}
+
+/*
+ * Without its credentials a store or a web page is not asked at all; a registry can still prove
+ * that it is one. Credentials that cannot be read any more stay as they were.
+ */
+static void web_reload(struct probe_prober *prober)
+{
+    struct web *const web = (struct web *)prober;
+    const struct probe_params *const params = prober->params;
+    struct err err = {.text = ""};
+
+    wipe_token(web->token);
+    if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
+        return;
+    if (read_secret(web, &err) == 0)
+        web->facts.credentials = PROBE_WEB_CREDENTIALS_LOADED;
+    else if (web->facts.credentials != PROBE_WEB_CREDENTIALS_LOADED)
+        web->facts.credentials = PROBE_WEB_CREDENTIALS_UNREADABLE;
+    if (params->type != PROBE_TYPE_REGISTRY)
+        (void)snprintf(web->setup_error, sizeof(web->setup_error), "%.*s",
+                       (int)sizeof(web->setup_error) - 1, err.text);
+}
+
+static int web_start(struct probe_prober *prober, unsigned step, struct monotime now)
+{
+    struct web *const web = (struct web *)prober;
+    const bool was_rejected = web->step == PROBE_REQUEST_READ;
+    struct probe_http_request request = {.url = web->url,
+                                         .user = web->credential.user,
+                                         .password = web->credential.password,
+                                         .token = web->token != NULL ? web->token->text : NULL};
+
+    web->step = step;
+    web->http = step == PROBE_REQUEST_TOKEN || step == PROBE_REQUEST_REDIRECT ? web->aux_http
+                                                                              : web->main_http;
+    /* A registry gets other keys with a bundle, also while no settings can be applied. */
+    if (step == PROBE_REQUEST_PING && prober->params->keys_of[0] != '\0')
+        web_reload(prober);
+    if (step == PROBE_REQUEST_PING) {
+        web->facts = (struct probe_web_facts){.credentials = web->facts.credentials,
+                                              .token = token_state(web->token, now),
+                                              .cert_name_mismatch = web->facts.cert_name_mismatch};
+        web->attempt_started = now;
+    }
+    if (web->setup_error[0] != '\0')
+        return -EACCES;
+    if (step == PROBE_REQUEST_TOKEN) {
+        prepare_token_request(web, was_rejected, now);
+        if (!probe_request_token_url(prober->params, &web->facts.challenge, web->url))
+            return -ENAMETOOLONG;
+        /*
+         * Without tls_verify the registry alone is trusted unseen, not every server that it names.
+         */
+        request.verify = !probe_request_is_same_server(prober->params, web->url);
+    } else if (step == PROBE_REQUEST_REDIRECT) {
+        web->facts.redirect_count++;
+        request.url = web->location;
+        request.is_third_party = web->facts.redirect.kind != PROBE_REDIRECT_SAME_ORIGIN;
+    } else if (probe_request_is_pull(step)) {
+        probe_request_part_url(prober->params, step, web->facts.digest, web->url);
+    } else if (web->s3 != NULL) {
+        request.url = prober->params->url;
+        request.s3 = &web->s3->config;
+        request.s3_request = probe_bucket_request(web->s3, prober->params, step);
+        web->facts.is_dry_write |= request.s3_request.is_dry_run;
+    } else {
+        probe_request_url(prober->params, step, web->url);
+    }
+    request.method = method_of(web);
+    request.auth = request.is_third_party ? PROBE_HTTP_ANONYMOUS : auth_of(web);
+    return probe_http_start(web->http, &request, now);
+}
+
+static void web_report(const struct probe_prober *prober, struct probe_facts *facts)
+{
+    const struct web *const web = (const struct web *)prober;
+
+    facts->stage = probe_http_stage(web->http);
+    facts->detail = web->setup_error[0] != '\0' ? web->setup_error : probe_http_detail(web->http);
+    facts->reply = probe_http_reply(web->http);
+    facts->web = &web->facts;
+}
+
+static void web_stop(struct probe_prober *prober, struct monotime now)
+{
+    probe_http_stop(((struct web *)prober)->http, now);
+}
+
+static void web_close(struct probe_prober *prober, struct monotime now)
+{
+    struct web *const web = (struct web *)prober;
+
+    probe_http_free(web->main_http, now);
+    probe_http_free(web->aux_http, now);
+    probe_credential_wipe(&web->credential);
+    wipe_token(web->token);
+    free(web->token);
+    free(web->location);
+    probe_bucket_free(web->s3);
+    if (web->has_pattern)
+        regfree(&web->pattern);
+}
+
+static int web_open(struct probe_prober *prober)
+{
+    struct web *const web = (struct web *)prober;
+    const struct probe_params *const params = prober->params;
+
+    if (params->type == PROBE_TYPE_S3) {
+        web->s3 = calloc(1, sizeof(*web->s3));
+        if (web->s3 == NULL)
+            return -ENOMEM;
+    }
+    web_reload(prober);
+    if (params->type == PROBE_TYPE_HTTP && params->expected.body[0] != '\0') {
+        web->has_pattern = regcomp(&web->pattern, params->expected.body,
+                                   REG_EXTENDED | REG_NOSUB | REG_NEWLINE) == 0;
+        if (!web->has_pattern)
+            (void)snprintf(web->setup_error, sizeof(web->setup_error),
+                           "its body is no regular expression");
+    }
+    if (params->type == PROBE_TYPE_REGISTRY && params->credentials[0] != '\0') {
+        web->token = calloc(1, sizeof(*web->token));
+        if (web->token == NULL)
+            return -ENOMEM;
+    }
+    if (params->pull) {
+        web->location = calloc(1, PROBE_REDIRECT_URL_BYTES);
+        if (web->location == NULL)
+            return -ENOMEM;
+    }
+    const int r = probe_http_new(prober, handle_request_done, &web->main_http);
+    web->http = web->main_http;
+    return r == 0 && (web->token != NULL || params->pull)
+               ? probe_http_new(prober, handle_request_done, &web->aux_http)
+               : r;
+}
+
+const struct probe_prober_ops probe_web_ops = {.size_bytes = sizeof(struct web),
+                                               .open = web_open,
+                                               .start = web_start,
+                                               .report = web_report,
+                                               .stop = web_stop,
+                                               .close = web_close,
+                                               .reload = web_reload};

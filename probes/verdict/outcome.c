@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "probes/verdict/outcome.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/strbuf.h"
+
+struct probe_outcome_string probe_outcome_duration(int64_t duration_ns)
+{
+    const int64_t ns = MAX(duration_ns, 0), unit_ns = ns >= NS_PER_S ? NS_PER_S : NS_PER_MS;
+    const char *const unit = unit_ns == NS_PER_S ? "s" : "ms";
+    struct probe_outcome_string string;
+
+    if (ns < 10 * unit_ns && (ns == 0 || ns % unit_ns != 0))
+        snprintf(string.text, sizeof(string.text), "%" PRId64 ".%" PRId64 " %s", ns / unit_ns,
+                 ns / (unit_ns / 10) % 10, unit);
+    else
+        snprintf(string.text, sizeof(string.text), "%" PRId64 " %s", ns / unit_ns, unit);
+    return string;
+}
+
+struct probe_outcome_string probe_outcome_sanitize(const char *untrusted)
+{
+    struct probe_outcome_string string = {""};
+
+    for (size_t i = 0; i < sizeof(string.text) - 1 && untrusted[i] != '\0'; i++) {
+        const char c = untrusted[i];
+
+        string.text[i] = (char)(c >= ' ' && c <= '~' && c != '"' ? c : '?');
+    }
+    return string;
+}
+
+__attribute__((format(printf, 2, 0))) static void append_message(struct probe_verdict *verdict,
+                                                                 const char *format, va_list args)
+{
+    struct strbuf text = {
+        .data = verdict->text, .size = sizeof(verdict->text), .length = strlen(verdict->text)};
+
+    strbuf_vformat(&text, format, args);
+}
+
+#define APPEND_VARARGS(verdict, format)                                                            \
+    do {                                                                                           \
+        va_list args;                                                                              \
+        va_start(args, format);                                                                    \
+        append_message(verdict, format, args);                                                     \
+        va_end(args);                                                                              \
+    } while (0)
+
+void probe_outcome_add(struct probe_verdict *verdict, const char *format, ...)
+{
+    APPEND_VARARGS(verdict, format);
+}
+
+bool probe_outcome_success(struct probe_verdict *verdict, const char *format, ...)
+{
+    APPEND_VARARGS(verdict, format);
+    verdict->outcome = PROBE_OUTCOME_SUCCESS;
+    return true;
+}
+
+bool probe_outcome_failure(struct probe_verdict *verdict, enum probe_reason reason,
+                           const char *format, ...)
+{
+    APPEND_VARARGS(verdict, format);
+    verdict->outcome = PROBE_OUTCOME_FAILURE;
+    verdict->reason = reason;
+    return true;
+}
+
+bool probe_outcome_unknown(struct probe_verdict *verdict, enum probe_reason reason,
+                           const char *format, ...)
+{
+    APPEND_VARARGS(verdict, format);
+    verdict->outcome = PROBE_OUTCOME_UNKNOWN;
+    verdict->reason = reason;
+    return true;
+}
+
+void probe_outcome_add_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
+                                    const char *expected)
+{
+    probe_outcome_add(verdict, "%d", reply->status);
+    if (reply->server[0] != '\0')
+        probe_outcome_add(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
+    if (reply->is_html)
+        probe_outcome_add(verdict, " with a web page");
+    /* The words of Go's net/http, which MinIO and registries are made with. */
+    if (probe_reply_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
+        probe_outcome_add(verdict, ", which wants https");
+    probe_outcome_add(verdict, ", not %s", expected);
+}
+
+bool probe_outcome_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
+                                const char *expected)
+{
+    probe_outcome_add_wrong_server(verdict, reply, expected);
+    return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "");
+}

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The answers of an object store: to a read from a bucket and a write to it, and MinIO's health.
+ *
+ * A store that answers that there is no such object has been asked and is readable. A write that
+ * times out is UNKNOWN: one silent peer delays all writes of a MinIO that is well otherwise.
+ * Sources: the S3 API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's rgw_common.cc.
+ */
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/strbuf.h"
+#include "probes/request.h"
+#include "probes/verdict/facts.h"
+#include "probes/verdict/outcome.h"
+
+/* Error codes in words. */
+static const struct {
+    const char *code, *description;
+} meanings[] = {
+    {"NoSuchKey", ""},
+    {"NoSuchBucket", "there is no such bucket"},
+    {"SlowDown", "the store asks for patience, or has lost its quorum"},
+    {"SlowDownRead", "not enough drives to read"},
+    {"SlowDownWrite", "not enough drives to write"},
+    {"ServiceUnavailable", "the store is not ready"},
+    {"ServerBusy", "the store is overloaded"},
+    {"TooManyRequests", "the store is overloaded"},
+    {"RequestTimeout", "the store could not lock the object in time"},
+    {"XMinioServerNotInitialized", "the store is starting"},
+    {"XMinioIAMNotInitialized", "the store is starting"},
+    {"XMinioBucketMetadataNotInitialized", "the store is starting"},
+    {"XMinioStorageFull", "the store is full"},
+    {"QuotaExceeded", "the quota is used up"},
+    {"XMinioAdminBucketQuotaExceeded", "the quota is used up"},
+    {"RequestTimeTooSkewed", "this host's clock and the store's are too far apart"},
+    {"SignatureDoesNotMatch", "the secret key is wrong"},
+    {"InvalidAccessKeyId", "the access key is unknown"},
+    {"AccessDenied", "the credentials do not allow this"},
+    {"AuthorizationHeaderMalformed", "most likely the region is another one"},
+    {"PermanentRedirect", "the bucket is in another region"},
+};
+
+/* A code may be cut to the room it has. */
+static const char *meaning_of(const char *code)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
+        if (strcmp(meanings[i].code, code) == 0 || (strlen(code) == PROBE_REPLY_VALUE_BYTES - 1 &&
+                                                    string_has_prefix(meanings[i].code, code)))
+            return meanings[i].description;
+    return "";
+}
+
+/* In the body, or, of an answer to HEAD from MinIO, in a header. */
+static const char *error_code_of(const struct probe_reply *reply,
+                                 char code[PROBE_REPLY_VALUE_BYTES])
+{
+    return probe_reply_s3_code(reply, code) ? code : reply->error_code;
+}
+
+static void add_code(struct probe_verdict *verdict, const char *code)
+{
+    const char *const meaning = meaning_of(code);
+
+    if (code[0] != '\0') {
+        verdict->cause_offset = strlen(verdict->text) + strlen(", ");
+        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
+    }
+    if (meaning[0] != '\0')
+        probe_outcome_add(verdict, ": %s", meaning);
+}
+
+/* Asked and answered: also that it is not there. HEAD has no body to say which of the two. */
+static bool read_succeeded(const struct probe_params *params, const struct probe_reply *reply,
+                           const char *code)
+{
+    if (reply->status == 200)
+        return true;
+    return reply->status == 404 && !reply->is_html &&
+           (strcmp(code, "NoSuchKey") == 0 ||
+            (code[0] == '\0' && params->method == PROBE_METHOD_HEAD));
+}
+
+/*
+ * Whether a refusal means that the store cannot be read, or written to. Where the registry has other
+ * keys, a refusal of the probe's proves nothing. But it has the same clock.
+ */
+static enum probe_ability evaluate_error_response(const struct probe_facts *facts, const char *code,
+                                                  struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = facts->reply;
+    const bool uses_registry_keys = facts->params->keys_of[0] != '\0';
+    const bool is_denied = reply->status == 401 || reply->status == 403 ||
+                           strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
+                           strcmp(code, "PermanentRedirect") == 0;
+
+    if (is_denied && !uses_registry_keys && strcmp(code, "RequestTimeTooSkewed") != 0) {
+        (void)probe_outcome_unknown(verdict, PROBE_REASON_DENIED, "");
+        return PROBE_ABILITY_UNKNOWN;
+    }
+    (void)probe_outcome_failure(verdict, is_denied ? PROBE_REASON_DENIED : PROBE_REASON_STATUS, "");
+    return PROBE_ABILITY_NO;
+}
+
+/* Any HTTP server may be on the port; a store says what it is by an error code. */
+static bool is_wrong_server(const struct probe_reply *reply, const char *code)
+{
+    return reply->is_html || (reply->status >= 300 && reply->status < 500 && code[0] == '\0');
+}
+
+static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    const struct probe_params *const params = facts->params;
+    char code_buffer[PROBE_REPLY_VALUE_BYTES];
+    const char *const code = error_code_of(facts->reply, code_buffer);
+    const bool is_ok = read_succeeded(params, facts->reply, code);
+
+    if (is_ok && params->bucket.write_key[0] != '\0') {
+        verdict->next_step = PROBE_REQUEST_WRITE;
+        return false;
+    }
+    if (!is_ok && params->method == PROBE_METHOD_GET && is_wrong_server(facts->reply, code))
+        return probe_outcome_wrong_server(verdict, facts->reply, "the answer of an S3 store");
+    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
+                      probe_outcome_duration(facts->elapsed_ns).text);
+    add_code(verdict, code);
+    verdict->readable = is_ok ? PROBE_ABILITY_YES : evaluate_error_response(facts, code, verdict);
+    return is_ok ? probe_outcome_success(verdict, "") : true;
+}
+
+/* "read 200 in 5 ms, ": the step before, which went well. */
+static void add_read_result(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    const struct probe_web_facts *const web = facts->web;
+
+    verdict->readable = PROBE_ABILITY_YES;
+    probe_outcome_add(verdict, "read %d in %s", web->read_status,
+                      probe_outcome_duration(web->read_ns).text);
+    if (web->read_code[0] != '\0')
+        probe_outcome_add(verdict, " (%s)", probe_outcome_sanitize(web->read_code).text);
+    probe_outcome_add(verdict, ", ");
+}
+
+static bool is_full(const struct probe_reply *reply, const char *code)
+{
+    return reply->status == 507 || strcmp(code, "QuotaExceeded") == 0 ||
+           strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
+}
+
+static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = facts->reply;
+    const int64_t elapsed_ns = facts->elapsed_ns - facts->web->read_ns;
+    char code_buffer[PROBE_REPLY_VALUE_BYTES];
+    const char *const code = error_code_of(reply, code_buffer);
+
+    /* Stores differ in the error code for a wrong digest: BadDigest or InvalidDigest. */
+    if (facts->web->is_dry_write && reply->status == 400 && !is_full(reply, code)) {
+        verdict->next_step = PROBE_REQUEST_DELETE;
+        return false;
+    }
+    /* An object of the operator's own is there for others to see, where the bucket keeps one only. */
+    if (reply->status == 200 &&
+        (facts->web->version[0] != '\0' || facts->params->keys_of[0] != '\0')) {
+        verdict->next_step = PROBE_REQUEST_DELETE;
+        return false;
+    }
+    add_read_result(facts, verdict);
+    if (reply->status == 200) {
+        verdict->writable = PROBE_ABILITY_YES;
+        return probe_outcome_success(verdict, "write 200 in %s",
+                                     probe_outcome_duration(elapsed_ns).text);
+    }
+    probe_outcome_add(verdict, "but write %d in %s", reply->status,
+                      probe_outcome_duration(elapsed_ns).text);
+    add_code(verdict, code);
+    verdict->writable = evaluate_error_response(facts, code, verdict);
+    verdict->is_full = facts->params->keys_of[0] != '\0' && is_full(reply, code);
+    return true;
+}
+
+static bool evaluate_interrupted_write(const struct probe_facts *facts,
+                                       struct probe_verdict *verdict)
+{
+    add_read_result(facts, verdict);
+    if (facts->transfer == PROBE_TRANSFER_TIMEOUT)
+        return probe_outcome_unknown(verdict, PROBE_REASON_TIMEOUT,
+                                     "but the write did not end in time: a silent peer delays it");
+    return probe_outcome_unknown(verdict, PROBE_REASON_RESET,
+                                 "but the write was cut: whether it happened is unknown");
+}
+
+/* The write has succeeded; that the bucket keeps each version is for people to mend. */
+static bool evaluate_delete(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = facts->reply;
+    const bool has_response = facts->transfer == PROBE_TRANSFER_DONE;
+    char code_buffer[PROBE_REPLY_VALUE_BYTES];
+
+    add_read_result(facts, verdict);
+    verdict->writable = PROBE_ABILITY_YES;
+    (void)probe_outcome_success(verdict, "%s in %s",
+                                facts->web->is_dry_write ? "dry write" : "write 200",
+                                probe_outcome_duration(facts->web->write_ns).text);
+    if (has_response && (reply->status / 100 == 2 || reply->status == 404))
+        return true;
+    probe_outcome_add(verdict, facts->web->version[0] != '\0' ? ", but its version stays"
+                                                              : ", but it cannot be deleted");
+    if (!has_response)
+        return true;
+    probe_outcome_add(verdict, ": %d", reply->status);
+    add_code(verdict, error_code_of(reply, code_buffer));
+    if (reply->status < 500)
+        verdict->reason = PROBE_REASON_DENIED;
+    return true;
+}
+
+bool probe_verdict_store_s3(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    if (facts->step == PROBE_REQUEST_DELETE)
+        return evaluate_delete(facts, verdict);
+    if (facts->step != PROBE_REQUEST_WRITE)
+        return evaluate_read(facts, verdict);
+    return facts->transfer == PROBE_TRANSFER_DONE ? evaluate_write(facts, verdict)
+                                                  : evaluate_interrupted_write(facts, verdict);
+}
+
+static bool is_minio(const struct probe_reply *reply)
+{
+    return string_has_prefix(reply->server, "MinIO") || reply->server_status[0] != '\0' ||
+           reply->write_quorum > 0 || reply->read_quorum > 0;
+}
+
+/*
+ * Whether this is a word of MinIO on the question. Other stores have no health pages, and answer them by a
+ * refusal or as a bucket that is missing; proxies close them. Some answer whatever is asked by 200, but
+ * only who has counted drives knows the quorum.
+ */
+static bool is_minio_health_response(const struct probe_reply *reply, enum probe_check check)
+{
+    if (reply->status >= 500)
+        return true; /* nobody is served by that */
+    if (reply->is_html || reply->status == 401 || reply->status == 403)
+        return false;
+    if (reply->status == 200 && (check == PROBE_CHECK_LIVE || check == PROBE_CHECK_READY))
+        return true;
+    return reply->status == 200 && check == PROBE_CHECK_MAINTENANCE ? reply->write_quorum > 0
+                                                                    : is_minio(reply);
+}
+
+static void add_quorum(const struct probe_reply *reply, struct probe_verdict *verdict)
+{
+    if (reply->write_quorum > 0)
+        probe_outcome_add(verdict, ", write quorum %d", reply->write_quorum);
+    if (reply->read_quorum > 0)
+        probe_outcome_add(verdict, ", read quorum %d", reply->read_quorum);
+}
+
+static void add_reason(const struct probe_reply *reply, enum probe_check check,
+                       struct probe_verdict *verdict)
+{
+    if (reply->healing_drives > 0)
+        probe_outcome_add(verdict, ", %d drives heal", reply->healing_drives);
+    if (reply->status == 412 && check == PROBE_CHECK_MAINTENANCE)
+        probe_outcome_add(verdict, ", this node may not leave now");
+    else if (reply->status != 200 && check != PROBE_CHECK_LIVE && check != PROBE_CHECK_READY)
+        probe_outcome_add(verdict, ", not enough drives");
+}
+
+/*
+ * Live and ready are 200 also when the server is not: only then it sends the header with its
+ * status.
+ */
+bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = facts->reply;
+    const enum probe_check check = (enum probe_check)facts->params->check;
+    const bool is_ready =
+        reply->server_status[0] == '\0' || strcmp(reply->server_status, "online") == 0;
+    const bool is_ok = reply->status == 200;
+    const enum probe_ability ability = is_ok && is_ready ? PROBE_ABILITY_YES : PROBE_ABILITY_NO;
+
+    if (!is_minio_health_response(reply, check)) {
+        probe_outcome_add_wrong_server(verdict, reply, "the health answer of MinIO");
+        return probe_outcome_unknown(verdict, PROBE_REASON_CONTENT, "");
+    }
+    if (check == PROBE_CHECK_CLUSTER)
+        verdict->writable = ability;
+    if (check == PROBE_CHECK_CLUSTER_READ)
+        verdict->readable = ability;
+    probe_outcome_add(verdict, "%d in %s", reply->status,
+                      probe_outcome_duration(facts->elapsed_ns).text);
+    if (!is_ready)
+        return probe_outcome_failure(verdict, is_ok ? PROBE_REASON_CONTENT : PROBE_REASON_STATUS,
+                                     ", but the server says \"%s\"",
+                                     probe_outcome_sanitize(reply->server_status).text);
+    add_reason(reply, check, verdict);
+    add_quorum(reply, verdict);
+    return is_ok ? probe_outcome_success(verdict, "")
+                 : probe_outcome_failure(verdict, PROBE_REASON_STATUS, "");
+}
