@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # regha-launcher. message.c is also linked by reghad.
-regha_pure(registry-launcher bundle_paths fsm goal_check hook_queue listen policy_file
-  restart)
+regha_pure(registry-launcher bundle/paths fsm goal_check jobs/hook_queue port/listen
+  spawn/allowlist_parse restart)
 target_link_libraries(registry_launcher_pure PUBLIC supervisord_base_pure)
 
 add_library(registry_message STATIC message.c)
 target_link_libraries(registry_message PUBLIC base)
 
-add_library(registry_launcher STATIC bundle_choice.c bundle_dir.c bus.c cgroup.c child.c collector.c
-  exec.c exec_probes.c files.c goals.c helper.c hooks.c instance.c policy.c port.c
-  process.c process_pair.c program.c report.c runner.c state_file.c supervise.c unit.c)
+add_library(registry_launcher STATIC bundle/choice.c bundle/dir.c backend/bus.c spawn/cgroup.c
+  spawn/child.c collector.c backend/exec.c jobs/exec_probes.c bundle/capture.c goals.c
+  spawn/helper.c jobs/hooks.c instance.c spawn/allowlist.c port/port.c spawn/process.c
+  backend/process_pair.c backend/program.c report.c spawn/runner.c backend/state_file.c supervise.c
+  backend/unit.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM
   PRIVATE PkgConfig::SYSTEMD)

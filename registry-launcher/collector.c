@@ -8,9 +8,9 @@
 
 #include "base/log.h"
 #include "base/os/process.h"
-#include "registry-launcher/policy.h"
+#include "registry-launcher/spawn/allowlist.h"
 
-#define LIMIT_NS (7 * 24 * NS_PER_HOUR)
+#define TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct start {
     struct registry_backend_start registry;
@@ -19,7 +19,7 @@ struct start {
 };
 
 /* In the child, as the registry's user. */
-static void execute(const void *argument)
+static void exec_collector(const void *argument)
 {
     const struct start *start = argument;
     struct err err;
@@ -27,38 +27,39 @@ static void execute(const void *argument)
     if (dup2(start->socket, STDIN_FILENO) < 0)
         (void)err_errno(&err, "cannot pass the socket on");
     else
-        registry_program_replace(&start->registry, start->program, &err);
+        registry_program_exec_other(&start->registry, start->program, &err);
     dprintf(STDERR_FILENO, "%s\n", err.text);
 }
 
-static void handle_done(void *owner, const struct registry_runner_end *end, struct monotime now)
+static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
+                        struct monotime now)
 {
     const struct registry_collector *collector = owner;
     char quoted[2 * ERR_TEXT_BYTES];
 
     (void)now;
-    if (end->signalled || end->code != 0)
+    if (exit_info->signalled || exit_info->code != 0)
         log_warning("the collector of garbage ended early", "registry=%s %s=%d output=\"%s\"",
-                    collector->name, end->signalled ? "signal" : "code", end->code,
-                    log_quote(end->output, quoted, sizeof(quoted)));
+                    collector->name, exit_info->signalled ? "signal" : "code", exit_info->code,
+                    log_quote(exit_info->output, quoted, sizeof(quoted)));
 }
 
-static int run(struct registry_collector *collector, struct registry_instance *instance, int socket,
-               struct monotime now, struct err *err)
+static int start_collector(struct registry_collector *collector, struct registry_instance *instance,
+                           int socket, struct monotime now, struct err *err)
 {
     const struct registry_context *context = instance->context;
     char digest[REGISTRY_DIGEST_BYTES];
-    struct registry_policy policy;
+    struct registry_allowlist_entry allowed;
     struct start start = {.registry = {.params = &instance->goal.params,
-                                       .policy = &policy,
-                                       .folder = context->bundle_folder,
+                                       .allowed = &allowed,
+                                       .bundle_dir = context->bundle_dir,
                                        .digest = digest},
                           .socket = socket};
     const char *const argv[] = {start.program, NULL};
-    const struct registry_runner_job job = {.user = policy.user,
+    const struct registry_runner_job job = {.user = allowed.user,
                                             .argv = argv,
-                                            .limit_ns = LIMIT_NS,
-                                            .execute = execute,
+                                            .timeout_ns = TIMEOUT_NS,
+                                            .execute = exec_collector,
                                             .argument = &start};
 
     /* reghad asks only when it has given the former one up. */
@@ -68,13 +69,14 @@ static int run(struct registry_collector *collector, struct registry_instance *i
         &collector->runners[registry_runner_is_busy(&collector->runners[0])];
     if (registry_runner_is_busy(runner))
         return err_set(err, EBUSY, "two former ones hang in the kernel");
-    if (registry_bundle_choice_make(&instance->bundle, now, digest) != REGISTRY_BUNDLE_READY)
+    if (registry_bundle_choice_select(&instance->bundle, now, digest) != REGISTRY_BUNDLE_READY)
         return err_set(err, ENOENT, "the registry's bundle is not in its folder");
     memcpy(collector->name, instance->status.name, sizeof(collector->name));
-    int failed = registry_policy_read(context->policy_path, collector->name, NULL, &policy, err);
-    if (failed == 0)
-        failed = process_find_program("", "regha-gc", start.program, err);
-    return failed < 0 ? failed : registry_runner_start(runner, &job, now, err);
+    int r =
+        registry_allowlist_lookup(context->allowlist_path, collector->name, NULL, &allowed, err);
+    if (r == 0)
+        r = process_find_program("", "regha-gc", start.program, err);
+    return r < 0 ? r : registry_runner_start(runner, &job, now, err);
 }
 
 void registry_collector_start(struct registry_collector *collector,
@@ -82,16 +84,16 @@ void registry_collector_start(struct registry_collector *collector,
 {
     struct err err;
 
-    if (run(collector, instance, socket, now, &err) < 0)
+    if (start_collector(collector, instance, socket, now, &err) < 0)
         log_warning("the collector of garbage cannot be started", "registry=%s reason=\"%s\"",
                     instance->status.name, err.text);
 }
 
 void registry_collector_init(struct registry_collector *collector, struct loop *loop)
 {
-    for (size_t at = 0; at < 2; at++) {
-        registry_runner_init(&collector->runners[at], loop, "collector", collector);
-        collector->runners[at].done = handle_done;
+    for (size_t i = 0; i < 2; i++) {
+        registry_runner_init(&collector->runners[i], loop, "collector", collector);
+        collector->runners[i].done = handle_done;
     }
 }
 

@@ -9,7 +9,7 @@
 #define REGISTRY_LAUNCHER_COLLECTOR_H
 
 #include "registry-launcher/instance_state.h"
-#include "registry-launcher/runner.h"
+#include "registry-launcher/spawn/runner.h"
 
 struct registry_collector {
     struct registry_runner runners[2]; /* the former collector may not be reaped yet */

@@ -6,17 +6,17 @@
 #define REGISTRY_LAUNCHER_CONTEXT_H
 
 #include "base/loop.h"
-#include "registry-launcher/cgroup.h"
 #include "registry-launcher/message.h"
+#include "registry-launcher/spawn/cgroup.h"
 
 /* Lives longer than they. */
 struct registry_context {
     struct loop *loop;
-    const char *folder;        /* of state files, and of the notes of hooks */
-    const char *bundle_folder; /* where registries read their bundles */
-    const char *policy_path;   /* root's */
-    struct registry_bus *bus;  /* NULL: systemd is not there */
-    enum registry_backend own; /* what AUTO means here */
+    const char *state_dir;                 /* of state files, and of the notes of hooks */
+    const char *bundle_dir;                /* where registries read their bundles */
+    const char *allowlist_path;            /* root's */
+    struct registry_bus *bus;              /* NULL: systemd is not there */
+    enum registry_backend default_backend; /* what AUTO means here */
     struct registry_cgroups cgroups;
     void *owner;
     /*

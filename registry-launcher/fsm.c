@@ -6,29 +6,29 @@ void registry_fsm_init(struct registry_fsm *fsm)
     *fsm = (struct registry_fsm){.state = REGISTRY_STOPPED, .deadline = MONOTIME_NEVER};
 }
 
-static unsigned attempt(struct registry_fsm *fsm, struct monotime now)
+static unsigned begin_attempt(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->spawning = true;
     fsm->killed = false;
     fsm->port_is_held = false;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_NS);
+    fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_TIMEOUT_NS);
     return REGISTRY_FSM_CAPTURE | REGISTRY_FSM_SPAWN;
 }
 
-static unsigned start(struct registry_fsm *fsm, struct monotime now)
+static unsigned enter_starting(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->state = REGISTRY_STARTING;
-    return attempt(fsm, now);
+    return begin_attempt(fsm, now);
 }
 
-static void survive(struct registry_fsm *fsm)
+static void enter_running(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_RUNNING;
     fsm->spawning = false;
     fsm->deadline = MONOTIME_NEVER;
 }
 
-static unsigned stop(struct registry_fsm *fsm, struct monotime now)
+static unsigned enter_stopping(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->state = REGISTRY_STOPPING;
     fsm->killed = false;
@@ -36,28 +36,28 @@ static unsigned stop(struct registry_fsm *fsm, struct monotime now)
     return REGISTRY_FSM_TERM;
 }
 
-static void drain(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
+static void begin_drain(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
 {
     fsm->is_draining = true;
     fsm->draining_killed = false;
     fsm->drain_deadline = deadline;
-    fsm->handed_over = now;
+    fsm->handover_time = now;
 }
 
 /* The old process drains on beside the new one. */
 static unsigned hand_over(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
 {
-    drain(fsm, deadline, now);
-    return REGISTRY_FSM_HAND_OVER | start(fsm, now);
+    begin_drain(fsm, deadline, now);
+    return REGISTRY_FSM_HAND_OVER | enter_starting(fsm, now);
 }
 
 /* The next process cannot start before this one has ended. */
-static void hurry(struct registry_fsm *fsm, struct monotime now)
+static void shorten_drain(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->deadline = monotime_earlier(fsm->deadline, monotime_add(now, REGISTRY_FSM_HURRY_NS));
+    fsm->deadline = monotime_earlier(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_NS));
 }
 
-static void end(struct registry_fsm *fsm)
+static void enter_stopped(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_STOPPED;
     fsm->spawning = false;
@@ -65,20 +65,20 @@ static void end(struct registry_fsm *fsm)
     fsm->deadline = MONOTIME_NEVER;
 }
 
-static unsigned kill_again(struct registry_fsm *fsm, struct monotime now)
+static unsigned kill_with_retry(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->killed = true;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_KILL_AGAIN_NS);
+    fsm->deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
     return REGISTRY_FSM_KILL;
 }
 
-static void back_off(struct registry_fsm *fsm, struct monotime deadline)
+static void enter_backoff(struct registry_fsm *fsm, struct monotime deadline)
 {
     fsm->state = REGISTRY_BACKOFF;
     fsm->deadline = deadline;
 }
 
-static void fail(struct registry_fsm *fsm, struct monotime deadline)
+static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
 {
     fsm->state = REGISTRY_FAILED;
     fsm->spawning = false;
@@ -86,79 +86,81 @@ static void fail(struct registry_fsm *fsm, struct monotime deadline)
 }
 
 /* Not the registry's own fault: the budget is for crashes. */
-static void fail_slowly(struct registry_fsm *fsm, struct monotime now)
+static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
 {
-    const bool for_people =
+    const bool needs_operator =
         fsm->cause == REGISTRY_CAUSE_REFUSED || fsm->cause == REGISTRY_CAUSE_NO_BINARY;
 
-    fail(fsm,
-         monotime_add(now, for_people ? REGISTRY_FSM_REFUSED_RETRY_NS : REGISTRY_FSM_RETRY_NS));
+    enter_failed(fsm, monotime_add(now, needs_operator ? REGISTRY_FSM_REFUSED_RETRY_NS
+                                                       : REGISTRY_FSM_RETRY_NS));
 }
 
 /* A goal while no process lives: BACKOFF, FAILED. */
-static unsigned reconsider(struct registry_fsm *fsm, bool again, struct monotime now)
+static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
+                                       struct monotime now)
 {
-    if (!fsm->run && fsm->spawning)
-        return stop(fsm, now);
-    if (!fsm->run)
-        end(fsm);
-    else if (again && !fsm->spawning)
-        return start(fsm, now);
+    if (!fsm->should_run && fsm->spawning)
+        return enter_stopping(fsm, now);
+    if (!fsm->should_run)
+        enter_stopped(fsm);
+    else if (retry_now && !fsm->spawning)
+        return enter_starting(fsm, now);
     return 0;
 }
 
 /* A goal while it lives, or is being started. */
-static unsigned change(struct registry_fsm *fsm, const struct registry_fsm_goal *goal, bool restart,
-                       struct monotime now)
+static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
+                                     bool restart, struct monotime now)
 {
-    if (fsm->run && !restart)
+    if (fsm->should_run && !restart)
         return 0; /* other parameters are shown as drift; they restart nothing by themselves */
     if (fsm->port_is_held) {
-        if (!fsm->run)
-            end(fsm); /* there is no process yet */
+        if (!fsm->should_run)
+            enter_stopped(fsm); /* there is no process yet */
         return 0;
     }
-    if (fsm->run && goal->can_hand_over && !fsm->is_draining && !fsm->spawning)
+    if (fsm->should_run && goal->can_hand_over && !fsm->is_draining && !fsm->spawning)
         return REGISTRY_FSM_TERM | hand_over(fsm, monotime_add(now, fsm->drain_ns), now);
-    return stop(fsm, now);
+    return enter_stopping(fsm, now);
 }
 
 /* Wanted again while it drains. */
-static unsigned return_early(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
-                             struct monotime now)
+static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
+                                           const struct registry_fsm_goal *goal,
+                                           struct monotime now)
 {
     if (goal->can_hand_over && !fsm->is_draining && !fsm->spawning && !fsm->killed)
         return hand_over(fsm, fsm->deadline, now);
-    hurry(fsm, now); /* a start is remembered until it ended */
+    shorten_drain(fsm, now); /* a start is remembered until it ended */
     return 0;
 }
 
 static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
                             struct monotime now)
 {
-    const bool restart = !goal->first && goal->restart_serial != fsm->restart_serial;
-    const bool again = goal->run && !fsm->run;
+    const bool restart = !goal->is_first && goal->restart_serial != fsm->restart_serial;
+    const bool wanted_again = goal->should_run && !fsm->should_run;
     const unsigned actions = goal->changed ? REGISTRY_FSM_CAPTURE : 0;
 
-    fsm->run = goal->run;
+    fsm->should_run = goal->should_run;
     fsm->restart_serial = goal->restart_serial;
     fsm->drain_ns = goal->drain_ns;
     fsm->restart = goal->restart;
     if (restart || goal->changed)
-        registry_restart_forget(&fsm->history);
+        registry_restart_reset(&fsm->history);
 
     switch (fsm->state) {
     case REGISTRY_STOPPED:
-        registry_restart_forget(&fsm->history);
-        return actions | (fsm->run ? start(fsm, now) : 0);
+        registry_restart_reset(&fsm->history);
+        return actions | (fsm->should_run ? enter_starting(fsm, now) : 0);
     case REGISTRY_STARTING:
     case REGISTRY_RUNNING:
-        return actions | change(fsm, goal, restart, now);
+        return actions | handle_goal_while_up(fsm, goal, restart, now);
     case REGISTRY_BACKOFF:
     case REGISTRY_FAILED:
-        return actions | reconsider(fsm, restart || goal->changed, now);
+        return actions | handle_goal_while_down(fsm, restart || goal->changed, now);
     case REGISTRY_STOPPING:
-        return actions | (again ? return_early(fsm, goal, now) : 0);
+        return actions | (wanted_again ? handle_goal_while_stopping(fsm, goal, now) : 0);
     case REGISTRY_STATES:
         return actions;
     }
@@ -166,12 +168,12 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
 }
 
 /* Its time to drain is over; a KILL that did not end it is repeated. */
-static unsigned end_draining(struct registry_fsm *fsm, struct monotime now)
+static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime now)
 {
     if (!fsm->is_draining || !monotime_reached(fsm->drain_deadline, now))
         return 0;
     fsm->draining_killed = true;
-    fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_AGAIN_NS);
+    fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
     return REGISTRY_FSM_KILL_DRAINING;
 }
 
@@ -180,18 +182,18 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     if (!monotime_reached(fsm->deadline, now))
         return 0;
     if (fsm->port_is_held)
-        return attempt(fsm, now);
+        return begin_attempt(fsm, now);
     if (fsm->spawning || fsm->state == REGISTRY_STOPPING)
-        return kill_again(fsm, now);
+        return kill_with_retry(fsm, now);
 
     switch (fsm->state) {
     case REGISTRY_STARTING:
-        survive(fsm);
+        enter_running(fsm);
         return 0;
     case REGISTRY_BACKOFF:
-        return start(fsm, now);
+        return enter_starting(fsm, now);
     case REGISTRY_FAILED:
-        return attempt(fsm, now);
+        return begin_attempt(fsm, now);
     case REGISTRY_STOPPED:
     case REGISTRY_RUNNING:
     case REGISTRY_STOPPING:
@@ -211,8 +213,8 @@ static bool never_ran(const struct registry_fsm *fsm, enum registry_cause cause)
 /* It is gone, and we had asked for that. */
 static unsigned handle_stopped(struct registry_fsm *fsm, struct monotime now)
 {
-    end(fsm);
-    return fsm->run ? start(fsm, now) : 0;
+    enter_stopped(fsm);
+    return fsm->should_run ? enter_starting(fsm, now) : 0;
 }
 
 static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause cause,
@@ -224,7 +226,7 @@ static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause caus
         return handle_stopped(fsm, now);
     }
     if (never_ran(fsm, cause)) {
-        fail_slowly(fsm, now);
+        fail_and_retry(fsm, now);
         return 0;
     }
     if (fsm->state != REGISTRY_STARTING && fsm->state != REGISTRY_RUNNING)
@@ -232,11 +234,11 @@ static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause caus
 
     const int64_t wait_ns = registry_restart_wait_ns(&fsm->history, &fsm->restart, now);
     if (wait_ns == 0)
-        return start(fsm, now);
+        return enter_starting(fsm, now);
     if (wait_ns < 0)
-        fail(fsm, MONOTIME_NEVER);
+        enter_failed(fsm, MONOTIME_NEVER);
     else
-        back_off(fsm, monotime_add(now, wait_ns));
+        enter_backoff(fsm, monotime_add(now, wait_ns));
     return 0;
 }
 
@@ -248,26 +250,28 @@ static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_caus
     if (fsm->state == REGISTRY_STOPPING)
         return handle_exited(fsm, cause, now);
     fsm->cause = cause;
-    fail_slowly(fsm, now);
+    fail_and_retry(fsm, now);
     return 0;
 }
 
 /* The attempt is made again until the draining process has freed the port, or is gone. */
 static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
 {
-    const bool soon = monotime_since(fsm->handed_over, now) < REGISTRY_FSM_PORT_SOON_NS;
+    const bool poll_fast =
+        monotime_since(fsm->handover_time, now) < REGISTRY_FSM_PORT_SLOW_AFTER_NS;
 
     if (!fsm->spawning || fsm->state == REGISTRY_STOPPING)
         return;
     fsm->spawning = false;
     fsm->port_is_held = true;
-    fsm->deadline = monotime_add(now, soon ? REGISTRY_FSM_PORT_NS : REGISTRY_FSM_PORT_SLOW_NS);
+    fsm->deadline =
+        monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_POLL_NS : REGISTRY_FSM_PORT_SLOW_POLL_NS);
 }
 
 static unsigned handle_drained(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->is_draining = false;
-    return fsm->port_is_held ? attempt(fsm, now) : 0;
+    return fsm->port_is_held ? begin_attempt(fsm, now) : 0;
 }
 
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)
@@ -275,7 +279,7 @@ struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)
     return fsm->is_draining ? monotime_earlier(fsm->deadline, fsm->drain_deadline) : fsm->deadline;
 }
 
-bool registry_fsm_is_over(const struct registry_fsm *fsm)
+bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm)
 {
     return fsm->state == REGISTRY_STOPPED && !fsm->is_draining;
 }
@@ -288,7 +292,7 @@ static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
     if (fsm->state == REGISTRY_STOPPING)
         return;
     fsm->state = REGISTRY_STARTING;
-    fsm->deadline = monotime_add(now, REGISTRY_FSM_SURVIVED_NS);
+    fsm->deadline = monotime_add(now, REGISTRY_FSM_MIN_UPTIME_NS);
 }
 
 unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm_event *event,
@@ -299,8 +303,8 @@ unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm
         return handle_goal(fsm, &event->goal, now);
     case REGISTRY_FSM_ADOPTED:
         if (fsm->state == REGISTRY_STOPPED) {
-            fsm->run = true;
-            survive(fsm);
+            fsm->should_run = true;
+            enter_running(fsm);
         }
         return 0;
     case REGISTRY_FSM_SPAWNED:
@@ -314,12 +318,12 @@ unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm
         handle_port_held(fsm, now);
         return 0;
     case REGISTRY_FSM_DRAINING_FOUND:
-        drain(fsm, event->deadline, now);
+        begin_drain(fsm, event->deadline, now);
         return 0;
     case REGISTRY_FSM_DRAINED:
         return handle_drained(fsm, now);
     case REGISTRY_FSM_TIMER:
-        return end_draining(fsm, now) | handle_timer(fsm, now);
+        return check_drain_deadline(fsm, now) | handle_timer(fsm, now);
     }
     return 0;
 }

@@ -26,19 +26,19 @@
 #include "registry-launcher/restart.h"
 
 /* A process that lives that long has survived its start. */
-#define REGISTRY_FSM_SURVIVED_NS (1 * NS_PER_S)
+#define REGISTRY_FSM_MIN_UPTIME_NS (1 * NS_PER_S)
 /* From the attempt to the running program; a user data base that hangs ends here. */
-#define REGISTRY_FSM_SPAWN_NS (10 * NS_PER_S)
+#define REGISTRY_FSM_SPAWN_TIMEOUT_NS (10 * NS_PER_S)
 /* Wanted again while it is stopped: no client is served until that has ended, so it must hurry. */
-#define REGISTRY_FSM_HURRY_NS (2 * NS_PER_S)
+#define REGISTRY_FSM_SHORT_DRAIN_NS (2 * NS_PER_S)
 /*
  * A draining process frees its port within a millisecond; after a while it is checked less often.
  */
-#define REGISTRY_FSM_PORT_NS      (2 * NS_PER_MS)
-#define REGISTRY_FSM_PORT_SLOW_NS (50 * NS_PER_MS)
-#define REGISTRY_FSM_PORT_SOON_NS (200 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_POLL_NS       (2 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_SLOW_POLL_NS  (50 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_SLOW_AFTER_NS (200 * NS_PER_MS)
 /* A KILL that did not end it (it waits for a disk) is repeated. */
-#define REGISTRY_FSM_KILL_AGAIN_NS (1 * NS_PER_S)
+#define REGISTRY_FSM_KILL_RETRY_NS (1 * NS_PER_S)
 /* The pace at which a start is tried again that failed by no fault of the registry. */
 #define REGISTRY_FSM_RETRY_NS (1 * NS_PER_S)
 #define REGISTRY_FSM_REFUSED_RETRY_NS                                                              \
@@ -57,9 +57,9 @@ enum registry_fsm_event_kind {
 };
 
 struct registry_fsm_goal {
-    bool run;
+    bool should_run;
     bool changed;       /* other parameters or another bundle than before */
-    bool first;         /* of its sender: the serial is noted, and restarts nothing */
+    bool is_first;      /* of its sender: the serial is noted, and restarts nothing */
     bool can_hand_over; /* the process that serves now may drain beside the next one */
     uint32_t restart_serial;
     int64_t drain_ns;
@@ -85,11 +85,11 @@ enum registry_fsm_action {
 
 struct registry_fsm {
     enum registry_state state;
-    bool run;          /* as wanted */
+    bool should_run;   /* as wanted */
     bool spawning;     /* an attempt is under way */
     bool killed;       /* our KILL was sent */
     bool port_is_held; /* by the draining process: the next attempt waits for it */
-    struct monotime handed_over;
+    struct monotime handover_time;
     bool is_draining; /* a process before this one drains */
     bool draining_killed;
     struct monotime drain_deadline;
@@ -107,7 +107,7 @@ void registry_fsm_init(struct registry_fsm *fsm);
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm);
 
 /* No process of it is left, neither serving nor draining. */
-bool registry_fsm_is_over(const struct registry_fsm *fsm);
+bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm);
 
 /* Handle one event; returns the set of enum registry_fsm_action. An early TIMER does nothing. */
 unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm_event *event,

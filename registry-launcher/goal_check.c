@@ -8,8 +8,8 @@
 #include "base/registry_environment.h"
 
 /* A longer drain is most likely a wrong unit of time. */
-#define DRAIN_MAX_NS (3600 * NS_PER_S)
-#define LIMIT_MAX_NS (3600 * NS_PER_S)
+#define DRAIN_MAX_NS   (3600 * NS_PER_S)
+#define TIMEOUT_MAX_NS (3600 * NS_PER_S)
 
 static bool is_letter_or_digit(char byte)
 {
@@ -21,21 +21,21 @@ bool registry_goal_check_name(const char *name)
 {
     if (!is_letter_or_digit(name[0]))
         return false;
-    for (const char *at = name; *at != '\0'; at++)
-        if (!is_letter_or_digit(*at) && *at != '.' && *at != '_' && *at != '-')
+    for (const char *cursor = name; *cursor != '\0'; cursor++)
+        if (!is_letter_or_digit(*cursor) && *cursor != '.' && *cursor != '_' && *cursor != '-')
             return false;
     return true;
 }
 
 size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1])
+                                 const char *strings[REGISTRY_GOAL_STRINGS_MAX + 1])
 {
     size_t count = 0;
 
-    for (size_t at = 0; at < list_bytes && count < REGISTRY_GOAL_STRINGS_MAX;
-         at += strlen(list + at) + 1)
-        texts[count++] = list + at;
-    texts[count] = NULL;
+    for (size_t i = 0; i < list_bytes && count < REGISTRY_GOAL_STRINGS_MAX;
+         i += strlen(list + i) + 1)
+        strings[count++] = list + i;
+    strings[count] = NULL;
     return count;
 }
 
@@ -44,16 +44,16 @@ bool registry_goal_check_is_container(const char *program)
     static const char *const names[] = {"podman", "docker", "nerdctl"};
     const char *name = program;
 
-    for (const char *at = program; *at != '\0'; at++)
-        if (*at == '/')
-            name = at + 1;
-    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
-        if (strlen(name) == strlen(names[at]) && memcmp(name, names[at], strlen(name)) == 0)
+    for (const char *cursor = program; *cursor != '\0'; cursor++)
+        if (*cursor == '/')
+            name = cursor + 1;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (strlen(name) == strlen(names[i]) && memcmp(name, names[i], strlen(name)) == 0)
             return true;
     return false;
 }
 
-bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t most)
+bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max_count)
 {
     size_t count = 0;
 
@@ -63,18 +63,18 @@ bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t mos
         return true;
     if (list[list_bytes - 1] != '\0')
         return false;
-    for (size_t at = 0; at < list_bytes; at += strlen(list + at) + 1, count++)
-        if (list[at] == '\0')
+    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1, count++)
+        if (list[i] == '\0')
             return false;
-    return count <= most;
+    return count <= max_count;
 }
 
-static bool is_environment(const char *list, size_t list_bytes)
+static bool is_valid_environment(const char *list, size_t list_bytes)
 {
     if (!registry_goal_check_is_list(list, list_bytes, REGISTRY_GOAL_STRINGS_MAX))
         return false;
-    for (size_t at = 0; at < list_bytes; at += strlen(list + at) + 1)
-        if (!registry_environment_is_valid(list + at))
+    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
+        if (!registry_environment_is_valid(list + i))
             return false;
     return true;
 }
@@ -90,23 +90,23 @@ static bool is_digest(const char *text)
     return length == REGISTRY_DIGEST_BYTES - 1;
 }
 
-bool registry_goal_check_are_absolute(const char *list, size_t list_bytes, size_t most)
+bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count)
 {
-    if (!registry_goal_check_is_list(list, list_bytes, most))
+    if (!registry_goal_check_is_list(list, list_bytes, max_count))
         return false;
-    for (size_t at = 0; at < list_bytes; at += strlen(list + at) + 1)
-        if (list[at] != '/')
+    for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
+        if (list[i] != '/')
             return false;
     return true;
 }
 
-static bool is_restart(const struct registry_restart *restart)
+static bool is_valid_restart(const struct registry_restart *restart)
 {
     return restart->window_ns >= 0 && restart->first_ns >= 0 &&
            restart->max_ns >= restart->first_ns;
 }
 
-const char *registry_goal_check_fault(const struct registry_goal *goal)
+const char *registry_goal_check_registry(const struct registry_goal *goal)
 {
     const struct registry_params *params = &goal->params;
 
@@ -119,24 +119,24 @@ const char *registry_goal_check_fault(const struct registry_goal *goal)
         return "its command is no list of texts";
     if (params->argv[0] != '/')
         return "its command does not begin with an absolute path";
-    if (!is_environment(params->environment, params->environment_bytes))
+    if (!is_valid_environment(params->environment, params->environment_bytes))
         return "its environment is no list of NAME=value, or steers the dynamic loader";
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
         return "the path of its environment is not absolute";
-    if (!registry_goal_check_are_absolute(params->files, params->files_bytes,
+    if (!registry_goal_check_is_path_list(params->files, params->files_bytes,
                                           REGISTRY_GOAL_STRINGS_MAX))
         return "its files are no list of absolute paths";
     if (goal->bundle[0] != '\0' && !is_digest(goal->bundle))
         return "its bundle is no digest";
     if (params->drain_ns < 0 || params->drain_ns > DRAIN_MAX_NS)
         return "its drain time is not within an hour";
-    if (!is_restart(&params->restart))
+    if (!is_valid_restart(&params->restart))
         return "its restart times make no sense";
     return NULL;
 }
 
 /* Printable: it becomes a variable of the environment. */
-static bool is_plain(const char *text)
+static bool is_printable(const char *text)
 {
     while (*text >= ' ' && *text <= '~')
         text++;
@@ -144,43 +144,43 @@ static bool is_plain(const char *text)
 }
 
 /* NONE and STOP are states of both; the others belong to a virtual router or to a registry. */
-static bool fits(const struct registry_hook_goal *goal, unsigned state)
+static bool is_valid_state(const struct registry_hook_goal *goal, unsigned state)
 {
-    const bool is_of_both = state == REGISTRY_HOOK_NONE || state == REGISTRY_HOOK_STOP;
+    const bool is_common = state == REGISTRY_HOOK_NONE || state == REGISTRY_HOOK_STOP;
 
-    return is_of_both || goal->of_registry == (state >= REGISTRY_HOOK_REGISTRY);
+    return is_common || goal->is_registry == (state >= REGISTRY_HOOK_REGISTRY);
 }
 
-static bool is_limit(int64_t limit_ns)
+static bool is_valid_timeout(int64_t timeout_ns)
 {
-    return limit_ns > 0 && limit_ns <= LIMIT_MAX_NS;
+    return timeout_ns > 0 && timeout_ns <= TIMEOUT_MAX_NS;
 }
 
-const char *registry_goal_check_hook_fault(const struct registry_hook_goal *goal)
+const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
 {
     if (!registry_goal_check_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (!fits(goal, goal->state) || !fits(goal, goal->former))
+    if (!is_valid_state(goal, goal->state) || !is_valid_state(goal, goal->previous_state))
         return "its states are of something else";
-    if (!is_plain(goal->node) || !is_plain(goal->interface) || !is_plain(goal->reason) ||
-        !is_plain(goal->addresses))
+    if (!is_printable(goal->node) || !is_printable(goal->interface) ||
+        !is_printable(goal->reason) || !is_printable(goal->addresses))
         return "its texts hold control bytes";
-    if (!registry_goal_check_are_absolute(goal->programs, goal->programs_bytes,
+    if (!registry_goal_check_is_path_list(goal->programs, goal->programs_bytes,
                                           REGISTRY_HOOK_PROGRAMS_MAX))
         return "its programs are no list of absolute paths";
-    if (!is_limit(goal->timeout_ns))
+    if (!is_valid_timeout(goal->timeout_ns))
         return "its time limit is not within an hour";
     return NULL;
 }
 
-const char *registry_goal_check_exec_fault(const struct registry_exec_goal *goal)
+const char *registry_goal_check_exec(const struct registry_exec_goal *goal)
 {
     if (!registry_goal_check_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (goal->argv[0] != '/' ||
         !registry_goal_check_is_list(goal->argv, goal->argv_bytes, REGISTRY_GOAL_STRINGS_MAX))
         return "its command is no list that begins with an absolute path";
-    if (!is_limit(goal->timeout_ns))
+    if (!is_valid_timeout(goal->timeout_ns))
         return "its time limit is not within an hour";
     return NULL;
 }

@@ -15,9 +15,9 @@
 #include "registry-launcher/message.h"
 
 /* NULL: it makes sense; else what is wrong, in words. */
-const char *registry_goal_check_fault(const struct registry_goal *goal);
-const char *registry_goal_check_hook_fault(const struct registry_hook_goal *goal);
-const char *registry_goal_check_exec_fault(const struct registry_exec_goal *goal);
+const char *registry_goal_check_registry(const struct registry_goal *goal);
+const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
+const char *registry_goal_check_exec(const struct registry_exec_goal *goal);
 
 /*
  * Letters, digits, '.', '_', '-', the first one a letter or a digit: fit for a file and a unit.
@@ -26,7 +26,7 @@ bool registry_goal_check_name(const char *name);
 
 /* Points `texts` at the texts of `list`, behind the last one NULL; returns their number. */
 size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1]);
+                                 const char *strings[REGISTRY_GOAL_STRINGS_MAX + 1]);
 
 /*
  * A program that runs containers. If it is killed, the container runs on and keeps the port, until
@@ -35,9 +35,9 @@ size_t registry_goal_check_split(const char *list, size_t list_bytes,
 bool registry_goal_check_is_container(const char *program);
 
 /* At most `most` texts, each of which ends inside the list and is not empty. */
-bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t most);
+bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max_count);
 
 /* The same, and each an absolute path. */
-bool registry_goal_check_are_absolute(const char *list, size_t list_bytes, size_t most);
+bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count);
 
 #endif

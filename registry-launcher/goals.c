@@ -7,12 +7,12 @@
 #include "base/os/process.h"
 #include "registry-launcher/collector.h"
 
-#define PEERS_MAX      8 /* reghad, and people who look */
-#define STATE_EVERY_NS (1 * NS_PER_S)
+#define PEERS_MAX         8 /* reghad, and people who look */
+#define STATE_INTERVAL_NS (1 * NS_PER_S)
 
 struct peer {
     struct channel_peer *peer; /* NULL: free */
-    bool has_wanted;           /* its first set of goals has come */
+    bool has_sent_goals;       /* its first set of goals has come */
 };
 
 struct registry_goals {
@@ -26,11 +26,11 @@ struct registry_goals {
     struct loop_timer timer;
 };
 
-static struct peer *find(struct registry_goals *goals, const struct channel_peer *peer)
+static struct peer *find_peer(struct registry_goals *goals, const struct channel_peer *peer)
 {
-    for (size_t at = 0; at < PEERS_MAX; at++)
-        if (goals->peers[at].peer == peer)
-            return &goals->peers[at];
+    for (size_t i = 0; i < PEERS_MAX; i++)
+        if (goals->peers[i].peer == peer)
+            return &goals->peers[i];
     return NULL;
 }
 
@@ -38,40 +38,42 @@ static struct peer *find(struct registry_goals *goals, const struct channel_peer
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct registry_goals *goals = owner;
-    struct peer *known = find(goals, NULL);
+    struct peer *slot = find_peer(goals, NULL);
     struct process_state state;
 
-    if (known != NULL)
-        *known = (struct peer){.peer = peer};
+    if (slot != NULL)
+        *slot = (struct peer){.peer = peer};
     process_state_read(goals->loop, &state);
     (void)channel_send(peer, &process_state_layout, &state, -1);
-    for (size_t at = 0; at < registry_supervise_count(goals->supervise); at++) {
-        const struct registry_instance *instance = registry_supervise_at(goals->supervise, at);
-        const struct registry_files *files = &instance->files;
+    for (size_t i = 0; i < registry_supervise_count(goals->supervise); i++) {
+        const struct registry_instance *instance = registry_supervise_at(goals->supervise, i);
+        const struct registry_capture *capture = &instance->capture;
 
         (void)channel_send(peer, &registry_message_status, &instance->status, -1);
-        if (files->bundle_fd >= 0)
-            (void)channel_send(peer, &registry_message_bundle, &files->captured, files->bundle_fd);
+        if (capture->bundle_fd >= 0)
+            (void)channel_send(peer, &registry_message_bundle, &capture->captured,
+                               capture->bundle_fd);
     }
     const struct registry_hook_status *hook = registry_hooks_status(goals->hooks, 0);
-    for (size_t at = 0; hook != NULL; hook = registry_hooks_status(goals->hooks, ++at))
+    for (size_t i = 0; hook != NULL; hook = registry_hooks_status(goals->hooks, ++i))
         (void)channel_send(peer, &registry_message_hook_status, hook, -1);
 }
 
 /* The values of one kind; returns their number. */
-static size_t pick(const struct channel_goals *said, const struct wire_layout *layout,
-                   const void **values, size_t room)
+static size_t filter_messages(const struct channel_goals *received,
+                              const struct wire_layout *layout, const void **values,
+                              size_t capacity)
 {
     size_t count = 0;
 
-    for (size_t at = 0; at < said->count && count < room; at++)
-        if (said->messages[at].layout == layout)
-            values[count++] = said->messages[at].value;
+    for (size_t i = 0; i < received->count && count < capacity; i++)
+        if (received->messages[i].layout == layout)
+            values[count++] = received->messages[i].value;
     return count;
 }
 
-static void collect(struct registry_goals *goals, const struct channel_message *message,
-                    struct monotime now)
+static void start_collector(struct registry_goals *goals, const struct channel_message *message,
+                            struct monotime now)
 {
     const struct registry_collect_goal *goal = message->value;
     struct registry_instance *instance = registry_supervise_find(goals->supervise, goal->name);
@@ -81,65 +83,67 @@ static void collect(struct registry_goals *goals, const struct channel_message *
 }
 
 /* Messages that are not part of the set. */
-static void take_message(struct registry_goals *goals, struct channel_message *message,
-                         struct monotime now)
+static void handle_one_shot(struct registry_goals *goals, struct channel_message *message,
+                            struct monotime now)
 {
     const struct registry_bundle *bundle = message->value;
-    const struct registry_read_goal *read = message->value;
+    const struct registry_read_goal *read_goal = message->value;
     struct registry_instance *instance = NULL;
 
     if (message->layout == &registry_message_collect_goal)
-        collect(goals, message, now);
+        start_collector(goals, message, now);
     if (message->layout == &registry_message_bundle)
         instance = registry_supervise_find(goals->supervise, bundle->name);
     if (instance != NULL)
-        registry_instance_give(instance, bundle, channel_take_fd(message), now);
+        registry_instance_receive_bundle(instance, bundle, channel_take_fd(message), now);
     if (message->layout != &registry_message_read_goal)
         return;
-    instance = registry_supervise_find(goals->supervise, read->name);
+    instance = registry_supervise_find(goals->supervise, read_goal->name);
     if (instance != NULL && instance->wanted)
-        registry_files_ask(&instance->files, read->serial, now);
+        registry_capture_request(&instance->capture, read_goal->serial, now);
 }
 
-static void want_programs(struct registry_goals *goals, const struct channel_goals *said,
-                          struct monotime now)
+static void apply_hook_and_probe_goals(struct registry_goals *goals,
+                                       const struct channel_goals *received, struct monotime now)
 {
     const struct registry_hook_goal *hooks[REGISTRY_HOOKS_MAX];
     const struct registry_exec_goal *probes[REGISTRY_EXECS_MAX];
-    const size_t hook_count =
-        pick(said, &registry_message_hook_goal, (const void **)hooks, REGISTRY_HOOKS_MAX);
-    const size_t probe_count =
-        pick(said, &registry_message_exec_goal, (const void **)probes, REGISTRY_EXECS_MAX);
+    const size_t hook_count = filter_messages(received, &registry_message_hook_goal,
+                                              (const void **)hooks, REGISTRY_HOOKS_MAX);
+    const size_t probe_count = filter_messages(received, &registry_message_exec_goal,
+                                               (const void **)probes, REGISTRY_EXECS_MAX);
 
-    registry_hooks_want(goals->hooks, hooks, hook_count, said->partial, now);
-    registry_exec_probes_want(goals->exec_probes, probes, probe_count, said->partial, now);
+    registry_hooks_set_goals(goals->hooks, hooks, hook_count, received->partial, now);
+    registry_exec_probes_set_goals(goals->exec_probes, probes, probe_count, received->partial, now);
 }
 
-static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *said,
-                          struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_goals *received, struct monotime now)
 {
     struct registry_goals *goals = owner;
-    struct peer *known = find(goals, peer);
+    struct peer *slot = find_peer(goals, peer);
     const struct registry_goal *wanted[REGISTRY_STATE_FILES_MAX];
-    struct registry_supervise_set set = {
-        .goals = wanted, .partial = said->partial, .first = known == NULL || !known->has_wanted};
+    struct registry_supervise_set set = {.goals = wanted,
+                                         .partial = received->partial,
+                                         .is_first = slot == NULL || !slot->has_sent_goals};
 
-    set.count = pick(said, &registry_message_goal, (const void **)wanted, REGISTRY_STATE_FILES_MAX);
-    if (known != NULL)
-        known->has_wanted = true;
-    registry_supervise_want(goals->supervise, &set, now);
-    for (size_t at = 0; at < said->count; at++)
-        take_message(goals, &said->messages[at], now);
-    want_programs(goals, said, now);
+    set.count = filter_messages(received, &registry_message_goal, (const void **)wanted,
+                                REGISTRY_STATE_FILES_MAX);
+    if (slot != NULL)
+        slot->has_sent_goals = true;
+    registry_supervise_set_goals(goals->supervise, &set, now);
+    for (size_t i = 0; i < received->count; i++)
+        handle_one_shot(goals, &received->messages[i], now);
+    apply_hook_and_probe_goals(goals, received, now);
 }
 
 static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
 {
-    struct peer *known = find(owner, peer);
+    struct peer *slot = find_peer(owner, peer);
 
     (void)now;
-    if (known != NULL)
-        *known = (struct peer){.peer = NULL};
+    if (slot != NULL)
+        *slot = (struct peer){.peer = NULL};
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -149,7 +153,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 
     process_state_read(goals->loop, &state);
     channel_broadcast(goals->server, &process_state_layout, &state);
-    (void)loop_timer_set(goals->loop, timer, monotime_add(now, STATE_EVERY_NS));
+    (void)loop_timer_set(goals->loop, timer, monotime_add(now, STATE_INTERVAL_NS));
 }
 
 int registry_goals_open(struct loop *loop, const struct registry_goals_params *params,
@@ -180,13 +184,13 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .goals_received = handle_wanted,
+        .goals_received = handle_goals,
         .closed = handle_closed,
     };
-    const int failed = channel_server_open(loop, &server, &goals->server, err);
-    if (failed < 0) {
+    const int r = channel_server_open(loop, &server, &goals->server, err);
+    if (r < 0) {
         free(goals);
-        return failed;
+        return r;
     }
     handle_timer(&goals->timer, monotime_now());
     *ret_goals = goals;
@@ -203,12 +207,12 @@ void registry_goals_close(struct registry_goals *goals)
     free(goals);
 }
 
-void registry_goals_report(struct registry_goals *goals, const struct wire_layout *layout,
-                           const void *value, int fd)
+void registry_goals_broadcast(struct registry_goals *goals, const struct wire_layout *layout,
+                              const void *value, int fd)
 {
     if (fd < 0)
         channel_broadcast(goals->server, layout, value);
-    for (size_t at = 0; fd >= 0 && at < PEERS_MAX; at++)
-        if (goals->peers[at].peer != NULL)
-            (void)channel_send(goals->peers[at].peer, layout, value, fd);
+    for (size_t i = 0; fd >= 0 && i < PEERS_MAX; i++)
+        if (goals->peers[i].peer != NULL)
+            (void)channel_send(goals->peers[i].peer, layout, value, fd);
 }

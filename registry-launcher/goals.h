@@ -6,8 +6,8 @@
 #define REGISTRY_LAUNCHER_GOALS_H
 
 #include "base/ipc/channel.h"
-#include "registry-launcher/exec_probes.h"
-#include "registry-launcher/hooks.h"
+#include "registry-launcher/jobs/exec_probes.h"
+#include "registry-launcher/jobs/hooks.h"
 #include "registry-launcher/supervise.h"
 
 struct registry_goals;
@@ -27,7 +27,7 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
 void registry_goals_close(struct registry_goals *goals);
 
 /* To everyone connected, with `fd` or -1. */
-void registry_goals_report(struct registry_goals *goals, const struct wire_layout *layout,
-                           const void *value, int fd);
+void registry_goals_broadcast(struct registry_goals *goals, const struct wire_layout *layout,
+                              const void *value, int fd);
 
 #endif

@@ -6,69 +6,70 @@
 
 #include "base/log.h"
 #include "registry-launcher/goal_check.h"
-#include "registry-launcher/policy.h"
 #include "registry-launcher/report.h"
+#include "registry-launcher/spawn/allowlist.h"
 
-static const struct registry_backend_end unseen = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
+static const struct registry_backend_exit unknown_exit = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
 
 /*
  * `end` goes with the events that a process or an attempt to start one has ended; else it is NULL.
  */
-static void step(struct registry_instance *instance, const struct registry_fsm_event *event,
-                 const struct registry_backend_end *end, struct monotime now);
+static void dispatch_event(struct registry_instance *instance,
+                           const struct registry_fsm_event *event,
+                           const struct registry_backend_exit *exit_info, struct monotime now);
 
-static enum registry_backend backend_of(const struct registry_instance *instance)
+static enum registry_backend effective_backend(const struct registry_instance *instance)
 {
     return instance->goal.params.backend == REGISTRY_BACKEND_AUTO
-               ? instance->context->own
+               ? instance->context->default_backend
                : (enum registry_backend)instance->goal.params.backend;
 }
 
 /* The state for the next launcher. Returns 0 or a negative errno. */
-static int save(struct registry_instance *instance, struct err *err)
+static int save_state(struct registry_instance *instance, struct err *err)
 {
     memcpy(instance->saved.cgroup, instance->pair.serving->cgroup, sizeof(instance->saved.cgroup));
     instance->saved.second_unit = instance->unit.is_second;
-    return registry_state_file_write(instance->context->folder, &instance->saved, &instance->goal,
-                                     err);
+    return registry_state_file_write(instance->context->state_dir, &instance->saved,
+                                     &instance->goal, err);
 }
 
 /* If there is a process. Without the file, in a full /run, the next launcher cannot adopt it. */
-static void try_to_save(struct registry_instance *instance)
+static void try_save_state(struct registry_instance *instance)
 {
     const bool has_process = instance->saved.pid != 0 || instance->saved.draining.pid != 0;
     struct err err;
 
-    if (has_process && save(instance, &err) < 0)
+    if (has_process && save_state(instance, &err) < 0)
         log_warning("the state file of the registry cannot be written" LOG_ID(
                         "a restart of the launcher would not find the registry"),
                     "registry=%s reason=\"%s\"", instance->status.name, err.text);
 }
 
 /* The process has ended, or drains from now on. */
-static void forget_process(struct registry_instance *instance)
+static void clear_process(struct registry_instance *instance)
 {
-    instance->spawn_waits = false;
+    instance->waits_for_bundle = false;
     instance->saved.pid = 0;
     instance->saved.start_ticks = 0;
     instance->saved.readonly = false;
     memset(instance->saved.digest, 0, sizeof(instance->saved.digest));
 }
 
-static void end_process(struct registry_instance *instance, const struct registry_backend_end *end,
-                        struct monotime now)
+static void dispatch_exit(struct registry_instance *instance,
+                          const struct registry_backend_exit *exit_info, struct monotime now)
 {
-    const struct registry_fsm_event event = {.kind = end->never_started ? REGISTRY_FSM_CANNOT_START
-                                                                        : REGISTRY_FSM_EXITED,
-                                             .cause = end->cause};
+    const struct registry_fsm_event event = {
+        .kind = exit_info->never_started ? REGISTRY_FSM_CANNOT_START : REGISTRY_FSM_EXITED,
+        .cause = exit_info->cause};
 
-    step(instance, &event, end, now);
+    dispatch_event(instance, &event, exit_info, now);
 }
 
-static void cannot_start(struct registry_instance *instance, enum registry_cause cause,
-                         const char *words, struct monotime now)
+static void fail_start(struct registry_instance *instance, enum registry_cause cause,
+                       const char *reason, struct monotime now)
 {
-    end_process(instance, &(struct registry_backend_end){cause, 0, words, true}, now);
+    dispatch_exit(instance, &(struct registry_backend_exit){cause, 0, reason, true}, now);
 }
 
 /* Note the bundle for status and state file. False: it is not ready yet, or never will be. */
@@ -76,12 +77,12 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
 {
     char digest[REGISTRY_DIGEST_BYTES];
     const enum registry_bundle_choice_state state =
-        registry_bundle_choice_make(&instance->bundle, now, digest);
+        registry_bundle_choice_select(&instance->bundle, now, digest);
 
-    instance->spawn_waits = state == REGISTRY_BUNDLE_WAIT;
-    if (state == REGISTRY_BUNDLE_NEVER)
-        cannot_start(instance, REGISTRY_CAUSE_REFUSED, instance->bundle.error, now);
-    if (state == REGISTRY_BUNDLE_WAIT || state == REGISTRY_BUNDLE_NEVER)
+    instance->waits_for_bundle = state == REGISTRY_BUNDLE_WAIT;
+    if (state == REGISTRY_BUNDLE_FAILED)
+        fail_start(instance, REGISTRY_CAUSE_REFUSED, instance->bundle.error, now);
+    if (state == REGISTRY_BUNDLE_WAIT || state == REGISTRY_BUNDLE_FAILED)
         return false;
     memcpy(instance->saved.digest, digest, sizeof(digest));
     snprintf(instance->saved.bundle, sizeof(instance->saved.bundle), "%s",
@@ -98,38 +99,38 @@ static bool is_port_free(struct registry_instance *instance, struct monotime now
     if (!registry_port_is_taken(&instance->port))
         return true;
     if (instance->fsm.is_draining)
-        step(instance, &held, NULL, now);
+        dispatch_event(instance, &held, NULL, now);
     else
-        cannot_start(instance, REGISTRY_CAUSE_PORT_TAKEN, registry_port_owner(&instance->port, now),
-                     now);
+        fail_start(instance, REGISTRY_CAUSE_PORT_TAKEN,
+                   registry_port_describe_owner(&instance->port, now), now);
     return false;
 }
 
 /* Begin what was chosen. Returns 0 or a negative errno. */
-static int begin(struct registry_instance *instance, const struct registry_backend_start *start,
-                 struct monotime now, struct err *err)
+static int start_backend(struct registry_instance *instance,
+                         const struct registry_backend_start *start, struct monotime now,
+                         struct err *err)
 {
     const struct registry_context *context = instance->context;
 
-    instance->saved.backend = (uint8_t)backend_of(instance);
+    instance->saved.backend = (uint8_t)effective_backend(instance);
     instance->saved.started_ns = now.ns;
     instance->saved.readonly = instance->goal.readonly;
     instance->saved.no_purging = instance->goal.no_purging;
     instance->saved.no_cache = instance->goal.no_cache;
     if (instance->saved.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_pair_start(&instance->pair, &context->cgroups, start, err);
-    const int failed = save(instance, err); /* where the unit finds its goal */
-    return failed < 0
-               ? failed
-               : registry_unit_start(&instance->unit, context->bus, instance->status.name, err);
+    const int r = save_state(instance, err); /* where the unit finds its goal */
+    return r < 0 ? r
+                 : registry_unit_start(&instance->unit, context->bus, instance->status.name, err);
 }
 
 static void spawn(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_policy policy;
+    struct registry_allowlist_entry allowed;
     const struct registry_backend_start start = {.params = &instance->goal.params,
-                                                 .policy = &policy,
-                                                 .folder = instance->context->bundle_folder,
+                                                 .allowed = &allowed,
+                                                 .bundle_dir = instance->context->bundle_dir,
                                                  .digest = instance->saved.bundle,
                                                  .readonly = instance->goal.readonly,
                                                  .no_purging = instance->goal.no_purging,
@@ -137,33 +138,34 @@ static void spawn(struct registry_instance *instance, struct monotime now)
     struct registry_program_failure failure;
     struct err err;
 
-    instance->spawn_waits = false; /* this is the attempt that waited */
-    if (registry_policy_read(instance->context->policy_path, instance->status.name, NULL, &policy,
-                             &err) < 0)
-        cannot_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
+    instance->waits_for_bundle = false; /* this is the attempt that waited */
+    if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
+                                  &allowed, &err) < 0)
+        fail_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
     else if (!registry_program_is_allowed(&start, &failure))
-        cannot_start(instance, failure.cause, failure.words, now);
+        fail_start(instance, failure.cause, failure.detail, now);
     else if (is_port_free(instance, now) && choose_bundle(instance, now) &&
-             begin(instance, &start, now, &err) < 0)
-        cannot_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
+             start_backend(instance, &start, now, &err) < 0)
+        fail_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
 }
 
 /*
  * The launcher before this one had asked systemd to start the unit. It may run by now and have the
  * port, so systemd is asked again, which changes nothing then.
  */
-static void spawn_again(struct registry_instance *instance, struct monotime now)
+static void resume_unit_start(struct registry_instance *instance, struct monotime now)
 {
     struct err err;
 
     instance->was_starting = false;
     if (registry_unit_start(&instance->unit, instance->context->bus, instance->status.name, &err) <
         0)
-        cannot_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
+        fail_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
 }
 
 /* It was asked to end, so that neither its status nor its signal is a crash. */
-static void handle_drained(void *owner, const struct registry_backend_end *end, struct monotime now)
+static void handle_drained(void *owner, const struct registry_backend_exit *exit_info,
+                           struct monotime now)
 {
     static const struct registry_fsm_event drained = {.kind = REGISTRY_FSM_DRAINED};
     struct registry_instance *instance = owner;
@@ -173,18 +175,18 @@ static void handle_drained(void *owner, const struct registry_backend_end *end, 
     log_info(is_killed ? "the registry that drained was killed at the end of its time"
                        : "the registry that drained has ended",
              "registry=%s pid=%lld code=%d", instance->status.name,
-             (long long)instance->saved.draining.pid, end->code);
+             (long long)instance->saved.draining.pid, exit_info->code);
     memset(&instance->saved.draining, 0, sizeof(instance->saved.draining));
     instance->pair.draining = NULL;
-    try_to_save(instance);
-    step(instance, &drained, NULL, now);
+    try_save_state(instance);
+    dispatch_event(instance, &drained, NULL, now);
 }
 
 /* The process that has served drains on, until a deadline; the next one takes its place. */
 static void hand_over(struct registry_instance *instance, struct monotime now)
 {
     struct registry_state_file *saved = &instance->saved;
-    bool is_seen = true;
+    bool is_watched = true;
 
     log_info("the registry drains while the next one is started", "registry=%s pid=%lld",
              instance->status.name, (long long)saved->pid);
@@ -194,54 +196,56 @@ static void hand_over(struct registry_instance *instance, struct monotime now)
         .deadline_ns = instance->fsm.drain_deadline.ns,
     };
     memcpy(saved->draining.cgroup, instance->pair.serving->cgroup, sizeof(saved->draining.cgroup));
-    forget_process(instance);
+    clear_process(instance);
     if (instance->unit.process.pid != 0) {
-        struct registry_process process = registry_unit_leave(&instance->unit);
+        struct registry_process process = registry_unit_release_process(&instance->unit);
 
-        is_seen = registry_process_pair_take(&instance->pair, &process) == 0;
+        is_watched = registry_process_pair_drain_unit(&instance->pair, &process) == 0;
     } else {
         registry_process_pair_hand_over(&instance->pair);
     }
-    try_to_save(instance);
-    if (!is_seen)
-        handle_drained(instance, &unseen, now);
+    try_save_state(instance);
+    if (!is_watched)
+        handle_drained(instance, &unknown_exit, now);
 }
 
-static void perform(struct registry_instance *instance, unsigned actions, struct monotime now)
+static void perform_actions(struct registry_instance *instance, unsigned actions,
+                            struct monotime now)
 {
     struct registry_exec *const serving = instance->pair.serving;
-    bool is_there = true;
+    bool has_process = true;
 
     if (actions & REGISTRY_FSM_CAPTURE)
-        registry_files_read(&instance->files, now);
+        registry_capture_refresh(&instance->capture, now);
     if ((actions & REGISTRY_FSM_KILL_DRAINING) && instance->pair.draining != NULL)
         (void)registry_exec_kill(instance->pair.draining);
     if (actions & REGISTRY_FSM_TERM)
-        is_there = registry_exec_term(serving) || registry_unit_term(&instance->unit);
+        has_process = registry_exec_term(serving) || registry_unit_term(&instance->unit);
     if (actions & REGISTRY_FSM_HAND_OVER)
         hand_over(instance, now);
     if (actions & REGISTRY_FSM_KILL)
-        is_there = registry_exec_kill(serving) || registry_unit_kill(&instance->unit);
-    if (!is_there)
-        end_process(instance, &unseen, now);
+        has_process = registry_exec_kill(serving) || registry_unit_kill(&instance->unit);
+    if (!has_process)
+        dispatch_exit(instance, &unknown_exit, now);
     else if ((actions & REGISTRY_FSM_SPAWN) && instance->was_starting)
-        spawn_again(instance, now);
+        resume_unit_start(instance, now);
     else if (actions & REGISTRY_FSM_SPAWN)
         spawn(instance, now);
 }
 
-static void step(struct registry_instance *instance, const struct registry_fsm_event *event,
-                 const struct registry_backend_end *end, struct monotime now)
+static void dispatch_event(struct registry_instance *instance,
+                           const struct registry_fsm_event *event,
+                           const struct registry_backend_exit *exit_info, struct monotime now)
 {
     const unsigned actions = registry_fsm_handle(&instance->fsm, event, now);
 
-    if (end != NULL) {
-        forget_process(instance);
-        registry_report_end(instance, end);
+    if (exit_info != NULL) {
+        clear_process(instance);
+        registry_report_exit(instance, exit_info);
     }
-    perform(instance, actions, now);
-    if (registry_fsm_is_over(&instance->fsm))
-        registry_state_file_remove(instance->context->folder, instance->status.name);
+    perform_actions(instance, actions, now);
+    if (registry_fsm_is_fully_stopped(&instance->fsm))
+        registry_state_file_remove(instance->context->state_dir, instance->status.name);
     const struct monotime deadline = registry_fsm_deadline(&instance->fsm);
     if (deadline.ns == MONOTIME_NEVER.ns)
         loop_timer_cancel(instance->context->loop, &instance->timer);
@@ -254,7 +258,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_TIMER};
 
-    step(timer->owner, &event, NULL, now);
+    dispatch_event(timer->owner, &event, NULL, now);
 }
 
 static void handle_forked(void *owner, const struct registry_process *process)
@@ -263,7 +267,7 @@ static void handle_forked(void *owner, const struct registry_process *process)
 
     instance->saved.pid = process->pid;
     instance->saved.start_ticks = process->start_ticks;
-    try_to_save(instance);
+    try_save_state(instance);
 }
 
 static void handle_spawned(void *owner, struct monotime now)
@@ -272,64 +276,66 @@ static void handle_spawned(void *owner, struct monotime now)
     struct registry_instance *instance = owner;
 
     instance->status.starts++;
-    registry_port_forget(&instance->port, now);
-    step(instance, &event, NULL, now);
+    registry_port_clear_owner(&instance->port, now);
+    dispatch_event(instance, &event, NULL, now);
 }
 
-static void handle_ended(void *owner, const struct registry_backend_end *end, struct monotime now)
+static void handle_exited(void *owner, const struct registry_backend_exit *exit_info,
+                          struct monotime now)
 {
     struct registry_instance *instance = owner;
-    struct registry_backend_end counted = *end;
+    struct registry_backend_exit adjusted = *exit_info;
 
     /* Another program took the port after it was found free, and before the registry bound it. */
-    if (end->cause == REGISTRY_CAUSE_EXITED && instance->fsm.state == REGISTRY_STARTING &&
+    if (exit_info->cause == REGISTRY_CAUSE_EXITED && instance->fsm.state == REGISTRY_STARTING &&
         registry_port_is_taken(&instance->port)) {
-        counted.cause = REGISTRY_CAUSE_PORT_TAKEN;
-        counted.words = registry_port_owner(&instance->port, now);
+        adjusted.cause = REGISTRY_CAUSE_PORT_TAKEN;
+        adjusted.detail = registry_port_describe_owner(&instance->port, now);
     }
-    end_process(instance, &counted, now);
+    dispatch_exit(instance, &adjusted, now);
 }
 
-static const struct registry_backend_events draining_events = {.ended = handle_drained};
+static const struct registry_backend_events draining_events = {.exited = handle_drained};
 
 static const struct registry_backend_events events = {
-    .forked = handle_forked, .spawned = handle_spawned, .ended = handle_ended};
+    .forked = handle_forked, .spawned = handle_spawned, .exited = handle_exited};
 
 /* A start waited for this, or the bundle of the next one can be put into its folder now. */
-static void go_on(void *owner, struct monotime now)
+static void continue_start(void *owner, struct monotime now)
 {
     struct registry_instance *instance = owner;
     char digest[REGISTRY_DIGEST_BYTES];
 
-    if (instance->spawn_waits)
+    if (instance->waits_for_bundle)
         spawn(instance, now);
     else
-        (void)registry_bundle_choice_make(&instance->bundle, now, digest);
+        (void)registry_bundle_choice_select(&instance->bundle, now, digest);
     registry_report_status(instance);
 }
 
-void registry_instance_give(struct registry_instance *instance,
-                            const struct registry_bundle *bundle, int fd, struct monotime now)
+void registry_instance_receive_bundle(struct registry_instance *instance,
+                                      const struct registry_bundle *bundle, int fd,
+                                      struct monotime now)
 {
-    registry_bundle_choice_give(&instance->bundle, bundle, fd);
-    go_on(instance, now);
+    registry_bundle_choice_receive(&instance->bundle, bundle, fd);
+    continue_start(instance, now);
 }
 
-static void handle_files(void *owner, bool is_fresh, struct monotime now)
+static void handle_capture(void *owner, bool is_fresh, struct monotime now)
 {
     struct registry_instance *instance = owner;
     const struct registry_context *context = instance->context;
-    const struct registry_files *files = &instance->files;
+    const struct registry_capture *capture = &instance->capture;
 
-    if (files->last.error[0] != '\0' &&
-        strcmp(instance->status.captured_error, files->last.error) != 0)
+    if (capture->last.error[0] != '\0' &&
+        strcmp(instance->status.capture_error, capture->last.error) != 0)
         log_warning("the files of the registry cannot be read", "registry=%s reason=\"%s\"",
-                    instance->status.name, files->last.error);
-    if (files->bundle_changed)
-        context->report(context->owner, &registry_message_bundle, &files->captured,
-                        files->bundle_fd);
+                    instance->status.name, capture->last.error);
+    if (capture->bundle_changed)
+        context->report(context->owner, &registry_message_bundle, &capture->captured,
+                        capture->bundle_fd);
     if (is_fresh)
-        go_on(instance, now);
+        continue_start(instance, now);
     registry_report_status(instance);
 }
 
@@ -339,46 +345,47 @@ void registry_instance_init(struct registry_instance *instance,
 {
     *instance = (struct registry_instance){.context = context, .goal = *goal};
     memcpy(instance->status.name, goal->params.name, sizeof(instance->status.name));
-    instance->saved.backend = (uint8_t)backend_of(instance);
+    instance->saved.backend = (uint8_t)effective_backend(instance);
     registry_fsm_init(&instance->fsm);
     registry_process_pair_init(&instance->pair, context->loop, &events, &draining_events, instance);
-    registry_unit_init(&instance->unit, context->loop, context->folder, &events, instance);
-    registry_files_init(&instance->files, context, &instance->goal.params, instance);
-    instance->files.changed = handle_files;
-    registry_bundle_choice_init(&instance->bundle, context, &instance->goal, &instance->files,
+    registry_unit_init(&instance->unit, context->loop, context->state_dir, &events, instance);
+    registry_capture_init(&instance->capture, context, &instance->goal.params, instance);
+    instance->capture.changed = handle_capture;
+    registry_bundle_choice_init(&instance->bundle, context, &instance->goal, &instance->capture,
                                 instance);
-    instance->bundle.done = go_on;
+    instance->bundle.done = continue_start;
     registry_port_init(&instance->port, context, instance->status.name, instance);
     instance->port.found = registry_report_port_owner;
     loop_timer_init(&instance->timer, "registry", handle_timer, instance);
 }
 
 /* All but whether it is to run, and in which mode. Unused bytes of lists and texts do not count. */
-static int encode(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
+static int encode_for_compare(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
 {
-    struct registry_goal counted = {.params = goal->params};
+    struct registry_goal relevant = {.params = goal->params};
 
-    memcpy(counted.bundle, goal->bundle, sizeof(counted.bundle));
-    return wire_encode(&registry_message_goal, &counted, bytes, WIRE_MESSAGE_BYTES);
+    memcpy(relevant.bundle, goal->bundle, sizeof(relevant.bundle));
+    return wire_encode(&registry_message_goal, &relevant, bytes, WIRE_MESSAGE_BYTES);
 }
 
-static bool is_same(const struct registry_goal *a, const struct registry_goal *b)
+static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
 {
     uint8_t left[WIRE_MESSAGE_BYTES], right[WIRE_MESSAGE_BYTES];
-    const int length = encode(a, left);
+    const int length = encode_for_compare(a, left);
 
-    return length > 0 && length == encode(b, right) && memcmp(left, right, (size_t)length) == 0;
+    return length > 0 && length == encode_for_compare(b, right) &&
+           memcmp(left, right, (size_t)length) == 0;
 }
 
-static void set_goal(struct registry_instance *instance, const struct registry_goal *goal,
-                     bool first, struct monotime now)
+static void apply_goal(struct registry_instance *instance, const struct registry_goal *goal,
+                       bool is_first, struct monotime now)
 {
     registry_port_set(&instance->port, &goal->params);
     const struct registry_fsm_event event = {
         .kind = REGISTRY_FSM_GOAL,
-        .goal = {.run = goal->run,
-                 .changed = !instance->known || !is_same(&instance->goal, goal),
-                 .first = first,
+        .goal = {.should_run = goal->run,
+                 .changed = !instance->has_goal || !is_same_config(&instance->goal, goal),
+                 .is_first = is_first,
                  .can_hand_over = goal->params.handover && instance->saved.pid != 0 &&
                                   instance->port.listens[0].port != 0,
                  .restart_serial = goal->restart_serial,
@@ -386,19 +393,20 @@ static void set_goal(struct registry_instance *instance, const struct registry_g
                  .restart = goal->params.restart},
     };
 
-    instance->known = true;
+    instance->has_goal = true;
     instance->goal = *goal;
     registry_bundle_choice_retry(&instance->bundle);
-    step(instance, &event, NULL, now);
-    go_on(instance, now);
-    try_to_save(instance);
+    dispatch_event(instance, &event, NULL, now);
+    continue_start(instance, now);
+    try_save_state(instance);
 }
 
-void registry_instance_want(struct registry_instance *instance, const struct registry_goal *goal,
-                            bool first, struct monotime now)
+void registry_instance_set_goal(struct registry_instance *instance,
+                                const struct registry_goal *goal, bool is_first,
+                                struct monotime now)
 {
     instance->wanted = true;
-    set_goal(instance, goal, first, now);
+    apply_goal(instance, goal, is_first, now);
 }
 
 void registry_instance_drop(struct registry_instance *instance, struct monotime now)
@@ -407,27 +415,27 @@ void registry_instance_drop(struct registry_instance *instance, struct monotime 
 
     goal.run = false;
     instance->wanted = false;
-    set_goal(instance, &goal, false, now);
-    registry_files_stop(&instance->files);
-    instance->known = false; /* if it comes back, its files are read anew */
+    apply_goal(instance, &goal, false, now);
+    registry_capture_stop(&instance->capture);
+    instance->has_goal = false; /* if it comes back, its files are read anew */
 }
 
 static int adopt_process(struct registry_instance *instance)
 {
     const struct registry_state_file *saved = &instance->saved;
     struct registry_process process;
-    int failed = registry_process_find((pid_t)saved->pid, saved->start_ticks, &process);
+    int r = registry_process_find((pid_t)saved->pid, saved->start_ticks, &process);
 
-    if (failed < 0)
-        return failed;
+    if (r < 0)
+        return r;
     if (saved->backend == REGISTRY_BACKEND_SYSTEMD)
-        failed = registry_unit_adopt(&instance->unit, instance->context->bus, instance->status.name,
-                                     &process);
+        r = registry_unit_adopt(&instance->unit, instance->context->bus, instance->status.name,
+                                &process);
     else
-        failed = registry_exec_adopt(instance->pair.serving, &process, saved->cgroup);
-    if (failed < 0)
-        registry_process_forget(&process);
-    return failed;
+        r = registry_exec_adopt(instance->pair.serving, &process, saved->cgroup);
+    if (r < 0)
+        registry_process_detach(&process);
+    return r;
 }
 
 static void adopt_draining(struct registry_instance *instance, struct monotime now)
@@ -437,7 +445,7 @@ static void adopt_draining(struct registry_instance *instance, struct monotime n
                                              .deadline = {draining->deadline_ns}};
 
     if (draining->pid != 0 && registry_process_pair_adopt(&instance->pair, draining) == 0)
-        step(instance, &found, NULL, now);
+        dispatch_event(instance, &found, NULL, now);
     else
         memset(draining, 0, sizeof(*draining));
 }
@@ -449,7 +457,7 @@ void registry_instance_adopt(struct registry_instance *instance,
     const struct registry_goal goal = instance->goal;
 
     instance->wanted = true;
-    instance->known = saved->has_goal;
+    instance->has_goal = saved->has_goal;
     instance->was_starting =
         goal.run && saved->pid == 0 && saved->backend == REGISTRY_BACKEND_SYSTEMD;
     instance->saved = *saved;
@@ -460,32 +468,32 @@ void registry_instance_adopt(struct registry_instance *instance,
         log_info("the running registry is adopted" LOG_ID(
                      "the registry of a launcher before is adopted"),
                  "registry=%s pid=%lld", instance->status.name, (long long)saved->pid);
-        step(instance, &adopted, NULL, now);
+        dispatch_event(instance, &adopted, NULL, now);
     } else if (saved->pid != 0) {
-        forget_process(instance);
+        clear_process(instance);
         if (goal.run) { /* it ended while no launcher ran: its saved goal starts it again */
-            instance->fsm.cause = unseen.cause;
-            registry_report_end(instance, &unseen);
+            instance->fsm.cause = unknown_exit.cause;
+            registry_report_exit(instance, &unknown_exit);
         }
     }
     if (!saved->has_goal) {
         registry_report_status(instance);
         return; /* reghad's next goal has its parameters */
     }
-    set_goal(instance, &goal, true, now);
-    registry_files_read(&instance->files, now);
+    apply_goal(instance, &goal, true, now);
+    registry_capture_refresh(&instance->capture, now);
 }
 
 void registry_instance_tick(struct registry_instance *instance, struct monotime now)
 {
     registry_process_pair_tick(&instance->pair, instance->fsm.state == REGISTRY_STOPPED);
-    registry_report_outlook(instance, now);
+    registry_report_startable(instance, now);
 }
 
 bool registry_instance_is_idle(const struct registry_instance *instance)
 {
-    return registry_fsm_is_over(&instance->fsm) &&
-           !registry_helper_is_busy(&instance->files.helper) &&
+    return registry_fsm_is_fully_stopped(&instance->fsm) &&
+           !registry_helper_is_busy(&instance->capture.helper) &&
            !registry_helper_is_busy(&instance->bundle.helper) &&
            !registry_helper_is_busy(&instance->port.helper);
 }
@@ -493,9 +501,9 @@ bool registry_instance_is_idle(const struct registry_instance *instance)
 void registry_instance_fini(struct registry_instance *instance)
 {
     loop_timer_cancel(instance->context->loop, &instance->timer);
-    registry_process_pair_forget(&instance->pair);
-    registry_unit_forget(&instance->unit);
-    registry_files_fini(&instance->files);
+    registry_process_pair_detach(&instance->pair);
+    registry_unit_detach(&instance->unit);
+    registry_capture_fini(&instance->capture);
     registry_bundle_choice_fini(&instance->bundle);
     registry_helper_fini(&instance->port.helper);
 }

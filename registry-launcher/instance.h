@@ -25,12 +25,14 @@ void registry_instance_init(struct registry_instance *instance,
                             const struct registry_goal *goal);
 
 /* `first`: of a new sender, whose restart serial restarts nothing. */
-void registry_instance_want(struct registry_instance *instance, const struct registry_goal *goal,
-                            bool first, struct monotime now);
+void registry_instance_set_goal(struct registry_instance *instance,
+                                const struct registry_goal *goal, bool is_first,
+                                struct monotime now);
 
 /* A bundle that a goal names, or will; takes the descriptor. */
-void registry_instance_give(struct registry_instance *instance,
-                            const struct registry_bundle *bundle, int fd, struct monotime now);
+void registry_instance_receive_bundle(struct registry_instance *instance,
+                                      const struct registry_bundle *bundle, int fd,
+                                      struct monotime now);
 
 /* It is not in the set any more: stop it. */
 void registry_instance_drop(struct registry_instance *instance, struct monotime now);

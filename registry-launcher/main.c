@@ -26,13 +26,13 @@
 #include "base/os/service.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/goals.h"
-#include "registry-launcher/policy.h"
+#include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervise.h"
 
-#define PROGRAM        "regha-launcher"
-#define FOLDER         PROCESS_RUNTIME_DIR "/launcher"
-#define STALL_NS       (20 * NS_PER_MS)
-#define ANSWER_WAIT_NS (1 * NS_PER_S) /* of systemd, whether it restarts our unit */
+#define PROGRAM                  "regha-launcher"
+#define STATE_DIR                PROCESS_RUNTIME_DIR "/launcher"
+#define STALL_NS                 (20 * NS_PER_MS)
+#define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S) /* of systemd, whether it restarts our unit */
 
 struct launcher {
     struct registry_context context;
@@ -40,11 +40,11 @@ struct launcher {
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
-    struct registry_goals *goals; /* NULL while it starts */
-    struct loop_timer answer;     /* of systemd, whether it restarts us */
+    struct registry_goals *goals;          /* NULL while it starts */
+    struct loop_timer restart_query_timer; /* of systemd, whether it restarts us */
     bool stopping;
-    bool is_stopped; /* all registries */
-    bool decided;    /* whether the registries are stopped or left */
+    bool registries_stopped; /* all registries */
+    bool shutdown_decided;   /* whether the registries are stopped or left */
 };
 
 static void show_status(struct launcher *launcher)
@@ -56,9 +56,9 @@ static void show_status(struct launcher *launcher)
 }
 
 /* Each hook has its deadline, so that they do not hold up the end for ever. */
-static void end_if_over(struct launcher *launcher)
+static void exit_if_done(struct launcher *launcher)
 {
-    if (launcher->is_stopped && registry_hooks_are_idle(launcher->hooks))
+    if (launcher->registries_stopped && registry_hooks_are_idle(launcher->hooks))
         loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
@@ -66,8 +66,8 @@ static void handle_stopped(void *owner)
 {
     struct launcher *launcher = owner;
 
-    launcher->is_stopped = true;
-    end_if_over(launcher);
+    launcher->registries_stopped = true;
+    exit_if_done(launcher);
 }
 
 static void handle_report(void *owner, const struct wire_layout *layout, const void *value, int fd)
@@ -75,17 +75,17 @@ static void handle_report(void *owner, const struct wire_layout *layout, const v
     struct launcher *launcher = owner;
 
     if (launcher->goals != NULL) { /* else the first to connect gets all of it */
-        registry_goals_report(launcher->goals, layout, value, fd);
+        registry_goals_broadcast(launcher->goals, layout, value, fd);
         if (layout == &registry_message_status)
             show_status(launcher);
     }
-    end_if_over(launcher);
+    exit_if_done(launcher);
 }
 
 static void stop_all(struct launcher *launcher, struct monotime now)
 {
-    loop_timer_cancel(launcher->context.loop, &launcher->answer);
-    launcher->decided = true;
+    loop_timer_cancel(launcher->context.loop, &launcher->restart_query_timer);
+    launcher->shutdown_decided = true;
     log_info(
         "stopping: every registry is stopped first" LOG_ID("stops every registry, then itself"),
         "");
@@ -93,30 +93,30 @@ static void stop_all(struct launcher *launcher, struct monotime now)
     registry_supervise_stop(launcher->supervise, launcher, handle_stopped, now);
 }
 
-static void leave(struct launcher *launcher)
+static void exit_keeping_registries(struct launcher *launcher)
 {
     log_info("ending, the registries run on" LOG_ID("ends and leaves the registries running"), "");
     loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
-static void handle_answered(void *owner, bool restart, struct monotime now)
+static void handle_restart_reply(void *owner, bool restart, struct monotime now)
 {
     struct launcher *launcher = owner;
 
-    if (launcher->decided)
+    if (launcher->shutdown_decided)
         return; /* too late */
     if (restart)
-        leave(launcher);
+        exit_keeping_registries(launcher);
     else
         stop_all(launcher, now);
 }
 
-static void handle_no_answer(struct loop_timer *timer, struct monotime now)
+static void handle_restart_timeout(struct loop_timer *timer, struct monotime now)
 {
     stop_all(timer->owner, now);
 }
 
-static void handle_signal(void *owner, int number, struct monotime now)
+static void handle_signal(void *owner, int signal_number, struct monotime now)
 {
     struct launcher *launcher = owner;
 
@@ -124,12 +124,12 @@ static void handle_signal(void *owner, int number, struct monotime now)
         return;
     launcher->stopping = true;
     service_stopping(&launcher->service);
-    if (number == SIGUSR2) {
-        leave(launcher);
-    } else if (launcher->context.bus != NULL && registry_bus_is_our_manager()) {
-        (void)loop_timer_set(launcher->context.loop, &launcher->answer,
-                             monotime_add(now, ANSWER_WAIT_NS));
-        registry_bus_ask_restart(launcher->context.bus, launcher, handle_answered);
+    if (signal_number == SIGUSR2) {
+        exit_keeping_registries(launcher);
+    } else if (launcher->context.bus != NULL && registry_bus_in_launcher_unit()) {
+        (void)loop_timer_set(launcher->context.loop, &launcher->restart_query_timer,
+                             monotime_add(now, RESTART_QUERY_TIMEOUT_NS));
+        registry_bus_query_restart(launcher->context.bus, launcher, handle_restart_reply);
     } else {
         stop_all(launcher, now);
     }
@@ -154,49 +154,51 @@ static int open_goals(struct launcher *launcher, struct err *err)
                                            .hooks = launcher->hooks,
                                            .exec_probes = launcher->exec_probes};
     gid_t gid;
-    int failed = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
-    const struct group *group = failed < 0 ? NULL : getgrnam(PROCESS_GROUP);
+    int r = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
+    const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_GROUP);
 
     params.group = group != NULL ? group->gr_gid : gid;
-    if (failed == 0)
-        failed = registry_goals_open(launcher->context.loop, &params, &launcher->goals, err);
-    return failed;
+    if (r == 0)
+        r = registry_goals_open(launcher->context.loop, &params, &launcher->goals, err);
+    return r;
 }
 
 /* Adopts what runs before reghad can connect. */
-static int start(struct launcher *launcher, struct err *err)
+static int start_launcher(struct launcher *launcher, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR2, 0};
     struct registry_context *context = &launcher->context;
-    int failed = loop_new(STALL_NS, &context->loop, err);
+    int r = loop_new(STALL_NS, &context->loop, err);
 
-    if (failed == 0 && loop_signals(context->loop, signals, handle_signal, launcher) < 0)
-        failed = err_set(err, ENOMEM, "cannot wait for signals");
-    if (failed == 0 && registry_bus_is_there())
-        failed = registry_bus_open(context->loop, &context->bus, err);
-    if (failed < 0)
-        return failed;
+    if (r == 0 && loop_signals(context->loop, signals, handle_signal, launcher) < 0)
+        r = err_set(err, ENOMEM, "cannot wait for signals");
+    if (r == 0 && registry_bus_has_systemd())
+        r = registry_bus_open(context->loop, &context->bus, err);
+    if (r < 0)
+        return r;
     if (!process_has_pidfd())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
     service_start(&launcher->service, context->loop);
-    loop_timer_init(&launcher->answer, "restart-answer", handle_no_answer, launcher);
-    context->folder = FOLDER;
-    context->bundle_folder = PROCESS_BUNDLE_DIR;
-    context->policy_path = REGISTRY_POLICY_PATH;
-    context->own = registry_bus_is_our_manager() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
+    loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_timeout,
+                    launcher);
+    context->state_dir = STATE_DIR;
+    context->bundle_dir = PROCESS_BUNDLE_DIR;
+    context->allowlist_path = REGISTRY_ALLOWLIST_PATH;
+    context->default_backend =
+        registry_bus_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
     context->owner = launcher;
     context->report = handle_report;
     registry_cgroup_find(&context->cgroups);
-    failed = registry_hooks_new(context, &launcher->hooks, err);
-    if (failed == 0)
-        failed = registry_exec_probes_new(context, &launcher->exec_probes, err);
-    if (failed == 0)
-        failed = registry_supervise_new(context, &launcher->supervise, err);
-    return failed < 0 ? failed : open_goals(launcher, err);
+    r = registry_hooks_new(context, &launcher->hooks, err);
+    if (r == 0)
+        r = registry_exec_probes_new(context, &launcher->exec_probes, err);
+    if (r == 0)
+        r = registry_supervise_new(context, &launcher->supervise, err);
+    return r < 0 ? r : open_goals(launcher, err);
 }
 
-static void stop(struct launcher *launcher)
+static void stop_launcher(struct launcher *launcher)
 {
     registry_goals_close(launcher->goals);
     registry_exec_probes_free(launcher->exec_probes);
@@ -217,56 +219,56 @@ static int run(void)
         return status;
     }
     process_raise_file_limit(); /* a program that runs needs two, and at a failover there are many */
-    if (confine(&err) < 0 || start(&launcher, &err) < 0) {
+    if (confine(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         service_ready(&launcher.service);
         show_status(&launcher);
         status = loop_run(launcher.context.loop);
     }
-    stop(&launcher);
+    stop_launcher(&launcher);
     return status;
 }
 
 /* In the unit of a registry: become it. Comes back only with a failure. */
-static int become(const char *instance)
+static int exec_registry(const char *instance)
 {
     char name[REGISTRY_NAME_BYTES];
     bool is_second;
     struct registry_state_file state;
     struct registry_goal goal;
-    struct registry_policy policy;
+    struct registry_allowlist_entry allowed;
     struct registry_program_failure failure = {.cause = REGISTRY_CAUSE_REFUSED};
     struct err err;
 
     if (!registry_unit_parse(instance, name, &is_second)) {
         fprintf(stderr, "%s: \"%.64s\" is no name of a registry\n", PROGRAM, instance);
-        return REGISTRY_UNIT_STATUS;
+        return REGISTRY_UNIT_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)
-    int report = registry_unit_open_report(FOLDER, name);
-    if (registry_state_file_read(FOLDER, name, &state, &goal, &err) < 0 ||
-        registry_policy_read(REGISTRY_POLICY_PATH, name, NULL, &policy, &err) < 0) {
-        snprintf(failure.words, sizeof(failure.words), "%.180s", err.text);
+    int report_fd = registry_unit_open_report(STATE_DIR, name);
+    if (registry_state_file_read(STATE_DIR, name, &state, &goal, &err) < 0 ||
+        registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowed, &err) < 0) {
+        snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
     } else if (!state.has_goal) {
-        snprintf(failure.words, sizeof(failure.words),
+        snprintf(failure.detail, sizeof(failure.detail),
                  "its goal was saved by another version of %s, which must be restarted", PROGRAM);
     } else {
-        const struct registry_backend_start begin = {.params = &goal.params,
-                                                     .policy = &policy,
-                                                     .folder = PROCESS_BUNDLE_DIR,
+        const struct registry_backend_start start = {.params = &goal.params,
+                                                     .allowed = &allowed,
+                                                     .bundle_dir = PROCESS_BUNDLE_DIR,
                                                      .digest = state.bundle,
                                                      .readonly = goal.readonly,
                                                      .no_purging = goal.no_purging,
                                                      .no_cache = goal.no_cache};
 
         /* The stream of the second unit bears its name, and not the registry's. */
-        registry_program_become(&begin, !is_second, &failure);
+        registry_program_exec(&start, !is_second, &failure);
     }
-    fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM, name, failure.words);
-    if (report >= 0)
-        (void)!write(report, &failure, sizeof(failure)); /* the line above says it, too */
-    return REGISTRY_UNIT_STATUS;
+    fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM, name, failure.detail);
+    if (report_fd >= 0)
+        (void)!write(report_fd, &failure, sizeof(failure)); /* the line above says it, too */
+    return REGISTRY_UNIT_EXEC_FAILED;
 }
 
 int main(int argc, char **argv)
@@ -274,16 +276,15 @@ int main(int argc, char **argv)
     enum log_level level;
 
     if (argc == 3 && strcmp(argv[1], "--exec") == 0)
-        return become(argv[2]);
-    const int done =
-        options_parse(argc, argv, PROGRAM,
-                      "Starts, stops and keeps registries as reghad wants. With --exec "
-                      "NAME, in the unit\nof a registry: becomes it.",
-                      &level);
-    if (done == OPTIONS_DONE)
+        return exec_registry(argv[2]);
+    const int r = options_parse(argc, argv, PROGRAM,
+                                "Starts, stops and keeps registries as reghad wants. With --exec "
+                                "NAME, in the unit\nof a registry: becomes it.",
+                                &level);
+    if (r == OPTIONS_DONE)
         return EXIT_SUCCESS;
-    if (done != 0)
-        return done;
+    if (r != 0)
+        return r;
     log_open(PROGRAM, level);
     return run();
 }

@@ -74,11 +74,11 @@ static const struct wire_field status_fields[] = {
     WIRE_TEXT(registry_status, detail),
     WIRE_TEXT(registry_status, digest),
     WIRE_TEXT(registry_status, captured_digest),
-    WIRE_TEXT(registry_status, binary),
-    WIRE_TEXT(registry_status, captured_error),
+    WIRE_TEXT(registry_status, binary_digest),
+    WIRE_TEXT(registry_status, capture_error),
     WIRE_TEXT(registry_status, bundle_error),
     WIRE_INT(registry_status, read_serial),
-    WIRE_UPTO(registry_status, certificate_end_s, INT64_MAX),
+    WIRE_UPTO(registry_status, certificate_expiry_s, INT64_MAX),
     WIRE_END,
 };
 _Static_assert(REGISTRY_CAUSES == 10, "a cause without its field in the layout");
@@ -116,9 +116,9 @@ const struct wire_layout registry_message_collect_goal =
 static const struct wire_field hook_goal_fields[] = {
     WIRE_TEXT(registry_hook_goal, name),
     WIRE_INT(registry_hook_goal, vrid),
-    WIRE_BOOL(registry_hook_goal, of_registry),
+    WIRE_BOOL(registry_hook_goal, is_registry),
     WIRE_UPTO(registry_hook_goal, state, REGISTRY_HOOK_STATES - 1),
-    WIRE_UPTO(registry_hook_goal, former, REGISTRY_HOOK_STATES - 1),
+    WIRE_UPTO(registry_hook_goal, previous_state, REGISTRY_HOOK_STATES - 1),
     WIRE_INT(registry_hook_goal, priority),
     WIRE_UPTO(registry_hook_goal, since_ns, INT64_MAX),
     WIRE_UPTO(registry_hook_goal, timeout_ns, INT64_MAX),
@@ -135,14 +135,14 @@ const struct wire_layout registry_message_hook_goal =
 
 static const struct wire_field hook_status_fields[] = {
     WIRE_TEXT(registry_hook_status, name),
-    WIRE_BOOL(registry_hook_status, of_registry),
+    WIRE_BOOL(registry_hook_status, is_registry),
     WIRE_UPTO(registry_hook_status, state, REGISTRY_HOOK_STATES - 1),
     WIRE_UPTO(registry_hook_status, since_ns, INT64_MAX),
     WIRE_BOOL(registry_hook_status, running),
     WIRE_INT(registry_hook_status, runs),
     WIRE_INT(registry_hook_status, failures),
     WIRE_INT(registry_hook_status, coalesced),
-    WIRE_TEXT(registry_hook_status, words),
+    WIRE_TEXT(registry_hook_status, last_error),
     WIRE_END,
 };
 
@@ -163,9 +163,9 @@ const struct wire_layout registry_message_exec_goal =
 static const struct wire_field exec_status_fields[] = {
     WIRE_TEXT(registry_exec_status, name),
     WIRE_INT(registry_exec_status, serial),
-    WIRE_UPTO(registry_exec_status, end, REGISTRY_EXEC_ENDS - 1),
+    WIRE_UPTO(registry_exec_status, outcome, REGISTRY_EXEC_OUTCOMES - 1),
     WIRE_INT(registry_exec_status, code),
-    WIRE_TEXT(registry_exec_status, words),
+    WIRE_TEXT(registry_exec_status, output),
     WIRE_END,
 };
 

@@ -18,7 +18,7 @@
  * Written by root before the launcher starts: "NAME USER BINARY", a line each; '#' comments.
  * "@hook USER PROGRAM" and "@exec USER PROGRAM" allow a hook and the command of a probe.
  */
-#define REGISTRY_POLICY_PATH "/run/regha/policy"
+#define REGISTRY_ALLOWLIST_PATH "/run/regha/policy"
 
 enum registry_state {
     REGISTRY_STOPPED,
@@ -74,11 +74,12 @@ struct registry_status {
     char detail[192];                   /* one sentence about the last end or refusal, "" if none */
     char digest[REGISTRY_DIGEST_BYTES]; /* of what the running process was started with */
     char captured_digest[REGISTRY_DIGEST_BYTES]; /* of what a start would use; "" if unknown */
-    char binary[REGISTRY_DIGEST_BYTES]; /* of the program a start would run; "": not read yet */
-    char captured_error[192];           /* why it cannot be read, "" if it can */
-    char bundle_error[192];    /* why the bundle to be started is not in its folder, "" if it is */
-    uint32_t read_serial;      /* of the last registry_read_goal that was done */
-    int64_t certificate_end_s; /* since 1970; 0: it has none, or it cannot be read */
+    char binary_digest
+        [REGISTRY_DIGEST_BYTES]; /* of the program a start would run; "": not read yet */
+    char capture_error[192];     /* why it cannot be read, "" if it can */
+    char bundle_error[192]; /* why the bundle to be started is not in its folder, "" if it is */
+    uint32_t read_serial;   /* of the last registry_read_goal that was done */
+    int64_t certificate_expiry_s; /* since 1970; 0: it has none, or it cannot be read */
 };
 
 /* A goal by itself: read the files of this registry now; what is new comes before read_serial. */
@@ -106,7 +107,7 @@ struct registry_bundle {
     uint32_t bundle_bytes;
 };
 
-#define REGISTRY_CAPTURE_BYTES (1024 * 1024) /* of the configuration alone */
+#define REGISTRY_CONFIG_BYTES_MAX (1024 * 1024) /* of the configuration alone */
 
 /* Hooks and the commands of probes: the local policy says which may run, and as which user. */
 
@@ -124,9 +125,9 @@ enum registry_hook_state {
 struct registry_hook_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* of the virtual router, or of the registry */
     uint8_t vrid;                        /* of a registry: of the one that it follows */
-    bool of_registry;
+    bool is_registry;
     uint8_t state;
-    uint8_t former;
+    uint8_t previous_state;
     uint8_t priority;
     int64_t since_ns; /* CLOCK_MONOTONIC; with the state the identity of the change */
     int64_t timeout_ns;
@@ -140,14 +141,14 @@ struct registry_hook_goal {
 
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
-    bool of_registry;
+    bool is_registry;
     uint8_t state;    /* the last one told, or being told */
     int64_t since_ns; /* the same */
     bool running;
     uint32_t runs;
     uint32_t failures;  /* of those: another status than 0, out of time, not to be started */
     uint32_t coalesced; /* changes that were dropped, for a newer one came */
-    char words[REGISTRY_HOOK_WORDS_BYTES]; /* about the last failure; "": none */
+    char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* about the last failure; "": none */
 };
 
 struct registry_exec_goal {
@@ -158,20 +159,20 @@ struct registry_exec_goal {
     char argv[REGISTRY_LIST_BYTES];
 };
 
-enum registry_exec_end {
-    REGISTRY_EXEC_END_STATUS, /* with `code` */
-    REGISTRY_EXEC_END_SIGNAL, /* `code` is the signal */
-    REGISTRY_EXEC_END_TIMEOUT,
-    REGISTRY_EXEC_END_REFUSED, /* the policy does not allow it, or it cannot be executed */
-    REGISTRY_EXEC_ENDS,
+enum registry_exec_outcome {
+    REGISTRY_EXEC_OUTCOME_STATUS, /* with `code` */
+    REGISTRY_EXEC_OUTCOME_SIGNAL, /* `code` is the signal */
+    REGISTRY_EXEC_OUTCOME_TIMEOUT,
+    REGISTRY_EXEC_OUTCOME_REFUSED, /* the policy does not allow it, or it cannot be executed */
+    REGISTRY_EXEC_OUTCOMES,
 };
 
 struct registry_exec_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     uint32_t serial;
-    uint8_t end;
+    uint8_t outcome;
     int32_t code;
-    char words[REGISTRY_HOOK_OUTPUT_BYTES]; /* the first line of its output */
+    char output[REGISTRY_HOOK_OUTPUT_BYTES]; /* the first line of its output */
 };
 
 enum registry_message_type {

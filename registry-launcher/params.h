@@ -16,15 +16,15 @@
 #define REGISTRY_CERTIFICATE_BYTES 200 /* what is left of a message */
 
 /* In a command and its environment: the folder of the bundle, and the configuration there. */
-#define REGISTRY_BUNDLE_WORD   "{bundle}"
-#define REGISTRY_BUNDLE_FILE   "registry.yml"
-#define REGISTRY_BUNDLE_CONFIG REGISTRY_BUNDLE_WORD "/" REGISTRY_BUNDLE_FILE
+#define REGISTRY_BUNDLE_PLACEHOLDER "{bundle}"
+#define REGISTRY_BUNDLE_FILE        "registry.yml"
+#define REGISTRY_BUNDLE_CONFIG      REGISTRY_BUNDLE_PLACEHOLDER "/" REGISTRY_BUNDLE_FILE
 
 /* Hooks and the commands of probes. */
 #define REGISTRY_HOOK_NAME_BYTES   32
 #define REGISTRY_HOOK_TEXT_BYTES   512
 #define REGISTRY_HOOK_PROGRAMS_MAX 8
-#define REGISTRY_HOOK_WORDS_BYTES  192
+#define REGISTRY_HOOK_ERROR_BYTES  192
 #define REGISTRY_HOOK_OUTPUT_BYTES 128
 #define REGISTRY_HOOKS_MAX         528 /* virtual routers, by family, and registries */
 #define REGISTRY_EXECS_MAX         256 /* probes whose commands are run */

@@ -8,40 +8,41 @@
 #include "base/log.h"
 #include "base/os/system.h"
 
-#define PART_BYTES     160
-#define CHECK_EVERY_NS (10 * NS_PER_S)
+#define PART_BYTES        160
+#define CHECK_INTERVAL_NS (10 * NS_PER_S)
 
-static void name_signal(int number, char text[PART_BYTES])
+static void describe_signal(int signal_number, char text[PART_BYTES])
 {
-    const char *name = sigabbrev_np(number);
+    const char *name = sigabbrev_np(signal_number);
 
-    snprintf(text, PART_BYTES, "was killed by signal %d%s%s%s, which regha did not send", number,
-             name != NULL ? " (" : "", name != NULL ? name : "", name != NULL ? ")" : "");
+    snprintf(text, PART_BYTES, "was killed by signal %d%s%s%s, which regha did not send",
+             signal_number, name != NULL ? " (" : "", name != NULL ? name : "",
+             name != NULL ? ")" : "");
 }
 
-static void name_end(const struct registry_backend_end *end, const struct registry_fsm *fsm,
-                     char text[PART_BYTES])
+static void describe_exit(const struct registry_backend_exit *exit_info,
+                          const struct registry_fsm *fsm, char text[PART_BYTES])
 {
     const struct duration drain = duration_of(fsm->drain_ns);
 
-    switch (end->cause) {
+    switch (exit_info->cause) {
     case REGISTRY_CAUSE_ASKED:
         /*
          * docker-registry and Distribution: http.draintimeout was over, and a client still
          * connected.
          */
         snprintf(text, PART_BYTES, "ended as asked%s",
-                 end->code == 1 ? ", still busy at the end of its own drain" : "");
+                 exit_info->code == 1 ? ", still busy at the end of its own drain" : "");
         return;
     case REGISTRY_CAUSE_KILLED:
         snprintf(text, PART_BYTES, "did not end within %lld%s after TERM, was killed",
                  (long long)drain.count, drain.unit);
         return;
     case REGISTRY_CAUSE_EXITED:
-        snprintf(text, PART_BYTES, "exited with status %d", end->code);
+        snprintf(text, PART_BYTES, "exited with status %d", exit_info->code);
         return;
     case REGISTRY_CAUSE_SIGNALLED:
-        name_signal(end->code, text);
+        describe_signal(exit_info->code, text);
         return;
     case REGISTRY_CAUSE_OOM:
         snprintf(text, PART_BYTES, "was killed by the kernel, out of memory");
@@ -59,61 +60,66 @@ static void name_end(const struct registry_backend_end *end, const struct regist
     }
 }
 
-void registry_report_write(const struct registry_backend_end *end, const char *files_error,
-                           const struct registry_fsm *fsm, char text[REGISTRY_REPORT_BYTES])
+void registry_report_format_exit(const struct registry_backend_exit *exit_info,
+                                 const char *capture_error, const struct registry_fsm *fsm,
+                                 char text[REGISTRY_REPORT_BYTES])
 {
-    const bool spent = fsm->state == REGISTRY_FAILED && fsm->deadline.ns == MONOTIME_NEVER.ns;
-    const bool by_itself =
-        end->cause == REGISTRY_CAUSE_EXITED || end->cause == REGISTRY_CAUSE_SIGNALLED;
+    const bool budget_spent =
+        fsm->state == REGISTRY_FAILED && fsm->deadline.ns == MONOTIME_NEVER.ns;
+    const bool crashed =
+        exit_info->cause == REGISTRY_CAUSE_EXITED || exit_info->cause == REGISTRY_CAUSE_SIGNALLED;
     const struct duration window = duration_of(fsm->restart.window_ns);
-    char what[PART_BYTES], budget[64] = "";
+    char description[PART_BYTES], budget[64] = "";
 
-    name_end(end, fsm, what);
-    if (spent)
+    describe_exit(exit_info, fsm, description);
+    if (budget_spent)
         snprintf(budget, sizeof(budget), "; %u restarts within %lld%s are spent",
                  fsm->restart.budget, (long long)window.count, window.unit);
-    if (end->words[0] != '\0')
-        snprintf(what, sizeof(what), "%.*s", REGISTRY_REPORT_BYTES - 66, end->words);
-    const int left = REGISTRY_REPORT_BYTES - 3 - (int)(strlen(what) + strlen(budget));
-    if (end->words[0] == '\0' && by_itself && files_error[0] != '\0' && left > 0)
-        snprintf(text, REGISTRY_REPORT_BYTES, "%.80s%.64s; %.*s", what, budget, left, files_error);
+    if (exit_info->detail[0] != '\0')
+        snprintf(description, sizeof(description), "%.*s", REGISTRY_REPORT_BYTES - 66,
+                 exit_info->detail);
+    const int space_left = REGISTRY_REPORT_BYTES - 3 - (int)(strlen(description) + strlen(budget));
+    if (exit_info->detail[0] == '\0' && crashed && capture_error[0] != '\0' && space_left > 0)
+        snprintf(text, REGISTRY_REPORT_BYTES, "%.80s%.64s; %.*s", description, budget, space_left,
+                 capture_error);
     else
-        snprintf(text, REGISTRY_REPORT_BYTES, "%.126s%.64s", what, budget);
+        snprintf(text, REGISTRY_REPORT_BYTES, "%.126s%.64s", description, budget);
 }
 
-void registry_report_end(struct registry_instance *instance, const struct registry_backend_end *end)
+void registry_report_exit(struct registry_instance *instance,
+                          const struct registry_backend_exit *exit_info)
 {
     struct registry_status *status = &instance->status;
     const enum registry_cause cause = instance->fsm.cause;
-    const bool is_asked = cause == REGISTRY_CAUSE_ASKED;
-    const struct registry_backend_end counted = {cause, end->code, is_asked ? "" : end->words,
-                                                 end->never_started};
-    char before[REGISTRY_REPORT_BYTES], quoted[2 * REGISTRY_REPORT_BYTES];
+    const bool was_requested = cause == REGISTRY_CAUSE_ASKED;
+    const struct registry_backend_exit classified = {
+        cause, exit_info->code, was_requested ? "" : exit_info->detail, exit_info->never_started};
+    char previous_detail[REGISTRY_REPORT_BYTES], quoted[2 * REGISTRY_REPORT_BYTES];
 
-    memcpy(before, status->detail, sizeof(before));
+    memcpy(previous_detail, status->detail, sizeof(previous_detail));
     status->exits[cause]++;
     status->cause = (uint8_t)cause;
-    status->code = end->code;
-    registry_report_write(&counted, status->captured_error, &instance->fsm, status->detail);
-    if (strcmp(before, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
+    status->code = exit_info->code;
+    registry_report_format_exit(&classified, status->capture_error, &instance->fsm, status->detail);
+    if (strcmp(previous_detail, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
         return; /* each attempt ends in the same way */
-    if (is_asked)
+    if (was_requested)
         log_info("the registry ended as asked", "registry=%s", status->name);
     else
         log_warning("the registry ended or cannot start",
                     "registry=%s cause=%s code=%d reason=\"%s\"", status->name,
-                    registry_message_cause_name(cause), end->code,
+                    registry_message_cause_name(cause), exit_info->code,
                     log_quote(status->detail, quoted, sizeof(quoted)));
 }
 
 void registry_report_status(struct registry_instance *instance)
 {
     const struct registry_state_file *saved = &instance->saved;
-    const struct registry_files *files = &instance->files;
+    const struct registry_capture *capture = &instance->capture;
     struct registry_status *status = &instance->status;
 
     status->state = (uint8_t)instance->fsm.state;
-    status->run = instance->fsm.run;
+    status->run = instance->fsm.should_run;
     status->backend = saved->backend;
     status->readonly = saved->readonly;
     status->no_purging = saved->no_purging;
@@ -122,19 +128,19 @@ void registry_report_status(struct registry_instance *instance)
     status->draining_pid = saved->draining.pid;
     status->started_ns = saved->started_ns;
     memcpy(status->digest, saved->digest, sizeof(status->digest));
-    memcpy(status->captured_digest, files->last.digest, sizeof(status->captured_digest));
-    memcpy(status->captured_error, files->last.error, sizeof(status->captured_error));
-    memcpy(status->binary, files->last.binary.digest, sizeof(status->binary));
+    memcpy(status->captured_digest, capture->last.digest, sizeof(status->captured_digest));
+    memcpy(status->capture_error, capture->last.error, sizeof(status->capture_error));
+    memcpy(status->binary_digest, capture->last.binary.digest, sizeof(status->binary_digest));
     memcpy(status->bundle_error, instance->bundle.error, sizeof(status->bundle_error));
-    status->read_serial = files->read_serial;
-    status->certificate_end_s = files->last.certificate_end_s;
-    if (memcmp(status, &instance->sent, sizeof(*status)) == 0)
+    status->read_serial = capture->read_serial;
+    status->certificate_expiry_s = capture->last.certificate_expiry_s;
+    if (memcmp(status, &instance->last_sent, sizeof(*status)) == 0)
         return;
-    if (status->state != instance->sent.state)
+    if (status->state != instance->last_sent.state)
         log_info("the registry changed its state", "registry=%s from=%s to=%s pid=%lld",
-                 status->name, registry_message_state_name(instance->sent.state),
+                 status->name, registry_message_state_name(instance->last_sent.state),
                  registry_message_state_name(status->state), (long long)status->pid);
-    instance->sent = *status;
+    instance->last_sent = *status;
     instance->context->report(instance->context->owner, &registry_message_status, status, -1);
 }
 
@@ -145,47 +151,48 @@ void registry_report_port_owner(void *owner, struct monotime now)
 
     (void)now;
     if (status->cause != REGISTRY_CAUSE_PORT_TAKEN ||
-        strcmp(status->detail, instance->port.words) == 0)
+        strcmp(status->detail, instance->port.description) == 0)
         return;
-    memcpy(status->detail, instance->port.words, sizeof(status->detail));
+    memcpy(status->detail, instance->port.description, sizeof(status->detail));
     log_warning("the port of the registry is taken", "registry=%s reason=\"%s\"", status->name,
                 status->detail);
     registry_report_status(instance);
 }
 
 /* The reason that would end a start now; NULL: nothing that can be known before it. */
-static const char *find_obstacle(struct registry_instance *instance, struct monotime now,
-                                 enum registry_cause *ret_cause)
+static const char *find_blocker(struct registry_instance *instance, struct monotime now,
+                                enum registry_cause *ret_cause)
 {
     *ret_cause = REGISTRY_CAUSE_PORT_TAKEN;
     if (registry_port_is_taken(&instance->port))
-        return registry_port_owner(&instance->port, now);
+        return registry_port_describe_owner(&instance->port, now);
     *ret_cause = REGISTRY_CAUSE_REFUSED;
     return instance->saved.backend == REGISTRY_BACKEND_SYSTEMD
-               ? registry_bus_refusal(instance->context->bus)
+               ? registry_bus_permission_error(instance->context->bus)
                : NULL;
 }
 
-void registry_report_outlook(struct registry_instance *instance, struct monotime now)
+void registry_report_startable(struct registry_instance *instance, struct monotime now)
 {
     struct registry_status *status = &instance->status;
     enum registry_cause cause;
 
-    if (!registry_fsm_is_over(&instance->fsm) || !monotime_reached(instance->check_outlook, now))
+    if (!registry_fsm_is_fully_stopped(&instance->fsm) ||
+        !monotime_reached(instance->next_startable_check, now))
         return;
-    instance->check_outlook = monotime_add(now, CHECK_EVERY_NS);
-    const char *const obstacle = find_obstacle(instance, now, &cause);
-    if (obstacle != NULL) {
-        if (cause == REGISTRY_CAUSE_REFUSED && strcmp(status->detail, obstacle) != 0)
+    instance->next_startable_check = monotime_add(now, CHECK_INTERVAL_NS);
+    const char *const blocker = find_blocker(instance, now, &cause);
+    if (blocker != NULL) {
+        if (cause == REGISTRY_CAUSE_REFUSED && strcmp(status->detail, blocker) != 0)
             log_warning("the registry could not be started now", "registry=%s reason=\"%s\"",
-                        status->name, obstacle);
+                        status->name, blocker);
         status->cause = (uint8_t)cause;
-        snprintf(status->detail, sizeof(status->detail), "%s", obstacle);
+        snprintf(status->detail, sizeof(status->detail), "%s", blocker);
     } else if (status->cause == REGISTRY_CAUSE_PORT_TAKEN ||
                status->cause == REGISTRY_CAUSE_REFUSED) {
         status->cause = REGISTRY_CAUSE_NONE;
         memset(status->detail, 0, sizeof(status->detail));
-        registry_port_forget(&instance->port, now);
+        registry_port_clear_owner(&instance->port, now);
     }
     registry_report_status(instance);
 }

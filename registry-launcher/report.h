@@ -14,15 +14,16 @@
  * status 1; 5 restarts within 60s are spent". `fsm` is as it is after the event. `files_error`: why
  * its files cannot be read, or "".
  */
-void registry_report_write(const struct registry_backend_end *end, const char *files_error,
-                           const struct registry_fsm *fsm, char text[REGISTRY_REPORT_BYTES]);
+void registry_report_format_exit(const struct registry_backend_exit *exit_info,
+                                 const char *capture_error, const struct registry_fsm *fsm,
+                                 char text[REGISTRY_REPORT_BYTES]);
 
 /*
  * It ended or could not start: counts that, and logs it. Call it before the state machine's answer
  * is carried out, which may start the registry again.
  */
-void registry_report_end(struct registry_instance *instance,
-                         const struct registry_backend_end *end);
+void registry_report_exit(struct registry_instance *instance,
+                          const struct registry_backend_exit *exit_info);
 
 /* Fills in the status, and sends it if it says something else than before. */
 void registry_report_status(struct registry_instance *instance);
@@ -31,7 +32,7 @@ void registry_report_status(struct registry_instance *instance);
  * Call it now and then: whether a registry that does not run could. A port that is taken, and a unit that
  * the launcher may not start, are reported as if a start had been refused, until that has ended.
  */
-void registry_report_outlook(struct registry_instance *instance, struct monotime now);
+void registry_report_startable(struct registry_instance *instance, struct monotime now);
 
 /* The owner of an instance's port was found. */
 void registry_report_port_owner(void *instance, struct monotime now);

@@ -5,25 +5,25 @@
 
 #include "base/macro.h"
 
-static void drop_old(struct registry_restart_history *history, int64_t window_ns,
-                     struct monotime now)
+static void drop_expired(struct registry_restart_history *history, int64_t window_ns,
+                         struct monotime now)
 {
-    size_t old = 0;
+    size_t expired = 0;
 
-    while (old < history->count && monotime_since(history->at[old], now) > window_ns)
-        old++;
-    history->count -= old;
-    memmove(history->at, history->at + old, history->count * sizeof(history->at[0]));
+    while (expired < history->count && monotime_since(history->times[expired], now) > window_ns)
+        expired++;
+    history->count -= expired;
+    memmove(history->times, history->times + expired, history->count * sizeof(history->times[0]));
 }
 
 /* Before the restart that follows `former` others: 0, first, 2 * first, 4 * first ... max. */
-static int64_t back_off_ns(const struct registry_restart *params, size_t former)
+static int64_t back_off_ns(const struct registry_restart *params, size_t previous_count)
 {
     int64_t wait_ns = params->first_ns;
 
-    if (former == 0)
+    if (previous_count == 0)
         return 0;
-    for (size_t times = 1; times < former && wait_ns < params->max_ns; times++)
+    for (size_t i = 1; i < previous_count && wait_ns < params->max_ns; i++)
         if (__builtin_mul_overflow(wait_ns, 2, &wait_ns))
             return params->max_ns;
     return MIN(wait_ns, params->max_ns);
@@ -32,17 +32,17 @@ static int64_t back_off_ns(const struct registry_restart *params, size_t former)
 int64_t registry_restart_wait_ns(struct registry_restart_history *history,
                                  const struct registry_restart *params, struct monotime now)
 {
-    drop_old(history, params->window_ns, now);
+    drop_expired(history, params->window_ns, now);
     if (history->count >= params->budget || history->count >= REGISTRY_RESTART_BUDGET_MAX)
         return -1;
 
     const int64_t wait_ns = back_off_ns(params, history->count);
 
-    history->at[history->count++] = monotime_add(now, wait_ns);
+    history->times[history->count++] = monotime_add(now, wait_ns);
     return wait_ns;
 }
 
-void registry_restart_forget(struct registry_restart_history *history)
+void registry_restart_reset(struct registry_restart_history *history)
 {
     history->count = 0;
 }

@@ -19,7 +19,7 @@
 
 /* When the last restarts were due, oldest first. */
 struct registry_restart_history {
-    struct monotime at[REGISTRY_RESTART_BUDGET_MAX];
+    struct monotime times[REGISTRY_RESTART_BUDGET_MAX];
     size_t count;
 };
 
@@ -30,6 +30,6 @@ struct registry_restart_history {
 int64_t registry_restart_wait_ns(struct registry_restart_history *history,
                                  const struct registry_restart *params, struct monotime now);
 
-void registry_restart_forget(struct registry_restart_history *history);
+void registry_restart_reset(struct registry_restart_history *history);
 
 #endif

@@ -24,14 +24,14 @@ struct registry_supervise {
 struct registry_instance *registry_supervise_find(const struct registry_supervise *supervise,
                                                   const char *name)
 {
-    for (size_t at = 0; at < supervise->count; at++)
-        if (strcmp(supervise->instances[at]->goal.params.name, name) == 0)
-            return supervise->instances[at];
+    for (size_t i = 0; i < supervise->count; i++)
+        if (strcmp(supervise->instances[i]->goal.params.name, name) == 0)
+            return supervise->instances[i];
     return NULL;
 }
 
-static struct registry_instance *add(struct registry_supervise *supervise,
-                                     const struct registry_goal *goal)
+static struct registry_instance *add_instance(struct registry_supervise *supervise,
+                                              const struct registry_goal *goal)
 {
     struct registry_instance *instance = NULL;
 
@@ -47,12 +47,12 @@ static struct registry_instance *add(struct registry_supervise *supervise,
 }
 
 /* Forget those that are not wanted and have ended. */
-static void sweep(struct registry_supervise *supervise)
+static void remove_unwanted(struct registry_supervise *supervise)
 {
     size_t kept = 0;
 
-    for (size_t at = 0; at < supervise->count; at++) {
-        struct registry_instance *instance = supervise->instances[at];
+    for (size_t i = 0; i < supervise->count; i++) {
+        struct registry_instance *instance = supervise->instances[i];
 
         if (!instance->wanted && registry_instance_is_idle(instance)) {
             registry_instance_fini(instance);
@@ -66,8 +66,8 @@ static void sweep(struct registry_supervise *supervise)
 
 static bool is_all_stopped(const struct registry_supervise *supervise)
 {
-    for (size_t at = 0; at < supervise->count; at++)
-        if (!registry_fsm_is_over(&supervise->instances[at]->fsm))
+    for (size_t i = 0; i < supervise->count; i++)
+        if (!registry_fsm_is_fully_stopped(&supervise->instances[i]->fsm))
             return false;
     return true;
 }
@@ -77,9 +77,9 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     struct registry_supervise *supervise = timer->owner;
     const bool stopping = supervise->stopped != NULL;
 
-    for (size_t at = 0; at < supervise->count; at++)
-        registry_instance_tick(supervise->instances[at], now);
-    sweep(supervise);
+    for (size_t i = 0; i < supervise->count; i++)
+        registry_instance_tick(supervise->instances[i], now);
+    remove_unwanted(supervise);
     if (stopping && is_all_stopped(supervise)) {
         supervise->stopped(supervise->owner);
         return;
@@ -89,24 +89,25 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
                          monotime_add(now, stopping ? TICK_NS / 50 : TICK_NS));
 }
 
-static void adopt(struct registry_supervise *supervise, const char *name, struct monotime now)
+static void adopt_instance(struct registry_supervise *supervise, const char *name,
+                           struct monotime now)
 {
-    const char *folder = supervise->context->folder;
+    const char *dir = supervise->context->state_dir;
     struct registry_state_file state;
     struct registry_goal goal;
     struct err err;
-    const int failed = registry_state_file_read(folder, name, &state, &goal, &err);
+    const int r = registry_state_file_read(dir, name, &state, &goal, &err);
 
-    if (failed < 0)
+    if (r < 0)
         log_warning("the state file of a registry cannot be used" LOG_ID(
                         "a record of a registry is of no use"),
                     "registry=%s reason=\"%s\"", name, err.text);
-    if (failed < 0 ||
+    if (r < 0 ||
         ((state.is_other_boot || !state.has_goal) && !registry_state_file_is_alive(&state))) {
-        registry_state_file_remove(folder, name);
+        registry_state_file_remove(dir, name);
         return;
     }
-    struct registry_instance *instance = add(supervise, &goal);
+    struct registry_instance *instance = add_instance(supervise, &goal);
     if (instance != NULL)
         registry_instance_adopt(instance, &state, now);
 }
@@ -122,14 +123,14 @@ int registry_supervise_new(const struct registry_context *context,
         return err_set(err, ENOMEM, "no memory for the registries");
     supervise->context = context;
     loop_timer_init(&supervise->tick, "registries", handle_tick, supervise);
-    const int failed = loop_timer_set(context->loop, &supervise->tick, monotime_add(now, TICK_NS));
-    if (failed < 0) {
+    const int r = loop_timer_set(context->loop, &supervise->tick, monotime_add(now, TICK_NS));
+    if (r < 0) {
         free(supervise);
-        return err_set(err, -failed, "cannot set a timer");
+        return err_set(err, -r, "cannot set a timer");
     }
-    const size_t count = registry_state_file_list(context->folder, names);
-    for (size_t at = 0; at < count; at++)
-        adopt(supervise, names[at], now);
+    const size_t count = registry_state_file_list(context->state_dir, names);
+    for (size_t i = 0; i < count; i++)
+        adopt_instance(supervise, names[i], now);
     *ret_supervise = supervise;
     return 0;
 }
@@ -138,53 +139,53 @@ void registry_supervise_free(struct registry_supervise *supervise)
 {
     if (supervise == NULL)
         return;
-    for (size_t at = 0; at < supervise->count; at++) {
-        registry_instance_fini(supervise->instances[at]);
-        free(supervise->instances[at]);
+    for (size_t i = 0; i < supervise->count; i++) {
+        registry_instance_fini(supervise->instances[i]);
+        free(supervise->instances[i]);
     }
     loop_timer_cancel(supervise->context->loop, &supervise->tick);
     free(supervise);
 }
 
-static bool is_in(const struct registry_supervise_set *set, const char *name)
+static bool has_goal(const struct registry_supervise_set *set, const char *name)
 {
-    for (size_t at = 0; at < set->count; at++)
-        if (strcmp(set->goals[at]->params.name, name) == 0)
+    for (size_t i = 0; i < set->count; i++)
+        if (strcmp(set->goals[i]->params.name, name) == 0)
             return true;
     return false;
 }
 
-static void want_one(struct registry_supervise *supervise, const struct registry_goal *goal,
-                     bool first, struct monotime now)
+static void apply_goal(struct registry_supervise *supervise, const struct registry_goal *goal,
+                       bool is_first, struct monotime now)
 {
-    const char *fault = registry_goal_check_fault(goal);
+    const char *problem = registry_goal_check_registry(goal);
     char quoted[4 * REGISTRY_NAME_BYTES];
 
-    if (fault != NULL) {
+    if (problem != NULL) {
         log_err("the goal of a registry is refused" LOG_ID("a goal for a registry makes no sense"),
                 "registry=\"%s\" reason=\"%s\"",
-                log_quote(goal->params.name, quoted, sizeof(quoted)), fault);
+                log_quote(goal->params.name, quoted, sizeof(quoted)), problem);
         return;
     }
     struct registry_instance *instance = registry_supervise_find(supervise, goal->params.name);
     if (instance == NULL)
-        instance = add(supervise, goal);
+        instance = add_instance(supervise, goal);
     if (instance != NULL)
-        registry_instance_want(instance, goal, first, now);
+        registry_instance_set_goal(instance, goal, is_first, now);
 }
 
-void registry_supervise_want(struct registry_supervise *supervise,
-                             const struct registry_supervise_set *set, struct monotime now)
+void registry_supervise_set_goals(struct registry_supervise *supervise,
+                                  const struct registry_supervise_set *set, struct monotime now)
 {
     if (supervise->stopped != NULL)
         return;
     /* First stop those that are not wanted: another one may wait for their port. */
-    for (size_t at = 0; at < supervise->count && !set->partial; at++)
-        if (supervise->instances[at]->wanted &&
-            !is_in(set, supervise->instances[at]->goal.params.name))
-            registry_instance_drop(supervise->instances[at], now);
-    for (size_t at = 0; at < set->count; at++)
-        want_one(supervise, set->goals[at], set->first, now);
+    for (size_t i = 0; i < supervise->count && !set->partial; i++)
+        if (supervise->instances[i]->wanted &&
+            !has_goal(set, supervise->instances[i]->goal.params.name))
+            registry_instance_drop(supervise->instances[i], now);
+    for (size_t i = 0; i < set->count; i++)
+        apply_goal(supervise, set->goals[i], set->is_first, now);
 }
 
 void registry_supervise_stop(struct registry_supervise *supervise, void *owner,
@@ -192,8 +193,8 @@ void registry_supervise_stop(struct registry_supervise *supervise, void *owner,
 {
     supervise->owner = owner;
     supervise->stopped = stopped;
-    for (size_t at = 0; at < supervise->count; at++)
-        registry_instance_drop(supervise->instances[at], now);
+    for (size_t i = 0; i < supervise->count; i++)
+        registry_instance_drop(supervise->instances[i], now);
     (void)loop_timer_set(supervise->context->loop, &supervise->tick, now);
 }
 
@@ -203,9 +204,9 @@ size_t registry_supervise_count(const struct registry_supervise *supervise)
 }
 
 const struct registry_instance *registry_supervise_at(const struct registry_supervise *supervise,
-                                                      size_t at)
+                                                      size_t i)
 {
-    return supervise->instances[at];
+    return supervise->instances[i];
 }
 
 void registry_supervise_summary(const struct registry_supervise *supervise, char *text,
@@ -215,8 +216,8 @@ void registry_supervise_summary(const struct registry_supervise *supervise, char
     size_t used = 0;
 
     snprintf(text, size_bytes, "no registries");
-    for (size_t at = 0; at < supervise->count; at++)
-        counts[supervise->instances[at]->fsm.state]++;
+    for (size_t i = 0; i < supervise->count; i++)
+        counts[supervise->instances[i]->fsm.state]++;
     for (unsigned state = 0; state < REGISTRY_STATES && used < size_bytes; state++)
         if (counts[state] > 0)
             used +=

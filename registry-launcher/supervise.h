@@ -25,11 +25,11 @@ struct registry_supervise_set {
     const struct registry_goal *const *goals;
     size_t count;
     bool partial;
-    bool first;
+    bool is_first;
 };
 
-void registry_supervise_want(struct registry_supervise *supervise,
-                             const struct registry_supervise_set *set, struct monotime now);
+void registry_supervise_set_goals(struct registry_supervise *supervise,
+                                  const struct registry_supervise_set *set, struct monotime now);
 
 /* NULL: there is none. */
 struct registry_instance *registry_supervise_find(const struct registry_supervise *supervise,
@@ -41,7 +41,7 @@ void registry_supervise_stop(struct registry_supervise *supervise, void *owner,
 
 size_t registry_supervise_count(const struct registry_supervise *supervise);
 const struct registry_instance *registry_supervise_at(const struct registry_supervise *supervise,
-                                                      size_t at);
+                                                      size_t i);
 
 /* "2 running, 1 stopped" for a status line. */
 void registry_supervise_summary(const struct registry_supervise *supervise, char *text,

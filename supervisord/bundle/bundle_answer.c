@@ -22,7 +22,7 @@ static void answer_state(const struct bundles *bundles, const struct requests_ca
         memcpy(registry->name, world->registries[at]->settings.params.name, sizeof(registry->name));
         registry->report = order->reports[order->self];
         registry->report.known = bundle_step_known(&agreement->state);
-        memcpy(registry->report.binary, world->registries[at]->status.binary,
+        memcpy(registry->report.binary, world->registries[at]->status.binary_digest,
                sizeof(registry->report.binary));
         registry->met = call->node < order->count ? order->reports[call->node].store_id : 0;
     }

@@ -9,7 +9,7 @@ static void show_binaries(const struct agreement *agreement, struct world_bundle
 {
     const struct bundle_order *order = &agreement->state.order;
 
-    memcpy(shown->binary, agreement->registry->status.binary, sizeof(shown->binary));
+    memcpy(shown->binary, agreement->registry->status.binary_digest, sizeof(shown->binary));
     shown->other_binaries = 0;
     for (size_t at = 0; at < order->count; at++) {
         const struct bundle_order_report *report = &order->reports[at];

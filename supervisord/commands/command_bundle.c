@@ -41,11 +41,11 @@ static struct world_registry *find_read(struct command_call *call, int *ret_resu
     *ret_result = registry ? COMMAND_WAITS : WORLD_FAILED;
     if (!registry || registry->status.read_serial < call->read_serial)
         return NULL;
-    if (registry->status.captured_error[0] == '\0')
+    if (registry->status.capture_error[0] == '\0')
         return registry;
     *ret_result =
         command_call_end(call, WORLD_PRECONDITION, "the files of registry %s cannot be read: %s",
-                         name_of(registry), registry->status.captured_error);
+                         name_of(registry), registry->status.capture_error);
     return NULL;
 }
 

@@ -218,7 +218,7 @@ static const struct field fields[] = {
     {"hook_failures", NULL, IS(NUMBER, hook.failures), .known = HOOKED,
      FIELD_COUNTER("regha_hook_failures_total", .known = REPORTED),
      .help = "Programs of on_transition that failed, hung or could not be started."},
-    {"hook_error", NULL, IS(TEXT, hook.words), .known = HOOKED,
+    {"hook_error", NULL, IS(TEXT, hook.last_error), .known = HOOKED,
      .help = "Error of the last program of on_transition that failed."},
     {"virtual_mac", NULL, FIELD_WRITE(TEXT, fields_router_write_mac),
      .known = FIELDS_ROUTER_WITH_MAC,

@@ -312,7 +312,7 @@ static void clients(struct trouble_report *report, const struct world_registry *
 /* Some weeks before, for people must renew it; from the day on no client trusts the registry. */
 static void certificate(struct trouble_report *report, const struct world_registry *registry)
 {
-    const int64_t end_s = registry->status.certificate_end_s;
+    const int64_t end_s = registry->status.certificate_expiry_s;
     const int64_t left_s = end_s - report->world->wall_ns / NS_PER_S;
     const char *name = registry->settings.params.name;
     char span[WORDS_SPAN_BYTES];
@@ -355,10 +355,10 @@ static void registry(struct trouble_report *report, const struct world_registry 
     clients(report, registry);
     certificate(report, registry);
     collection(report, registry);
-    if (registry->known && status->captured_error[0])
+    if (registry->known && status->capture_error[0])
         trouble_report_add(report, TROUBLE_DEGRADED, look,
                            "what registry %s would start with cannot be read: %s", name,
-                           status->captured_error);
+                           status->capture_error);
     if (registry->facts_error[0])
         trouble_report_add(report, TROUBLE_DEGRADED, registry->settings.params.config,
                            "the configuration of registry %s cannot be understood: %s", name,

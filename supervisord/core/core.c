@@ -428,7 +428,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *mist
     struct settings *settings;
     struct err err;
 
-    *core = (struct core){.loop = loop, .policy_path = REGISTRY_POLICY_PATH};
+    *core = (struct core){.loop = loop, .policy_path = REGISTRY_ALLOWLIST_PATH};
     init_world(core, path);
     loop_timer_init(&core->again, "judge again", handle_again, core);
     loop_timer_init(&core->tick, "tick", handle_tick, core);

@@ -66,14 +66,14 @@ int exec_probes_send(struct core *core)
 void exec_probes_take(struct core *core, const struct registry_exec_status *status,
                       struct monotime now)
 {
-    static const enum probe_exec_kind kinds[REGISTRY_EXEC_ENDS] = {
-        [REGISTRY_EXEC_END_STATUS] = PROBE_EXEC_STATUS,
-        [REGISTRY_EXEC_END_SIGNAL] = PROBE_EXEC_SIGNAL,
-        [REGISTRY_EXEC_END_TIMEOUT] = PROBE_EXEC_TIMEOUT,
-        [REGISTRY_EXEC_END_REFUSED] = PROBE_EXEC_REFUSED,
+    static const enum probe_exec_kind kinds[REGISTRY_EXEC_OUTCOMES] = {
+        [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_STATUS,
+        [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_SIGNAL,
+        [REGISTRY_EXEC_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
+        [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_REFUSED,
     };
-    struct probe_exec_result end = {.kind = kinds[status->end], .code = status->code};
+    struct probe_exec_result end = {.kind = kinds[status->outcome], .code = status->code};
 
-    snprintf(end.output, sizeof(end.output), "%.95s", status->words);
+    snprintf(end.output, sizeof(end.output), "%.95s", status->output);
     probe_set_exec_result(core->world.probes, status->name, status->serial, &end, now);
 }

@@ -67,7 +67,7 @@ static void describe(const struct world *world, const struct world_router *route
 static void set_turn(struct registry_hook_goal *goal, const struct turn *turn)
 {
     goal->state = turn->state;
-    goal->former = turn->former;
+    goal->previous_state = turn->former;
     goal->since_ns = turn->since_ns;
 }
 
@@ -97,7 +97,7 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (router)
         describe(world, router, ret_goal);
-    ret_goal->of_registry = true;
+    ret_goal->is_registry = true;
     set_turn(ret_goal, &registry->hooks.turn);
     append(ret_goal, settings->on_transition, settings->on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
@@ -167,7 +167,7 @@ static struct registry_hook_status *find(struct world *world,
     struct world_router *router = world_find_router(world, status->name, AF_UNSPEC);
     struct world_registry *registry = world_find_registry(world, status->name);
 
-    if (status->of_registry)
+    if (status->is_registry)
         return registry ? &registry->hook : NULL;
     return router ? &router->hook : NULL;
 }
@@ -175,12 +175,12 @@ static struct registry_hook_status *find(struct world *world,
 void hooks_take(struct core *core, const struct registry_hook_status *status, struct monotime now)
 {
     const struct journal_entry entry = {
-        status->of_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
+        status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
         status->name, "", registry_message_hook_name(status->state)};
     struct registry_hook_status *kept = find(&core->world, status);
 
     if (kept && status->failures > kept->failures)
-        journal_add(&core->world, now, &entry, "a hook failed: %s", status->words);
+        journal_add(&core->world, now, &entry, "a hook failed: %s", status->last_error);
     if (kept)
         *kept = *status;
 }

@@ -87,8 +87,8 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
     char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
 
     /* The launcher replaces "{bundle}" with a directory, so the registry sees no flow mapping. */
-    for (char *word = text; word && (word = strstr(word, REGISTRY_BUNDLE_WORD));)
-        word[0] = word[strlen(REGISTRY_BUNDLE_WORD) - 1] = '/';
+    for (char *word = text; word && (word = strstr(word, REGISTRY_BUNDLE_PLACEHOLDER));)
+        word[0] = word[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
     const int r =
         text ? yaml_tree_read_variable(variable->name, text, variable->arena, &value) : -ENOMEM;
     if (r < 0)

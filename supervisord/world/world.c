@@ -108,7 +108,7 @@ const char *world_role(const struct world *world)
 
 bool world_has_bad_config(const struct world_registry *registry)
 {
-    return registry->status.captured_error[0] != '\0' || registry->facts_error[0] != '\0';
+    return registry->status.capture_error[0] != '\0' || registry->facts_error[0] != '\0';
 }
 
 static uint64_t misfits(const struct vrrp_counters *counters)

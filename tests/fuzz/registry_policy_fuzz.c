@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "registry-launcher/listen.h"
-#include "registry-launcher/policy_file.h"
+#include "registry-launcher/port/listen.h"
+#include "registry-launcher/spawn/allowlist_parse.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -24,18 +24,18 @@ static void check_plain(const char *text, size_t size_bytes)
 
 static void check_policy(const char *text, size_t size)
 {
-    const struct registry_policy_asked asked = {"registry", NULL};
-    struct registry_policy policy;
+    const struct registry_allowlist_query asked = {"registry", NULL};
+    struct registry_allowlist_entry policy;
     size_t line = SIZE_MAX;
-    const enum registry_policy_result result =
-        registry_policy_file_find(text, size, &asked, &policy, &line);
+    const enum registry_allowlist_result result =
+        registry_allowlist_parse_find(text, size, &asked, &policy, &line);
 
-    if (result == REGISTRY_POLICY_FOUND) {
+    if (result == REGISTRY_ALLOWLIST_FOUND) {
         check_plain(policy.user, sizeof(policy.user));
         check_plain(policy.binary, sizeof(policy.binary));
         assert(policy.binary[0] == '/');
         assert(memmem(text, size, "registry", strlen("registry")) != NULL);
-    } else if (result != REGISTRY_POLICY_NO_SUCH_NAME && result != REGISTRY_POLICY_TOO_LONG) {
+    } else if (result != REGISTRY_ALLOWLIST_NO_SUCH_NAME && result != REGISTRY_ALLOWLIST_TOO_LONG) {
         assert(line > 0 && line <= size);
     }
 }

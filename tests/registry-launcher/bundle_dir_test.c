@@ -3,7 +3,7 @@
  * A bundle is put in a folder as another user, who alone may read it; what is not the bundle of its
  * digest never gets there. Becoming another user needs root; without it, each test is skipped.
  */
-#include "registry-launcher/bundle_dir.h"
+#include "registry-launcher/bundle/dir.h"
 
 #include <ftw.h>
 #include <setjmp.h>
@@ -26,7 +26,7 @@ struct stage {
     struct loop *loop;
     struct registry_helper helper;
     char folder[40];
-    char words[REGISTRY_BUNDLE_DIR_WORDS_BYTES]; /* of the last one */
+    char words[REGISTRY_BUNDLE_DIR_ERROR_BYTES]; /* of the last one */
 };
 
 /* A bundle of one configuration. */
@@ -58,12 +58,12 @@ static struct sample make(const char *config)
     return sample;
 }
 
-static void handle_done(void *owner, struct registry_helper_answer *answer, struct monotime now)
+static void handle_done(void *owner, struct registry_helper_reply *answer, struct monotime now)
 {
     struct stage *stage = owner;
 
     (void)now;
-    registry_bundle_dir_read(answer, stage->words);
+    registry_bundle_dir_parse_reply(answer, stage->words);
 }
 
 static void handle_idle(void *owner, struct monotime now)
@@ -112,11 +112,11 @@ static int tear_down(void **slot)
 static const char *place(struct stage *stage, const struct sample *sample, size_t length_bytes,
                          const char *digest, const char *kept)
 {
-    const struct registry_bundle_dir_job job = {.folder = stage->folder,
+    const struct registry_bundle_dir_job job = {.base_dir = stage->folder,
                                                 .name = NAME,
                                                 .user = "nobody",
                                                 .digest = digest,
-                                                .kept = {kept, ""},
+                                                .keep_digests = {kept, ""},
                                                 .bytes = length_bytes > 0 ? sample->bytes : NULL,
                                                 .length_bytes = length_bytes};
     struct err err;
@@ -221,14 +221,14 @@ static void what_nobody_uses_goes(void **slot)
 
 static void what_a_child_says_is_not_believed(void **slot)
 {
-    const struct registry_helper_answer shorter = {NULL, "x", 1, -1},
-                                        failed = {"it was killed", NULL, 0, -1};
-    char words[REGISTRY_BUNDLE_DIR_WORDS_BYTES], path[REGISTRY_BUNDLE_DIR_PATH_BYTES], longest[200];
+    const struct registry_helper_reply shorter = {NULL, "x", 1, -1},
+                                       failed = {"it was killed", NULL, 0, -1};
+    char words[REGISTRY_BUNDLE_DIR_ERROR_BYTES], path[REGISTRY_BUNDLE_DIR_PATH_BYTES], longest[200];
 
     (void)slot;
-    registry_bundle_dir_read(&shorter, words);
+    registry_bundle_dir_parse_reply(&shorter, words);
     assert_non_null(strstr(words, "answers nonsense"));
-    registry_bundle_dir_read(&failed, words);
+    registry_bundle_dir_parse_reply(&failed, words);
     assert_string_equal(words, "the bundle cannot be written: it was killed");
     memset(longest, 'l', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "registry-launcher/bundle_paths.h"
+#include "registry-launcher/bundle/paths.h"
 
 #define FOLDER "/run/b"
 
@@ -55,13 +55,13 @@ static void test_text(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct registry_bundle_paths resolve = {&bundle, FOLDER, rows[at].has_word};
         const size_t want = strlen(rows[at].resolved);
-        const int64_t length = registry_bundle_paths_text(
+        const int64_t length = registry_bundle_paths_rewrite(
             &resolve, rows[at].text, strlen(rows[at].text), resolved, sizeof(resolved));
 
         if (length != (int64_t)want || strcmp(resolved, rows[at].resolved) != 0)
             fail_msg("%s: %s", rows[at].rule, length < 0 ? "no room" : resolved);
-        assert_int_equal(registry_bundle_paths_text(&resolve, rows[at].text, strlen(rows[at].text),
-                                                    resolved, want),
+        assert_int_equal(registry_bundle_paths_rewrite(&resolve, rows[at].text,
+                                                       strlen(rows[at].text), resolved, want),
                          -EMSGSIZE);
     }
 }

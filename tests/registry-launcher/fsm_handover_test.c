@@ -17,7 +17,7 @@ static unsigned want(struct registry_fsm *fsm, bool run, uint32_t serial, bool c
 {
     const struct registry_fsm_event event = {
         .kind = REGISTRY_FSM_GOAL,
-        .goal = {.run = run,
+        .goal = {.should_run = run,
                  .restart_serial = serial,
                  .can_hand_over = can_hand_over,
                  .drain_ns = DRAIN,
@@ -85,11 +85,11 @@ static void the_port_is_asked_for_until_it_is_free(void **state)
     want(&fsm, true, 2, true);
     assert_int_equal(tell(&fsm, REGISTRY_FSM_PORT_HELD), 0);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_PORT_NS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_PORT_POLL_NS);
     assert_int_equal(tell_at(&fsm, REGISTRY_FSM_TIMER, fsm.deadline), STARTED);
     const struct monotime late = monotime_add(now, SECOND);
     assert_int_equal(tell_at(&fsm, REGISTRY_FSM_PORT_HELD, late), 0);
-    assert_int_equal(fsm.deadline.ns - late.ns, REGISTRY_FSM_PORT_SLOW_NS);
+    assert_int_equal(fsm.deadline.ns - late.ns, REGISTRY_FSM_PORT_SLOW_POLL_NS);
     assert_int_equal(tell_at(&fsm, REGISTRY_FSM_DRAINED, late), STARTED); /* not at the next look */
     assert_int_equal(fsm.history.count, 0);
 }
@@ -150,9 +150,9 @@ static void a_stop_waits_for_both(void **state)
     assert_int_equal(want(&fsm, false, 2, true), REGISTRY_FSM_TERM);
     tell(&fsm, REGISTRY_FSM_EXITED);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
-    assert_false(registry_fsm_is_over(&fsm));
+    assert_false(registry_fsm_is_fully_stopped(&fsm));
     tell(&fsm, REGISTRY_FSM_DRAINED);
-    assert_true(registry_fsm_is_over(&fsm));
+    assert_true(registry_fsm_is_fully_stopped(&fsm));
 }
 
 static void a_stop_before_the_port_was_free(void **state)
@@ -167,7 +167,7 @@ static void a_stop_before_the_port_was_free(void **state)
     assert_int_equal(want(&fsm, false, 3, true), 0);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
     assert_int_equal(tell(&fsm, REGISTRY_FSM_DRAINED), 0);
-    assert_true(registry_fsm_is_over(&fsm));
+    assert_true(registry_fsm_is_fully_stopped(&fsm));
 }
 
 static void one_that_was_leaving_is_found(void **state)

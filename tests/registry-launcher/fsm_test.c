@@ -42,10 +42,10 @@ struct row {
 #define GOAL(run_, serial_, changed_, first_)                                                      \
     {                                                                                              \
         .kind = REGISTRY_FSM_GOAL, .goal = {                                                       \
-            .run = run_,                                                                           \
+            .should_run = run_,                                                                    \
             .restart_serial = serial_,                                                             \
             .changed = changed_,                                                                   \
-            .first = first_,                                                                       \
+            .is_first = first_,                                                                    \
             .drain_ns = DRAIN,                                                                     \
             .restart = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                                   \
         }                                                                                          \
@@ -66,14 +66,14 @@ struct row {
     }
 
 static const struct row rows[] = {
-    {"wanted: start", STOPPED, RUN, REGISTRY_STARTING, STARTED, REGISTRY_FSM_SPAWN_NS},
+    {"wanted: start", STOPPED, RUN, REGISTRY_STARTING, STARTED, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"not wanted: nothing", STOPPED, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"changed, not wanted: its identity is read", STOPPED, CHANGED_OFF, REGISTRY_STOPPED,
      REGISTRY_FSM_CAPTURE, NEVER},
     {"found running: runs on", STOPPED, EVENT(ADOPTED), REGISTRY_RUNNING, 0, NEVER},
 
     {"spawned: must survive", SPAWNING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
-     REGISTRY_FSM_SURVIVED_NS},
+     REGISTRY_FSM_MIN_UPTIME_NS},
     {"cannot start: slowly again", SPAWNING, ENDED(CANNOT_START, NO_BINARY), REGISTRY_FAILED, 0,
      REGISTRY_FSM_REFUSED_RETRY_NS},
     {"refused: slowly again", SPAWNING, ENDED(CANNOT_START, REFUSED), REGISTRY_FAILED, 0,
@@ -85,23 +85,23 @@ static const struct row rows[] = {
     {"died before its program: no crash", SPAWNING, ENDED(EXITED, SIGNALLED), REGISTRY_FAILED, 0,
      REGISTRY_FSM_RETRY_NS},
     {"a spawn that hangs is killed", SPAWNING, EVENT(TIMER), REGISTRY_STARTING, REGISTRY_FSM_KILL,
-     REGISTRY_FSM_KILL_AGAIN_NS},
+     REGISTRY_FSM_KILL_RETRY_NS},
     {"not wanted while spawning: stop", SPAWNING, STOP, REGISTRY_STOPPING, REGISTRY_FSM_TERM,
      DRAIN},
     {"wanted again: nothing", SPAWNING, RUN, REGISTRY_STARTING, 0, 0},
 
     {"survived: runs", STARTING, EVENT(TIMER), REGISTRY_RUNNING, 0, NEVER},
     {"first crash: restart at once", STARTING, ENDED(EXITED, EXITED), REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"exit because of the port: slowly again", STARTING, ENDED(EXITED, PORT_TAKEN), REGISTRY_FAILED,
      0, REGISTRY_FSM_RETRY_NS},
     {"a late report of a failed start is none", STARTING, ENDED(CANNOT_START, REFUSED),
      REGISTRY_STARTING, 0, 0},
 
     {"crash: restart at once", RUNNING, ENDED(EXITED, SIGNALLED), REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"out of memory: restart at once", RUNNING, ENDED(EXITED, OOM), REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"not wanted: drain", RUNNING, STOP, REGISTRY_STOPPING, REGISTRY_FSM_TERM, DRAIN},
     {"the same goal: nothing", RUNNING, RUN, REGISTRY_RUNNING, 0, NEVER},
     {"another serial: restart", RUNNING, RESTART, REGISTRY_STOPPING, REGISTRY_FSM_TERM, DRAIN},
@@ -111,7 +111,7 @@ static const struct row rows[] = {
 
     {"drained: stopped", STOPPING, ENDED(EXITED, EXITED), REGISTRY_STOPPED, 0, NEVER},
     {"drain deadline: KILL", STOPPING, EVENT(TIMER), REGISTRY_STOPPING, REGISTRY_FSM_KILL,
-     REGISTRY_FSM_KILL_AGAIN_NS},
+     REGISTRY_FSM_KILL_RETRY_NS},
     {"wanted while it drains: later", STOPPING, RUN, REGISTRY_STOPPING, 0, 0},
     {"started after the stop was asked for: still stops", STOPPING_SPAWNING, EVENT(SPAWNED),
      REGISTRY_STOPPING, 0, 0},
@@ -119,28 +119,28 @@ static const struct row rows[] = {
      ENDED(CANNOT_START, NO_BINARY), REGISTRY_STOPPED, 0, NEVER},
 
     {"back-off is over: start", BACKOFF, EVENT(TIMER), REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"not wanted in back-off: stopped", BACKOFF, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"the same goal in back-off: waits on", BACKOFF, RUN, REGISTRY_BACKOFF, 0, 0},
     {"another serial in back-off: at once", BACKOFF, RESTART, REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"other parameters in back-off: at once", BACKOFF, CHANGED, REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
 
     {"budget spent: the same goal changes nothing", SPENT, RUN, REGISTRY_FAILED, 0, NEVER},
     {"budget spent: no timer starts it", SPENT, EVENT(TIMER), REGISTRY_FAILED, 0, NEVER},
     {"budget spent: another serial starts it", SPENT, RESTART, REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"budget spent: other parameters start it", SPENT, CHANGED, REGISTRY_STARTING, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"budget spent, not wanted: stopped", SPENT, STOP, REGISTRY_STOPPED, 0, NEVER},
 
     {"failed: the next attempt is no life yet", FAILED, EVENT(TIMER), REGISTRY_FAILED, STARTED,
-     REGISTRY_FSM_SPAWN_NS},
+     REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"failed again: slowly again", FAILED_AGAIN, ENDED(CANNOT_START, PORT_TAKEN), REGISTRY_FAILED,
      0, REGISTRY_FSM_RETRY_NS},
     {"spawned out of failed: must survive", FAILED_AGAIN, EVENT(SPAWNED), REGISTRY_STARTING, 0,
-     REGISTRY_FSM_SURVIVED_NS},
+     REGISTRY_FSM_MIN_UPTIME_NS},
     {"not wanted in an attempt out of failed: stop", FAILED_AGAIN, STOP, REGISTRY_STOPPING,
      REGISTRY_FSM_TERM, DRAIN},
 };
@@ -172,7 +172,7 @@ static void bring(struct registry_fsm *fsm, enum before before)
     if (before == STARTING || before == RUNNING || before == STOPPING)
         step(fsm, spawned, now);
     if (before == RUNNING || before == STOPPING)
-        step(fsm, timer, monotime_add(now, REGISTRY_FSM_SURVIVED_NS));
+        step(fsm, timer, monotime_add(now, REGISTRY_FSM_MIN_UPTIME_NS));
     if (before == STOPPING)
         step(fsm, stop, now);
     if (before == BACKOFF || before == SPENT)
@@ -258,9 +258,9 @@ static void wanted_again_hurries(void **state)
     bring(&fsm, RUNNING);
     step(&fsm, stop, now);
     step(&fsm, run, now);
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_HURRY_NS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_NS);
     step(&fsm, run, monotime_add(now, SECOND));
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_HURRY_NS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_SHORT_DRAIN_NS);
 
     bring(&fsm, RUNNING);
     step(&fsm, restart, now);

@@ -32,10 +32,10 @@ static void sound_goal(void **state)
     struct registry_goal goal = sound();
 
     (void)state;
-    assert_null(registry_goal_check_fault(&goal));
+    assert_null(registry_goal_check_registry(&goal));
     goal.params.environment_bytes = 0;
     goal.params.files_bytes = 0;
-    assert_null(registry_goal_check_fault(&goal));
+    assert_null(registry_goal_check_registry(&goal));
 }
 
 static void names(void **state)
@@ -57,51 +57,51 @@ static void mistakes(void **state)
     (void)state;
     goal = sound();
     goal.params.name[0] = '/';
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.config[0] = 'x';
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.argv_bytes--; /* the last one has no end */
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.argv_bytes = 0;
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.argv_bytes = REGISTRY_LIST_BYTES + 1;
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     SET_LIST(&goal.params, argv, "docker-registry\0");
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     SET_LIST(&goal.params, environment, "NOVALUE\0");
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     SET_LIST(&goal.params, environment, "A=b\0=c\0");
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     SET_LIST(&goal.params, environment, "A=b\0\0");
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     SET_LIST(&goal.params, files, "/a\0b\0");
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.drain_ns = 3601 * NS_PER_S;
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 
     goal = sound();
     goal.params.restart.first_ns = 1;
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 }
 
 static void too_many_texts(void **state)
@@ -112,10 +112,10 @@ static void too_many_texts(void **state)
     for (size_t at = 0; at < REGISTRY_GOAL_STRINGS_MAX; at++)
         memcpy(goal.params.argv + 2 * at, "/", 2);
     goal.params.argv_bytes = 2 * REGISTRY_GOAL_STRINGS_MAX;
-    assert_null(registry_goal_check_fault(&goal));
+    assert_null(registry_goal_check_registry(&goal));
     memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
     goal.params.argv_bytes = (uint16_t)(goal.params.argv_bytes + 2);
-    assert_non_null(registry_goal_check_fault(&goal));
+    assert_non_null(registry_goal_check_registry(&goal));
 }
 
 static void splits(void **state)

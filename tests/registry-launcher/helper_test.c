@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Becoming another user needs root; without it, each test is skipped. */
-#include "registry-launcher/helper.h"
+#include "registry-launcher/spawn/helper.h"
 
 #include <fcntl.h>
 #include <setjmp.h>
@@ -19,7 +19,7 @@
 struct seen {
     struct loop *loop;
     struct registry_helper helper;
-    char text[REGISTRY_HELPER_ANSWER_BYTES];
+    char text[REGISTRY_HELPER_REPLY_BYTES];
     char failure[256];
     int answers, idles;
     bool had_fd;
@@ -27,7 +27,7 @@ struct seen {
     struct monotime begun;
 };
 
-static void handle_done(void *owner, struct registry_helper_answer *answer, struct monotime now)
+static void handle_done(void *owner, struct registry_helper_reply *answer, struct monotime now)
 {
     struct seen *seen = owner;
 
@@ -106,7 +106,7 @@ static void crash(const void *argument, int socket)
 
 static void say_too_much(const void *argument, int socket)
 {
-    static const char text[4 * REGISTRY_HELPER_ANSWER_BYTES] = {'x'};
+    static const char text[4 * REGISTRY_HELPER_REPLY_BYTES] = {'x'};
 
     (void)argument;
     registry_helper_send(socket, text, sizeof(text), -1);
@@ -172,7 +172,7 @@ static void is_bounded(void **state)
 
     (void)state;
     run(&seen, "nobody", say_too_much);
-    assert_true(strlen(seen.text) < REGISTRY_HELPER_ANSWER_BYTES);
+    assert_true(strlen(seen.text) < REGISTRY_HELPER_REPLY_BYTES);
 }
 
 static void has_no_descriptors(void **state)

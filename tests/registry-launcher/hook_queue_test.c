@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/hook_queue.h"
+#include "registry-launcher/jobs/hook_queue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,13 +43,13 @@ static void check_row(size_t at)
     registry_hook_queue_init(&queue, (struct registry_hook_change){0});
     for (const char *event = rows[at].play; *event; event++) {
         if (*event == '.')
-            registry_hook_queue_ended(&queue);
+            registry_hook_queue_exited(&queue);
         else
-            registry_hook_queue_want(&queue,
+            registry_hook_queue_push(&queue,
                                      (struct registry_hook_change){(uint8_t)*event, *event});
         if (registry_hook_queue_next(&queue, PROGRAMS, &program))
             used += (size_t)snprintf(started + used, sizeof(started) - used, "%c%zu",
-                                     queue.told.state, program);
+                                     queue.current.state, program);
     }
     assert_string_equal(started, rows[at].started);
     assert_int_equal(queue.coalesced, rows[at].coalesced);
@@ -73,9 +73,9 @@ static void what_was_told_before_is_not_told_again(void **state)
 
     (void)state;
     registry_hook_queue_init(&queue, told);
-    registry_hook_queue_want(&queue, told);
+    registry_hook_queue_push(&queue, told);
     assert_false(registry_hook_queue_next(&queue, PROGRAMS, &program));
-    registry_hook_queue_want(&queue, later);
+    registry_hook_queue_push(&queue, later);
     assert_true(registry_hook_queue_next(&queue, PROGRAMS, &program));
 }
 
@@ -86,7 +86,7 @@ static void no_programs_are_told_at_once(void **state)
 
     (void)state;
     registry_hook_queue_init(&queue, (struct registry_hook_change){0});
-    registry_hook_queue_want(&queue, (struct registry_hook_change){1, 1});
+    registry_hook_queue_push(&queue, (struct registry_hook_change){1, 1});
     assert_false(registry_hook_queue_next(&queue, 0, &program));
     assert_true(registry_hook_queue_is_idle(&queue));
 }

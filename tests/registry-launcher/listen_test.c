@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/listen.h"
+#include "registry-launcher/port/listen.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

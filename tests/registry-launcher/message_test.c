@@ -70,7 +70,7 @@ static void status_travels(void **state)
     memset(status.detail, 'd', sizeof(status.detail) - 1);
     memset(status.digest, '1', sizeof(status.digest) - 1);
     memset(status.captured_digest, '2', sizeof(status.captured_digest) - 1);
-    memset(status.captured_error, 'e', sizeof(status.captured_error) - 1);
+    memset(status.capture_error, 'e', sizeof(status.capture_error) - 1);
 
     const int length = wire_encode(&registry_message_status, &status, bytes, sizeof(bytes));
     assert_true(length > 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/port.h"
+#include "registry-launcher/port/port.h"
 
 #include <errno.h>
 #include <netinet/in.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Two processes of one registry never share a cgroup: the end of one ends all in its own. */
-#include "registry-launcher/process_pair.h"
+#include "registry-launcher/backend/process_pair.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

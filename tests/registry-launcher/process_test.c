@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/process.h"
+#include "registry-launcher/spawn/process.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -48,10 +48,10 @@ static struct registry_process start(int (*work)(void *argument), void *argument
     return process;
 }
 
-static struct registry_process_end wait_end(struct registry_process *process)
+static struct registry_process_exit wait_end(struct registry_process *process)
 {
     struct pollfd asked = {.fd = process->pidfd, .events = POLLIN};
-    struct registry_process_end end;
+    struct registry_process_exit end;
 
     assert_int_equal(poll(&asked, 1, 10000), 1);
     assert_int_equal(registry_process_reap(process, &end), 0);
@@ -63,7 +63,7 @@ static void exits(void **state)
 {
     int status = 42;
     struct registry_process process = start(exit_with, &status);
-    const struct registry_process_end end = wait_end(&process);
+    const struct registry_process_exit end = wait_end(&process);
 
     (void)state;
     assert_true(end.known);
@@ -75,7 +75,7 @@ static void exits(void **state)
 static void killed(void **state)
 {
     struct registry_process process = start(wait_for_signal, NULL);
-    struct registry_process_end end;
+    struct registry_process_exit end;
 
     (void)state;
     assert_int_equal(registry_process_reap(&process, &end), -EAGAIN);
@@ -96,8 +96,8 @@ static void found_again(void **state)
     (void)state;
     assert_true(ticks > 0);
     assert_int_equal(registry_process_find(pid, ticks, &found), 0);
-    assert_false(found.child);
-    registry_process_forget(&found);
+    assert_false(found.is_child);
+    registry_process_detach(&found);
     assert_int_equal(registry_process_find(pid, ticks + 1, &found), -ESRCH);
     assert_int_equal(registry_process_find(pid, 0, &found), -ESRCH);
     assert_int_equal(registry_process_find(0, ticks, &found), -ESRCH);
@@ -113,7 +113,7 @@ static void found_again(void **state)
 static void end_of_a_stranger(void **state)
 {
     struct registry_process process = start(wait_for_signal, NULL), found;
-    struct registry_process_end end = {.known = false};
+    struct registry_process_exit end = {.known = false};
 
     (void)state;
     assert_int_equal(registry_process_find(process.pid, process.start_ticks, &found), 0);

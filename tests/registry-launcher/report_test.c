@@ -10,7 +10,7 @@
 #include "base/macro.h"
 
 struct row {
-    struct registry_backend_end end;
+    struct registry_backend_exit end;
     const char *files_error;
     enum registry_state state;
     const char *text;
@@ -69,7 +69,7 @@ static void sentences(void **state)
         fsm.state = rows[at].state;
         fsm.drain_ns = 30 * NS_PER_S;
         fsm.restart = (struct registry_restart){.budget = 5, .window_ns = 60 * NS_PER_S};
-        registry_report_write(&rows[at].end, rows[at].files_error, &fsm, text);
+        registry_report_format_exit(&rows[at].end, rows[at].files_error, &fsm, text);
         assert_string_equal(text, rows[at].text);
     }
 }
@@ -78,7 +78,7 @@ static void sentences(void **state)
 static void long_words(void **state)
 {
     char words[400], text[REGISTRY_REPORT_BYTES];
-    const struct registry_backend_end end = {REGISTRY_CAUSE_REFUSED, 0, words, true};
+    const struct registry_backend_exit end = {REGISTRY_CAUSE_REFUSED, 0, words, true};
     struct registry_fsm fsm;
 
     (void)state;
@@ -87,7 +87,7 @@ static void long_words(void **state)
     registry_fsm_init(&fsm);
     fsm.state = REGISTRY_FAILED;
     fsm.restart = (struct registry_restart){.budget = UINT32_MAX, .window_ns = INT64_MAX};
-    registry_report_write(&end, "", &fsm, text);
+    registry_report_format_exit(&end, "", &fsm, text);
     assert_true(strlen(text) < sizeof(text));
     assert_non_null(strstr(text, "restarts within"));
 }

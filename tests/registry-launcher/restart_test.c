@@ -69,7 +69,7 @@ static void history_is_bounded(void **state)
     for (size_t step = 0; step < REGISTRY_RESTART_BUDGET_MAX; step++)
         assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), 0);
     assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), NEVER);
-    registry_restart_forget(&history);
+    registry_restart_reset(&history);
     assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), 0);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Becoming another user needs root; without it, each test is skipped. */
-#include "registry-launcher/runner.h"
+#include "registry-launcher/spawn/runner.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -21,7 +21,7 @@ struct seen {
     int ends;
 };
 
-static void handle_done(void *owner, const struct registry_runner_end *end, struct monotime now)
+static void handle_done(void *owner, const struct registry_runner_exit *end, struct monotime now)
 {
     struct seen *seen = owner;
 
@@ -50,7 +50,7 @@ static void closed_output_is_let_go(void **state)
                                        "echo words; exec >&- 2>&-; exec sleep 1000", NULL};
     static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
     const struct registry_runner_job job = {
-        .user = "nobody", .argv = argv, .environment = environment, .limit_ns = PATIENCE_NS};
+        .user = "nobody", .argv = argv, .environment = environment, .timeout_ns = PATIENCE_NS};
     struct seen seen = {.ends = 0};
     struct err err;
 

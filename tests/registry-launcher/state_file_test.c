@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/state_file.h"
+#include "registry-launcher/backend/state_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -137,7 +137,7 @@ static void send_hook(struct program *program, const char *words)
 
     sscanf(words, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
     goal.state = (uint8_t)state;
-    goal.of_registry = state >= REGISTRY_HOOK_REGISTRY;
+    goal.is_registry = state >= REGISTRY_HOOK_REGISTRY;
     goal.since_ns = since;
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.programs, &goal.programs_bytes, programs);
@@ -212,10 +212,10 @@ static void print_status(const struct registry_status *status)
            "\tcertificate_end_s=%lld",
            status->name, registry_message_state_name(status->state), (long long)status->pid,
            status->run, status->backend, status->starts, registry_message_cause_name(status->cause),
-           status->code, status->digest, status->captured_digest, status->captured_error,
+           status->code, status->digest, status->captured_digest, status->capture_error,
            status->detail, (long long)status->started_ns, status->readonly, status->no_purging,
            (long long)status->draining_pid, status->bundle_error, status->read_serial,
-           (long long)status->certificate_end_s);
+           (long long)status->certificate_expiry_s);
     for (unsigned cause = 0; cause < REGISTRY_CAUSES; cause++)
         printf("\texits_%s=%u", registry_message_cause_name(cause), status->exits[cause]);
     printf("\n");
@@ -245,13 +245,13 @@ static void print_hook(const struct registry_hook_status *status)
     printf("hook\tname=%s\tstate=%s\tsince=%lld\trunning=%d\truns=%u\tfailures=%u"
            "\tcoalesced=%u\twords=%s\n",
            status->name, registry_message_hook_name(status->state), (long long)status->since_ns,
-           status->running, status->runs, status->failures, status->coalesced, status->words);
+           status->running, status->runs, status->failures, status->coalesced, status->last_error);
 }
 
 static void print_exec(const struct registry_exec_status *status)
 {
     printf("exec\tname=%s\tserial=%u\tend=%u\tcode=%d\twords=%s\n", status->name, status->serial,
-           status->end, status->code, status->words);
+           status->outcome, status->code, status->output);
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)

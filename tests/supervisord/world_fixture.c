@@ -460,7 +460,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[1].kernel.settled = false;
     fixture->routers[1].kernel.present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;
-    NAME(fixture->registries[0].status.captured_error, "permission denied");
+    NAME(fixture->registries[0].status.capture_error, "permission denied");
     NAME(fixture->registries[0].facts_error, "line 3: no mapping");
     fixture->registries[0].drifted = true;
     NAME(fixture->registries[0].drift, "n1 runs 9c1b, this node 3f2a");

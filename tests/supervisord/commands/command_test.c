@@ -368,7 +368,7 @@ static void test_bundle_not_read(void **state)
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
     expect("bundle publish", COMMAND_WAITS, "");
     status->read_serial = 9;
-    snprintf(status->captured_error, sizeof(status->captured_error), "config.yml: no such file");
+    snprintf(status->capture_error, sizeof(status->capture_error), "config.yml: no such file");
     expect(NULL, COMMAND_WAITS, "");
     expect(NULL, WORLD_PRECONDITION,
            "the files of registry registry cannot be read: config.yml: no such file\n");

@@ -482,7 +482,7 @@ static void test_certificate_ends(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
-        fixture.registries[0].status.certificate_end_s =
+        fixture.registries[0].status.certificate_expiry_s =
             fixture.world.wall_ns / NS_PER_S + rows[at].left_s;
         expect_trouble(rows[at].want, rows[at].line);
     }

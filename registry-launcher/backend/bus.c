@@ -1,0 +1,501 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/backend/bus.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <systemd/sd-bus.h>
+#include <systemd/sd-daemon.h>
+#include <systemd/sd-login.h>
+
+#define SERVICE      "org.freedesktop.systemd1"
+#define MANAGER_PATH "/org/freedesktop/systemd1"
+#define MANAGER      SERVICE ".Manager"
+#define UNIT         SERVICE ".Unit"
+#define UNIT_SERVICE SERVICE ".Service"
+#define JOB          SERVICE ".Job"
+#define PROPERTIES   "org.freedesktop.DBus.Properties"
+#define RECONNECT_NS (1 * NS_PER_S)
+#define ERROR_BYTES  192
+#define DENIED_MESSAGE                                                                             \
+    "regha-launcher may not start units: polkitd is missing, or dbus does not know of it "         \
+    "(systemctl reload dbus)"
+
+/*
+ * An instance that no registry has, because it is longer than their names may be: what is asked about it
+ * changes nothing.
+ */
+#define DUMMY_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
+_Static_assert(sizeof(DUMMY_INSTANCE) > REGISTRY_NAME_BYTES, "a registry may have this name");
+
+/* Indices of registry_bus_watch.slots. */
+enum slot {
+    SLOT_MATCH,
+    SLOT_QUEUED,
+    SLOT_QUERY,
+};
+
+struct registry_bus {
+    struct loop *loop;
+    sd_bus *bus; /* NULL: to be connected again */
+    struct loop_io io;
+    struct loop_timer timer;
+    struct registry_bus_watch *watches;
+    bool is_denied;    /* units are not ours to start */
+    void *reply_owner; /* of the restart */
+    void (*on_reply)(void *owner, bool restart, struct monotime now);
+};
+
+static void dispatch(struct registry_bus *bus, struct monotime now);
+
+static void set_timer(struct registry_bus *bus, struct monotime deadline)
+{
+    (void)loop_timer_set(bus->loop, &bus->timer, deadline);
+}
+
+static void disconnect(struct registry_bus *bus, struct monotime now)
+{
+    for (struct registry_bus_watch *watch = bus->watches; watch != NULL; watch = watch->next)
+        for (size_t i = 0; i < 3; i++)
+            watch->slots[i] = sd_bus_slot_unref(watch->slots[i]);
+    loop_io_stop(bus->loop, &bus->io);
+    bus->bus = sd_bus_close_unref(bus->bus);
+    set_timer(bus, monotime_add(now, RECONNECT_NS));
+}
+
+/* Wait for the events that sd-bus needs now, and for the next of its own deadlines. */
+static void update_events(struct registry_bus *bus, struct monotime now)
+{
+    uint64_t until_us = UINT64_MAX;
+    const int events = sd_bus_get_events(bus->bus);
+    const unsigned wanted = (events > 0 && (events & POLLIN) ? (unsigned)LOOP_READ : 0) |
+                            (events > 0 && (events & POLLOUT) ? (unsigned)LOOP_WRITE : 0);
+
+    if (events < 0 || loop_io_start(bus->loop, &bus->io, wanted) < 0) {
+        disconnect(bus, now);
+        return;
+    }
+    if (sd_bus_get_timeout(bus->bus, &until_us) >= 0 && until_us < INT64_MAX / 1000)
+        set_timer(bus, (struct monotime){(int64_t)until_us * 1000}); /* CLOCK_MONOTONIC */
+    else
+        loop_timer_cancel(bus->loop, &bus->timer);
+}
+
+/* A call was queued: write it, and learn what to wait for. */
+static void schedule_dispatch(struct registry_bus *bus)
+{
+    set_timer(bus, (struct monotime){0});
+}
+
+/* The call that it belongs to was queued; one that is replaced is not answered any more. */
+static void store_slot(struct registry_bus_watch *watch, enum slot which, sd_bus_slot *slot)
+{
+    (void)sd_bus_slot_unref(watch->slots[which]);
+    watch->slots[which] = slot;
+    schedule_dispatch(watch->bus);
+}
+
+static void copy_text(char *to, size_t size_bytes, const char *from)
+{
+    snprintf(to, size_bytes, "%s", from);
+}
+
+static int read_text(sd_bus_message *message, char *to, size_t size_bytes)
+{
+    const char *text;
+    const int r = sd_bus_message_read(message, "v", "s", &text);
+
+    if (r >= 0)
+        copy_text(to, size_bytes, text);
+    return r;
+}
+
+static int read_property(sd_bus_message *message, const char *name, struct registry_bus_unit *unit)
+{
+    const char *path;
+    uint32_t job;
+    int r;
+
+    if (strcmp(name, "ActiveState") == 0)
+        return read_text(message, unit->active_state, sizeof(unit->active_state));
+    if (strcmp(name, "Result") == 0)
+        return read_text(message, unit->result, sizeof(unit->result));
+    if (strcmp(name, "MainPID") == 0)
+        return sd_bus_message_read(message, "v", "u", &unit->main_pid);
+    if (strcmp(name, "ExecMainCode") == 0)
+        return sd_bus_message_read(message, "v", "i", &unit->main_code);
+    if (strcmp(name, "ExecMainStatus") == 0)
+        return sd_bus_message_read(message, "v", "i", &unit->main_status);
+    if (strcmp(name, "Job") != 0)
+        return sd_bus_message_skip(message, "v");
+    r = sd_bus_message_read(message, "v", "(uo)", &job, &path);
+    if (r >= 0)
+        unit->has_job = job != 0;
+    return r;
+}
+
+/* a{sv}, of the properties of a unit or a service. */
+static int read_properties(sd_bus_message *message, struct registry_bus_unit *unit)
+{
+    const char *name;
+    int r = sd_bus_message_enter_container(message, 'a', "{sv}");
+
+    while (r >= 0 && (r = sd_bus_message_enter_container(message, 'e', "sv")) > 0) {
+        r = sd_bus_message_read(message, "s", &name);
+        if (r >= 0)
+            r = read_property(message, name, unit);
+        if (r >= 0)
+            r = sd_bus_message_exit_container(message);
+    }
+    return r < 0 ? r : sd_bus_message_exit_container(message);
+}
+
+static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    struct registry_bus_watch *watch = owner;
+    const char *interface;
+
+    (void)error;
+    if (sd_bus_message_read(message, "s", &interface) < 0 ||
+        read_properties(message, &watch->state) < 0)
+        return 0;
+    /* systemd sends those of the service first, then those of the unit. */
+    if (strcmp(interface, UNIT) == 0)
+        watch->changed(watch->owner, monotime_now());
+    return 0;
+}
+
+static int get_all_properties(struct registry_bus_watch *watch, const char *interface,
+                              sd_bus_message_handler_t handle);
+
+static int handle_service(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    struct registry_bus_watch *watch = owner;
+
+    (void)error;
+    if (!sd_bus_message_is_method_error(message, NULL) &&
+        read_properties(message, &watch->state) >= 0)
+        watch->changed(watch->owner, monotime_now());
+    return 0;
+}
+
+static int handle_unit(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    struct registry_bus_watch *watch = owner;
+
+    (void)error;
+    if (!sd_bus_message_is_method_error(message, NULL) &&
+        read_properties(message, &watch->state) >= 0)
+        (void)get_all_properties(watch, UNIT_SERVICE, handle_service);
+    return 0;
+}
+
+static int get_all_properties(struct registry_bus_watch *watch, const char *interface,
+                              sd_bus_message_handler_t handle)
+{
+    struct registry_bus *bus = watch->bus;
+    sd_bus_slot *slot = NULL;
+
+    if (bus->bus == NULL)
+        return -ENOTCONN;
+    const int r = sd_bus_call_method_async(bus->bus, &slot, SERVICE, watch->path, PROPERTIES,
+                                           "GetAll", handle, watch, "s", interface);
+    store_slot(watch, SLOT_QUERY, slot);
+    return r < 0 ? r : 0;
+}
+
+void registry_bus_query_unit(struct registry_bus_watch *watch)
+{
+    /* Without a connection it is asked when there is one again. */
+    if (watch->bus != NULL)
+        (void)get_all_properties(watch, UNIT, handle_unit);
+}
+
+static int add_signal_match(struct registry_bus_watch *watch)
+{
+    sd_bus_slot *slot = NULL;
+    const int r =
+        sd_bus_match_signal_async(watch->bus->bus, &slot, SERVICE, watch->path, PROPERTIES,
+                                  "PropertiesChanged", handle_signal, NULL, watch);
+
+    store_slot(watch, SLOT_MATCH, slot);
+    return r < 0 ? r : 0;
+}
+
+static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+{
+    (void)events;
+    dispatch(io->owner, now);
+}
+
+/* Only a late answer says nothing: a polkitd that is masked or cannot run is an error of another name. */
+static int handle_permission(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    struct registry_bus *bus = owner;
+    const sd_bus_error *reply_error = sd_bus_message_get_error(message);
+
+    (void)error;
+    bus->is_denied = reply_error != NULL &&
+                     !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_TIMEOUT) &&
+                     !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_NO_REPLY);
+    return 0;
+}
+
+/* By a call that needs the same permission as a start, and does nothing to a unit that never ran. */
+static void check_permission(struct registry_bus *bus)
+{
+    char *path = NULL;
+
+    if (sd_bus_path_encode(MANAGER_PATH "/unit", "regha-registry@" DUMMY_INSTANCE ".service",
+                           &path) >= 0)
+        (void)sd_bus_call_method_async(bus->bus, NULL, SERVICE, path, UNIT, "ResetFailed",
+                                       handle_permission, bus, "");
+    free(path);
+}
+
+const char *registry_bus_permission_error(struct registry_bus *bus)
+{
+    if (bus == NULL || !bus->is_denied)
+        return NULL;
+    if (bus->bus != NULL) {
+        check_permission(bus); /* somebody may have mended it */
+        schedule_dispatch(bus);
+    }
+    return DENIED_MESSAGE;
+}
+
+static int connect_bus(struct registry_bus *bus)
+{
+    int r = sd_bus_open_system(&bus->bus);
+
+    if (r >= 0) /* else systemd sends no signals of its units */
+        r = sd_bus_call_method_async(bus->bus, NULL, SERVICE, MANAGER_PATH, MANAGER, "Subscribe",
+                                     NULL, NULL, NULL);
+    if (r < 0) {
+        bus->bus = sd_bus_close_unref(bus->bus);
+        return r;
+    }
+    check_permission(bus);
+    bus->io.fd = sd_bus_get_fd(bus->bus);
+    for (struct registry_bus_watch *watch = bus->watches; watch != NULL; watch = watch->next) {
+        (void)add_signal_match(watch);
+        registry_bus_query_unit(watch);
+    }
+    return 0;
+}
+
+static void dispatch(struct registry_bus *bus, struct monotime now)
+{
+    int r;
+
+    do
+        r = sd_bus_process(bus->bus, NULL);
+    while (r > 0);
+    if (r < 0)
+        disconnect(bus, now);
+    else
+        update_events(bus, now);
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct registry_bus *bus = timer->owner;
+
+    if (bus->bus == NULL && connect_bus(bus) < 0)
+        set_timer(bus, monotime_add(now, RECONNECT_NS));
+    else
+        dispatch(bus, now);
+}
+
+bool registry_bus_has_systemd(void)
+{
+    return sd_booted() > 0;
+}
+
+bool registry_bus_in_launcher_unit(void)
+{
+    char *unit = NULL;
+    const bool in_unit = registry_bus_has_systemd() && sd_pid_get_unit(0, &unit) >= 0 &&
+                         strcmp(unit, "regha-launcher.service") == 0;
+
+    free(unit);
+    return in_unit;
+}
+
+int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct err *err)
+{
+    struct registry_bus *bus = calloc(1, sizeof(*bus));
+
+    if (bus == NULL)
+        return err_set(err, ENOMEM, "no memory for the system bus");
+    bus->loop = loop;
+    bus->io = (struct loop_io){.name = "bus", .fd = -1, .handle = handle_io, .owner = bus};
+    loop_timer_init(&bus->timer, "bus", handle_timer, bus);
+    /* Calls wait in the bus's queue until it is connected. */
+    (void)connect_bus(bus);
+    schedule_dispatch(bus);
+    *ret_bus = bus;
+    return 0;
+}
+
+void registry_bus_close(struct registry_bus *bus)
+{
+    if (bus == NULL)
+        return;
+    disconnect(bus, (struct monotime){0});
+    loop_timer_cancel(bus->loop, &bus->timer);
+    free(bus);
+}
+
+int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watch,
+                       const char *instance)
+{
+    char *path = NULL;
+
+    registry_bus_unwatch(watch);
+    snprintf(watch->unit, sizeof(watch->unit), "regha-registry@%s.service", instance);
+    if (sd_bus_path_encode(MANAGER_PATH "/unit", watch->unit, &path) < 0)
+        return -ENOMEM;
+    const bool fits = strlen(path) < sizeof(watch->path);
+    copy_text(watch->path, sizeof(watch->path), path);
+    free(path);
+    if (!fits)
+        return -ENAMETOOLONG;
+    memset(&watch->state, 0, sizeof(watch->state));
+    watch->bus = bus;
+    watch->next = bus->watches;
+    bus->watches = watch;
+    return bus->bus != NULL ? add_signal_match(watch) : 0;
+}
+
+void registry_bus_unwatch(struct registry_bus_watch *watch)
+{
+    if (watch->bus == NULL)
+        return;
+    struct registry_bus_watch **link = &watch->bus->watches;
+    while (*link != watch)
+        link = &(*link)->next;
+    *link = watch->next;
+    for (size_t i = 0; i < 3; i++)
+        watch->slots[i] = sd_bus_slot_unref(watch->slots[i]);
+    watch->bus = NULL;
+}
+
+/* polkit's answer, or systemd's where there is no polkit that could answer. */
+static bool is_access_denied(const sd_bus_error *reply_error)
+{
+    return sd_bus_error_has_name(reply_error, SD_BUS_ERROR_ACCESS_DENIED) ||
+           sd_bus_error_has_name(reply_error, SD_BUS_ERROR_INTERACTIVE_AUTHORIZATION_REQUIRED);
+}
+
+static int handle_queued(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    struct registry_bus_watch *watch = owner;
+    const sd_bus_error *reply_error = sd_bus_message_get_error(message);
+    char reason[ERROR_BYTES];
+
+    (void)error;
+    if (reply_error != NULL && is_access_denied(reply_error))
+        copy_text(reason, sizeof(reason), DENIED_MESSAGE);
+    else if (reply_error != NULL)
+        snprintf(reason, sizeof(reason), "systemd does not start %.60s: %.80s", watch->unit,
+                 reply_error->message != NULL ? reply_error->message : reply_error->name);
+    watch->queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
+    return 0;
+}
+
+static int call_manager(struct registry_bus_watch *watch, const char *method)
+{
+    struct registry_bus *bus = watch->bus;
+    sd_bus_slot *slot = NULL;
+
+    if (bus == NULL || bus->bus == NULL)
+        return -ENOTCONN;
+    const int r = sd_bus_call_method_async(bus->bus, &slot, SERVICE, MANAGER_PATH, MANAGER, method,
+                                           handle_queued, watch, "ss", watch->unit, "replace");
+    store_slot(watch, SLOT_QUEUED, slot);
+    return r < 0 ? r : 0;
+}
+
+int registry_bus_start_unit(struct registry_bus_watch *watch)
+{
+    return call_manager(watch, "StartUnit");
+}
+
+int registry_bus_stop_unit(struct registry_bus_watch *watch)
+{
+    return call_manager(watch, "StopUnit");
+}
+
+void registry_bus_kill_unit(struct registry_bus_watch *watch)
+{
+    struct registry_bus *bus = watch->bus;
+
+    if (bus == NULL || bus->bus == NULL)
+        return;
+    (void)sd_bus_call_method_async(bus->bus, NULL, SERVICE, MANAGER_PATH, MANAGER, "KillUnit", NULL,
+                                   NULL, "ssi", watch->unit, "all", SIGKILL);
+    schedule_dispatch(bus);
+}
+
+static void finish_restart_query(struct registry_bus *bus, bool restart)
+{
+    bus->on_reply(bus->reply_owner, restart, monotime_now());
+}
+
+static int handle_job_type(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    const char *type = "";
+
+    (void)error;
+    if (sd_bus_message_is_method_error(message, NULL) ||
+        sd_bus_message_read(message, "v", "s", &type) < 0)
+        type = "";
+    finish_restart_query(owner, strcmp(type, "restart") == 0 || strcmp(type, "try-restart") == 0);
+    return 0;
+}
+
+static int get_property(struct registry_bus *bus, const char *path, const char *interface,
+                        const char *property, sd_bus_message_handler_t handle)
+{
+    const int r = sd_bus_call_method_async(bus->bus, NULL, SERVICE, path, PROPERTIES, "Get", handle,
+                                           bus, "ss", interface, property);
+
+    schedule_dispatch(bus);
+    return r < 0 ? r : 0;
+}
+
+static int handle_own_job(sd_bus_message *message, void *owner, sd_bus_error *error)
+{
+    const char *path;
+    uint32_t job;
+
+    (void)error;
+    if (sd_bus_message_is_method_error(message, NULL) ||
+        sd_bus_message_read(message, "v", "(uo)", &job, &path) < 0 || job == 0 ||
+        get_property(owner, path, JOB, "JobType", handle_job_type) < 0)
+        finish_restart_query(owner, false);
+    return 0;
+}
+
+void registry_bus_query_restart(struct registry_bus *bus, void *owner,
+                                void (*on_reply)(void *owner, bool restart, struct monotime now))
+{
+    char *unit = NULL, *path = NULL;
+    int r = bus->bus == NULL ? -ENOTCONN : sd_pid_get_unit(0, &unit);
+
+    bus->reply_owner = owner;
+    bus->on_reply = on_reply;
+    if (r >= 0)
+        r = sd_bus_path_encode(MANAGER_PATH "/unit", unit, &path);
+    if (r >= 0)
+        r = get_property(bus, path, UNIT, "Job", handle_own_job);
+    free(unit);
+    free(path);
+    if (r < 0)
+        finish_restart_query(bus, false);
+}

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/backend/exec.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+
+/* The parent of an adopted process reaps it at once; after this long it never will. */
+#define REAP_ATTEMPTS_MAX 20
+#define REAP_RETRY_NS     (5 * NS_PER_MS)
+
+struct child {
+    const struct registry_backend_start *start;
+    const char *cgroup;
+    int socket;
+};
+
+/* In the child. The socket closes on exec, by which the launcher sees that the program runs. */
+static int child_main(void *argument)
+{
+    const struct child *child = argument;
+    struct registry_program_failure failure = {.cause = REGISTRY_CAUSE_NONE};
+    char go_byte;
+
+    if (recv(child->socket, &go_byte, sizeof(go_byte), 0) != sizeof(go_byte))
+        return 1; /* the launcher died before it saved our number */
+    /* Without a cgroup its process group must do. */
+    (void)registry_cgroup_join(child->cgroup);
+    registry_program_exec(child->start, false, &failure);
+    (void)send(child->socket, &failure, sizeof(failure), MSG_NOSIGNAL);
+    return 1;
+}
+
+static void close_start_socket(struct registry_exec *exec)
+{
+    loop_io_stop(exec->loop, &exec->start_io);
+    if (exec->start_io.fd >= 0)
+        close(exec->start_io.fd);
+    exec->start_io.fd = -1;
+}
+
+/* Kill the processes that it left behind, while its number cannot be another's. */
+static void kill_leftovers(struct registry_exec *exec)
+{
+    registry_process_signal_group(&exec->process, SIGKILL);
+    (void)registry_cgroup_kill(exec->cgroup);
+}
+
+static struct registry_backend_exit classify_exit(const struct registry_exec *exec,
+                                                  const struct registry_process_exit *exit_info)
+{
+    struct registry_backend_exit result = {REGISTRY_CAUSE_UNKNOWN, exit_info->code, "", false};
+
+    if (!exit_info->known)
+        return result;
+    result.cause = exit_info->signalled ? REGISTRY_CAUSE_SIGNALLED : REGISTRY_CAUSE_EXITED;
+    /* The kernel kills for want of memory with KILL, and counts it before. */
+    if (exit_info->signalled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
+        registry_cgroup_oom_kills() != exec->oom_kills_baseline)
+        result.cause = REGISTRY_CAUSE_OOM;
+    return result;
+}
+
+static void report_exit(struct registry_exec *exec, const struct registry_process_exit *exit_info,
+                        struct monotime now)
+{
+    const struct registry_program_failure failure = exec->failure;
+    const struct registry_backend_exit result =
+        failure.cause == REGISTRY_CAUSE_NONE
+            ? classify_exit(exec, exit_info)
+            : (struct registry_backend_exit){failure.cause, 0, failure.detail, true};
+
+    loop_io_stop(exec->loop, &exec->exit_io);
+    loop_timer_cancel(exec->loop, &exec->reap_timer);
+    close_start_socket(exec);
+    registry_process_detach(&exec->process);
+    registry_cgroup_remove(exec->cgroup);
+    exec->events->exited(exec->owner, &result, now);
+}
+
+static void reap(struct registry_exec *exec, struct monotime now)
+{
+    struct registry_process_exit exit_info = {.known = false};
+    /* Reaping frees the pidfd's number, which the loop must not watch any more. */
+    loop_io_stop(exec->loop, &exec->exit_io);
+    const int r = registry_process_reap(&exec->process, &exit_info);
+
+    if (r != -EAGAIN || ++exec->reap_attempts > REAP_ATTEMPTS_MAX)
+        report_exit(exec, &exit_info, now);
+    else if (loop_timer_set(exec->loop, &exec->reap_timer, monotime_add(now, REAP_RETRY_NS)) < 0)
+        report_exit(exec, &exit_info, now);
+}
+
+static void handle_reap_timer(struct loop_timer *timer, struct monotime now)
+{
+    reap(timer->owner, now);
+}
+
+static void handle_start(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct registry_exec *exec = io->owner;
+    struct registry_program_failure failure;
+
+    (void)events;
+    const ssize_t length = recv(io->fd, &failure, sizeof(failure), MSG_DONTWAIT);
+    if (length < 0 && (errno == EAGAIN || errno == EINTR))
+        return;
+    close_start_socket(exec);
+    if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_CAUSES) {
+        failure.detail[sizeof(failure.detail) - 1] = '\0';
+        exec->failure = failure; /* reported when it has ended */
+        return;
+    }
+    exec->events->spawned(exec->owner, now);
+}
+
+static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct registry_exec *exec = io->owner;
+
+    (void)events;
+    if (exec->start_io.fd >= 0)
+        handle_start(&exec->start_io, LOOP_READ, now);
+    kill_leftovers(exec);
+    reap(exec, now);
+}
+
+void registry_exec_init(struct registry_exec *exec, struct loop *loop,
+                        const struct registry_backend_events *events, void *owner)
+{
+    *exec = (struct registry_exec){
+        .loop = loop,
+        .events = events,
+        .owner = owner,
+        .cgroup_suffix = "",
+        .process = REGISTRY_PROCESS_NONE,
+        .exit_io = {.name = "registry-end", .fd = -1, .handle = handle_exit, .owner = exec},
+        .start_io = {.name = "registry-start", .fd = -1, .handle = handle_start, .owner = exec},
+    };
+    loop_timer_init(&exec->reap_timer, "registry-reap", handle_reap_timer, exec);
+}
+
+static int watch_process(struct registry_exec *exec)
+{
+    exec->sigkill_sent = false;
+    exec->failure.cause = REGISTRY_CAUSE_NONE;
+    exec->reap_attempts = 0;
+    exec->oom_kills_baseline = exec->oom_kills_latest = registry_cgroup_oom_kills();
+    exec->exit_io.fd = exec->process.pidfd;
+    return loop_io_start(exec->loop, &exec->exit_io, LOOP_READ);
+}
+
+/* The child is there and waits: note it, watch it, let it go. */
+static int release_child(struct registry_exec *exec, struct err *err)
+{
+    int r = watch_process(exec);
+
+    if (r == 0)
+        r = loop_io_start(exec->loop, &exec->start_io, LOOP_READ);
+    if (r < 0)
+        return err_set(err, -r, "cannot watch the process");
+    exec->events->forked(exec->owner, &exec->process);
+    if (send(exec->start_io.fd, "g", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+        return err_errno(err, "cannot let the process go");
+    return 0;
+}
+
+int registry_exec_start(struct registry_exec *exec, const struct registry_cgroups *cgroups,
+                        const struct registry_backend_start *start, struct err *err)
+{
+    int sockets[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
+        return err_errno(err, "cannot make a pair of sockets");
+    CLEANUP(cleanup_close)
+    int child_socket = sockets[1];
+    struct child child = {start, exec->cgroup, child_socket};
+
+    exec->start_io.fd = sockets[0];
+    registry_cgroup_create(cgroups, start->params->name, exec->cgroup_suffix, exec->cgroup);
+    int r = registry_process_start(child_main, &child, &exec->process, err);
+    if (r == 0)
+        r = release_child(exec, err);
+    if (r < 0) {
+        registry_process_kill_child(&exec->process);
+        registry_exec_detach(exec);
+    }
+    return r;
+}
+
+int registry_exec_adopt(struct registry_exec *exec, const struct registry_process *process,
+                        const char *cgroup)
+{
+    const size_t length = strlen(cgroup);
+
+    if (length >= sizeof(exec->cgroup))
+        return -ENAMETOOLONG;
+    memcpy(exec->cgroup, cgroup, length + 1);
+    exec->process = *process;
+    const int r = watch_process(exec);
+    if (r < 0)
+        exec->process = REGISTRY_PROCESS_NONE;
+    return r;
+}
+
+bool registry_exec_term(struct registry_exec *exec)
+{
+    if (exec->process.pid == 0)
+        return false;
+    /* One that has ended already reports itself. */
+    (void)registry_process_signal(&exec->process, SIGTERM);
+    return true;
+}
+
+bool registry_exec_kill(struct registry_exec *exec)
+{
+    if (exec->process.pid == 0)
+        return false;
+    exec->sigkill_sent = true;
+    (void)registry_process_signal(&exec->process, SIGKILL);
+    kill_leftovers(exec);
+    return true;
+}
+
+void registry_exec_sample_oom_kills(struct registry_exec *exec)
+{
+    if (exec->process.pid == 0)
+        return;
+    exec->oom_kills_baseline = exec->oom_kills_latest;
+    exec->oom_kills_latest = registry_cgroup_oom_kills();
+}
+
+void registry_exec_detach(struct registry_exec *exec)
+{
+    loop_io_stop(exec->loop, &exec->exit_io);
+    loop_timer_cancel(exec->loop, &exec->reap_timer);
+    close_start_socket(exec);
+    registry_process_detach(&exec->process);
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/backend/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include <systemd/sd-journal.h>
+
+#include "base/cleanup.h"
+#include "base/registry_environment_file.h"
+#include "registry-launcher/bundle/dir.h"
+#include "registry-launcher/bundle/paths.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/spawn/child.h"
+
+__attribute__((format(printf, 3, 4))) static void
+set_failure(struct registry_program_failure *failure, enum registry_cause cause, const char *format,
+            ...)
+{
+    va_list args;
+
+    failure->cause = cause;
+    va_start(args, format);
+    vsnprintf(failure->detail, sizeof(failure->detail), format, args);
+    va_end(args);
+}
+
+bool registry_program_is_allowed(const struct registry_backend_start *start,
+                                 struct registry_program_failure *ret_failure)
+{
+    const char *program = start->params->argv;
+
+    if (strcmp(program, start->allowed->binary) == 0)
+        return true;
+    set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
+                start->allowed->binary, program);
+    return false;
+}
+
+/* $JOURNAL_STREAM names the stream we were given; stderr may have been redirected since. */
+static bool stderr_is_journal(void)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    unsigned long long device, inode;
+    struct stat stat;
+
+    return stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
+           fstat(STDERR_FILENO, &stat) == 0 && device == stat.st_dev && inode == stat.st_ino;
+}
+
+static int open_journal_stream(const char *name)
+{
+    char identifier[sizeof("regha-registry-") + REGISTRY_NAME_BYTES];
+
+    if (!stderr_is_journal())
+        return -1;
+    snprintf(identifier, sizeof(identifier), "regha-registry-%s", name);
+    return sd_journal_stream_fd(identifier, LOG_INFO, 0);
+}
+
+/*
+ * In the child, as the registry's user, which the journal notes: /dev/null on 0; on 1 and 2 a
+ * stream of its own, under "regha-registry-NAME", where the launcher's stderr is one of the
+ * journal, else the launcher's stderr. Both outlive the launcher: a registry whose log pipe lost
+ * its reader would die of SIGPIPE at the next request.
+ */
+static int open_output(const char *name, struct err *err)
+{
+    CLEANUP(cleanup_close)
+    int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
+    CLEANUP(cleanup_close)
+    int stream = open_journal_stream(name);
+
+    if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0)
+        return err_errno(err, "cannot open /dev/null");
+    if (stream >= 0 && dup2(stream, STDERR_FILENO) < 0)
+        return err_errno(err, "cannot set its output");
+    if (dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+        return err_errno(err, "cannot set its output");
+    return 0;
+}
+
+/* Without a folder of its own {bundle} means nothing but the configuration where it is edited. */
+static bool arguments_from_goal(const struct registry_params *params,
+                                struct registry_bundle_dir_program *program, struct err *err)
+{
+    program->argc = registry_goal_check_split(params->argv, params->argv_bytes, program->argv);
+    for (size_t i = 0; i < program->argc; i++) {
+        if (strcmp(program->argv[i], REGISTRY_BUNDLE_CONFIG) == 0) {
+            program->argv[i] = params->config;
+        } else if (strstr(program->argv[i], REGISTRY_BUNDLE_PLACEHOLDER) != NULL) {
+            (void)err_set(err, EINVAL, "its command needs {bundle}, and there is none");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Command and environment: those of the bundle where there is one, else those of the goal. */
+static bool build_program(const struct registry_backend_start *start,
+                          struct registry_bundle_dir_program *program, struct err *err)
+{
+    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1]; /* this process does it once */
+    char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+
+    if (start->digest[0] == '\0')
+        return arguments_from_goal(start->params, program, err) &&
+               registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params), lines,
+                                                 &program->environment, err) == 0;
+    return registry_bundle_dir_path(start->bundle_dir, start->params->name, start->digest, path) ==
+               0 &&
+           registry_bundle_dir_program(path, start->digest, program, err) == 0;
+}
+
+/* Added to the environment of any bundle. */
+static bool add_modes(const struct registry_backend_start *start,
+                      struct registry_environment *environment, struct err *err)
+{
+    enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
+
+    if (start->readonly)
+        result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_purging)
+        result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_PURGING);
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_cache)
+        result = registry_environment_disable_cache(environment);
+    if (result != REGISTRY_ENVIRONMENT_OK)
+        (void)err_set(err, EINVAL, "its environment %s",
+                      registry_environment_file_strerror(result));
+    else if (!registry_environment_has_prefix(environment,
+                                              REGISTRY_ENVIRONMENT_OTEL_PREFIX)) /* if it fits */
+        (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACES);
+    return result == REGISTRY_ENVIRONMENT_OK;
+}
+
+void registry_program_exec_other(const struct registry_backend_start *start, const char *path,
+                                 struct err *err)
+{
+    struct registry_bundle_dir_program program;
+    char variable[sizeof(REGISTRY_ENVIRONMENT_PROGRAM "=") + REGISTRY_PATH_BYTES];
+
+    if (!build_program(start, &program, err))
+        return;
+    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_PROGRAM "=%s", program.argv[0]);
+    (void)registry_environment_add(&program.environment, variable); /* else: version unknown */
+    program.argv[0] = path;
+    const int r = registry_child_execute(program.argv, program.environment.variables);
+    (void)err_set(err, -r, "cannot execute %.100s: %s", path, strerror(-r));
+}
+
+void registry_program_exec(const struct registry_backend_start *start, bool keep_output,
+                           struct registry_program_failure *ret_failure)
+{
+    struct registry_bundle_dir_program program;
+    struct err err;
+
+    if (!registry_program_is_allowed(start, ret_failure))
+        return;
+    if (registry_child_reset(&err) < 0 ||
+        registry_child_switch_user(start->allowed->user, &err) < 0 ||
+        (!keep_output && open_output(start->params->name, &err) < 0) ||
+        !build_program(start, &program, &err) || !add_modes(start, &program.environment, &err)) {
+        set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "%.180s", err.text);
+        return;
+    }
+    if (strcmp(program.argv[0], start->allowed->binary) != 0) {
+        set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
+                    start->allowed->binary, program.argv[0]);
+        return;
+    }
+    const int r = registry_child_execute(program.argv, program.environment.variables);
+    set_failure(ret_failure, REGISTRY_CAUSE_NO_BINARY, "cannot execute %.100s: %s", program.argv[0],
+                strerror(-r));
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/backend/state_file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/monotime.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/spawn/process.h"
+
+#define SUFFIX ".state"
+/* For a registry that is to end before its goal is known again. */
+#define DEFAULT_DRAIN_NS (30 * NS_PER_S)
+
+/* Read by the launchers of all versions: a field may be added at the end, and none be changed. */
+static const struct wire_field state_fields[] = {
+    WIRE_TEXT(registry_state_file, boot_id),
+    WIRE_UPTO(registry_state_file, pid, INT32_MAX),
+    WIRE_INT(registry_state_file, start_ticks),
+    WIRE_UPTO(registry_state_file, started_ns, INT64_MAX),
+    WIRE_UPTO(registry_state_file, backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOOL(registry_state_file, readonly),
+    WIRE_BOOL(registry_state_file, no_purging),
+    WIRE_TEXT(registry_state_file, digest),
+    WIRE_TEXT(registry_state_file, bundle),
+    WIRE_TEXT(registry_state_file, cgroup),
+    WIRE_UPTO(registry_state_file, draining.pid, INT32_MAX),
+    WIRE_INT(registry_state_file, draining.start_ticks),
+    WIRE_UPTO(registry_state_file, draining.deadline_ns, INT64_MAX),
+    WIRE_TEXT(registry_state_file, draining.cgroup),
+    WIRE_BOOL(registry_state_file, second_unit),
+    WIRE_BOOL(registry_state_file, no_cache),
+    WIRE_GROWS,
+};
+
+static const struct wire_layout state_layout = {
+    .type = 1,
+    .version = 3,
+    .struct_bytes = sizeof(struct registry_state_file),
+    .fields = state_fields,
+    .name = "state of a registry",
+};
+
+/* The file: each message with its length before it. */
+struct state_buffer {
+    uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES)];
+    size_t length_bytes;
+};
+
+#define BOOT_ID_BYTES sizeof(((struct registry_state_file *)0)->boot_id)
+
+static int read_boot_id(char boot_id[BOOT_ID_BYTES])
+{
+    CLEANUP(cleanup_close)
+    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    const ssize_t length = fd < 0 ? -1 : read(fd, boot_id, BOOT_ID_BYTES - 1);
+
+    if (length <= 0)
+        return -EIO;
+    boot_id[length] = '\0';
+    return 0;
+}
+
+static int append_message(struct state_buffer *file, const struct wire_layout *layout,
+                          const void *value)
+{
+    uint8_t *out = file->bytes + file->length_bytes;
+    const int length = wire_encode(layout, value, out + 2, WIRE_MESSAGE_BYTES);
+
+    if (length < 0)
+        return length;
+    out[0] = (uint8_t)length;
+    out[1] = (uint8_t)(length >> 8);
+    file->length_bytes += 2 + (size_t)length;
+    return 0;
+}
+
+static int read_message(const struct state_buffer *file, size_t *offset,
+                        const struct wire_layout *layout, void *value)
+{
+    if (file->length_bytes - *offset < 2)
+        return -EPROTO;
+    const size_t length = (size_t)file->bytes[*offset] | (size_t)file->bytes[*offset + 1] << 8;
+    if (length > file->length_bytes - *offset - 2)
+        return -EPROTO;
+    const uint8_t *bytes = file->bytes + *offset + 2;
+    *offset += 2 + length;
+    return wire_decode(layout, bytes, length, value, layout->struct_bytes);
+}
+
+static int build_path(char path[PATH_MAX], const char *dir, const char *name, const char *suffix)
+{
+    const int length = snprintf(path, PATH_MAX, "%s/%s%s", dir, name, suffix);
+
+    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+}
+
+int registry_state_file_write(const char *dir, struct registry_state_file *state,
+                              const struct registry_goal *goal, struct err *err)
+{
+    const char *name = goal->params.name;
+    struct state_buffer file = {.length_bytes = 0};
+    char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
+    const struct file_target target = {.path = path, .temporary = temp_path, .mode = 0600};
+    int r = read_boot_id(state->boot_id);
+
+    if (r == 0)
+        r = append_message(&file, &state_layout, state);
+    if (r == 0)
+        r = append_message(&file, &registry_message_goal, goal);
+    if (r == 0)
+        r = build_path(path, dir, name, SUFFIX);
+    if (r == 0)
+        r = build_path(temp_path, dir, name, ".new");
+    if (r == 0)
+        r = file_replace(AT_FDCWD, &target, file.bytes, file.length_bytes);
+    return r == 0 ? 0
+                  : err_set(err, -r, "cannot write the state of %s in %s: %s", name, dir,
+                            strerror(-r));
+}
+
+static int read_file(const char *path, struct state_buffer *file)
+{
+    struct stat stat;
+
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0 || fstat(fd, &stat) < 0)
+        return -errno;
+    if (!S_ISREG(stat.st_mode) || stat.st_uid != geteuid() ||
+        (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+        return -EACCES;
+    const ssize_t length = read(fd, file->bytes, sizeof(file->bytes));
+    if (length < 0)
+        return -errno;
+    file->length_bytes = (size_t)length;
+    return 0;
+}
+
+static int parse_file(const struct state_buffer *file, const char *name,
+                      struct registry_state_file *state, struct registry_goal *goal)
+{
+    char boot_id[BOOT_ID_BYTES];
+    size_t offset = 0;
+    int r = read_message(file, &offset, &state_layout, state);
+
+    if (r == 0)
+        r = read_boot_id(boot_id);
+    if (r < 0)
+        return r;
+    state->is_other_boot = strcmp(boot_id, state->boot_id) != 0;
+    state->has_goal = read_message(file, &offset, &registry_message_goal, goal) == 0 &&
+                      registry_goal_check_registry(goal) == NULL &&
+                      strcmp(goal->params.name, name) == 0;
+    if (!state->has_goal) {
+        *goal = (struct registry_goal){.params = {.drain_ns = DEFAULT_DRAIN_NS}, .run = true};
+        snprintf(goal->params.name, sizeof(goal->params.name), "%s", name);
+    }
+    return 0;
+}
+
+int registry_state_file_read(const char *dir, const char *name,
+                             struct registry_state_file *ret_state, struct registry_goal *ret_goal,
+                             struct err *err)
+{
+    struct state_buffer file;
+    char path[PATH_MAX];
+    int r = registry_goal_check_name(name) ? build_path(path, dir, name, SUFFIX) : -EINVAL;
+
+    if (r == 0)
+        r = read_file(path, &file);
+    if (r == 0)
+        r = parse_file(&file, name, ret_state, ret_goal);
+    return r == 0 ? 0
+                  : err_set(err, -r, "cannot use the state of %.32s in %s: %s", name, dir,
+                            strerror(-r));
+}
+
+static bool is_alive(int64_t pid, uint64_t start_ticks)
+{
+    struct registry_process process;
+
+    if (registry_process_find((pid_t)pid, start_ticks, &process) < 0)
+        return false;
+    registry_process_detach(&process);
+    return true;
+}
+
+bool registry_state_file_is_alive(const struct registry_state_file *state)
+{
+    return is_alive(state->pid, state->start_ticks) ||
+           is_alive(state->draining.pid, state->draining.start_ticks);
+}
+
+void registry_state_file_remove(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+
+    if (build_path(path, dir, name, SUFFIX) == 0)
+        (void)unlink(path);
+}
+
+/* "NAME.state" with the name of a registry. */
+static bool parse_name(const char *file, char name[REGISTRY_NAME_BYTES])
+{
+    const size_t length = strlen(file);
+    const size_t suffix_length = sizeof(SUFFIX) - 1;
+
+    if (length <= suffix_length || length - suffix_length >= REGISTRY_NAME_BYTES ||
+        strcmp(file + length - suffix_length, SUFFIX) != 0)
+        return false;
+    memcpy(name, file, length - suffix_length);
+    name[length - suffix_length] = '\0';
+    return registry_goal_check_name(name);
+}
+
+size_t registry_state_file_list(const char *dir,
+                                char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES])
+{
+    size_t count = 0;
+    DIR *entries = opendir(dir);
+
+    if (entries == NULL)
+        return 0;
+    for (const struct dirent *entry = readdir(entries);
+         entry != NULL && count < REGISTRY_STATE_FILES_MAX; entry = readdir(entries))
+        if (parse_name(entry->d_name, names[count]))
+            count++;
+    closedir(entries);
+    return count;
+}

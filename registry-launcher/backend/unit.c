@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/backend/unit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "registry-launcher/goal_check.h"
+
+#define POLL_INTERVAL_NS (500 * NS_PER_MS)
+#define START_RETRY_NS   (50 * NS_PER_MS) /* while the bus is not connected, as at our own start */
+/* Checks after the main process has ended: systemd may still wait for others of the unit. */
+#define POLLS_BEFORE_KILL 2
+#define EXIT_POLLS_MAX    10
+/* Checks until a start is given up that systemd does not report on. */
+#define START_POLLS_MAX 60
+
+static int report_path(char path[PATH_MAX], const char *dir, const char *name)
+{
+    const int length = snprintf(path, PATH_MAX, "%s/%s.failure", dir, name);
+
+    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+}
+
+int registry_unit_open_report(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    const int r = report_path(path, dir, name);
+
+    if (r < 0)
+        return r;
+    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return fd < 0 ? -errno : fd;
+}
+
+/* Why the unit did not become the registry; false: it left no report. */
+static bool consume_report(const struct registry_unit *unit,
+                           struct registry_program_failure *ret_failure)
+{
+    struct registry_program_failure failure;
+    char path[PATH_MAX];
+
+    if (report_path(path, unit->state_dir, unit->name) < 0)
+        return false;
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+    (void)unlink(path);
+    if (read(fd, &failure, sizeof(failure)) != (ssize_t)sizeof(failure) ||
+        (unsigned)failure.cause >= REGISTRY_CAUSES)
+        return false;
+    failure.detail[sizeof(failure.detail) - 1] = '\0';
+    *ret_failure = failure;
+    return true;
+}
+
+static int64_t poll_interval_ns(const struct registry_unit *unit)
+{
+    return unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent ? START_RETRY_NS
+                                                                      : POLL_INTERVAL_NS;
+}
+
+static void enter_phase(struct registry_unit *unit, enum registry_unit_phase phase,
+                        struct monotime now)
+{
+    unit->phase = phase;
+    unit->poll_count = 0;
+    if (phase == REGISTRY_UNIT_STARTING || phase == REGISTRY_UNIT_EXITING)
+        (void)loop_timer_set(unit->loop, &unit->poll_timer,
+                             monotime_add(now, poll_interval_ns(unit)));
+    else
+        loop_timer_cancel(unit->loop, &unit->poll_timer);
+}
+
+static int request_start(struct registry_unit *unit)
+{
+    const int r = registry_bus_start_unit(&unit->watch);
+
+    unit->start_sent = r == 0;
+    return r == -ENOTCONN ? 0 : r; /* a check asks again */
+}
+
+static struct registry_backend_exit classify_exit(const struct registry_bus_unit *state)
+{
+    struct registry_backend_exit exit_info = {REGISTRY_CAUSE_UNKNOWN, state->main_status, "",
+                                              false};
+
+    if (strcmp(state->result, "oom-kill") == 0)
+        exit_info.cause = REGISTRY_CAUSE_OOM;
+    else if (state->main_code == CLD_EXITED)
+        exit_info.cause = REGISTRY_CAUSE_EXITED;
+    else if (state->main_code == CLD_KILLED || state->main_code == CLD_DUMPED)
+        exit_info.cause = REGISTRY_CAUSE_SIGNALLED;
+    return exit_info;
+}
+
+static void fail_start(struct registry_unit *unit, const char *reason, struct monotime now)
+{
+    const struct registry_backend_exit exit_info = {REGISTRY_CAUSE_REFUSED, 0, reason, true};
+
+    registry_unit_detach(unit);
+    unit->events->exited(unit->owner, &exit_info, now);
+}
+
+/* The unit is down, or systemd does not say more. */
+static void report_exit(struct registry_unit *unit, struct registry_backend_exit exit_info,
+                        struct monotime now)
+{
+    struct registry_program_failure failure;
+    char reason[REGISTRY_BACKEND_DETAIL_BYTES];
+
+    if (consume_report(unit, &failure)) {
+        exit_info = (struct registry_backend_exit){failure.cause, 0, failure.detail, false};
+    } else if (unit->phase == REGISTRY_UNIT_STARTING) {
+        snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit,
+                 unit->watch.state.result);
+        fail_start(unit, reason, now);
+        return;
+    }
+    registry_unit_detach(unit);
+    unit->events->exited(unit->owner, &exit_info, now);
+}
+
+static bool is_down(const struct registry_bus_unit *state)
+{
+    return strcmp(state->active_state, "inactive") == 0 ||
+           strcmp(state->active_state, "failed") == 0;
+}
+
+/* Its pidfd reports its end at once. */
+static int watch_process(struct registry_unit *unit, const struct registry_process *process,
+                         struct monotime now)
+{
+    unit->process = *process;
+    unit->exit_io.fd = process->pidfd;
+    enter_phase(unit, REGISTRY_UNIT_RUNNING, now);
+    return loop_io_start(unit->loop, &unit->exit_io, LOOP_READ);
+}
+
+static void handle_running(struct registry_unit *unit, struct monotime now)
+{
+    struct registry_process process;
+
+    if (registry_process_find_any((pid_t)unit->watch.state.main_pid, &process) < 0)
+        return; /* ended already: systemd reports that next */
+    if (watch_process(unit, &process, now) < 0) {
+        registry_unit_kill(unit); /* its end would not be seen */
+        return;
+    }
+    unit->events->forked(unit->owner, &unit->process);
+    unit->events->spawned(unit->owner, now);
+}
+
+static void handle_changed(void *owner, struct monotime now)
+{
+    struct registry_unit *unit = owner;
+    const struct registry_bus_unit *state = &unit->watch.state;
+
+    /* Until its job is done the properties may be those of the unit's last run. */
+    if (unit->phase == REGISTRY_UNIT_STARTING && state->main_pid != 0 &&
+        strcmp(state->active_state, "active") == 0)
+        handle_running(unit, now);
+    else if (unit->phase == REGISTRY_UNIT_STARTING && is_down(state) && !state->has_job &&
+             unit->start_queued)
+        report_exit(unit, classify_exit(state), now);
+    else if (unit->phase == REGISTRY_UNIT_EXITING && is_down(state))
+        report_exit(unit, classify_exit(state), now);
+}
+
+static void handle_queued(void *owner, const char *error, struct monotime now)
+{
+    struct registry_unit *unit = owner;
+
+    if (unit->phase != REGISTRY_UNIT_STARTING)
+        return;
+    if (error != NULL) {
+        fail_start(unit, error, now);
+        return;
+    }
+    unit->start_queued = true;
+    registry_bus_query_unit(&unit->watch);
+}
+
+static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct registry_unit *unit = io->owner;
+
+    (void)events;
+    loop_io_stop(unit->loop, io);
+    registry_process_detach(&unit->process);
+    enter_phase(unit, REGISTRY_UNIT_EXITING, now);
+    registry_bus_query_unit(&unit->watch);
+}
+
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct registry_unit *unit = timer->owner;
+    const struct registry_backend_exit unknown = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
+
+    unit->poll_count++;
+    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent && request_start(unit) < 0) {
+        fail_start(unit, "systemd cannot be asked over the system bus", now);
+        return;
+    }
+    if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count >= EXIT_POLLS_MAX) {
+        report_exit(unit, unknown, now);
+        return;
+    }
+    if (unit->phase == REGISTRY_UNIT_STARTING && unit->poll_count >= START_POLLS_MAX) {
+        (void)registry_bus_stop_unit(&unit->watch);
+        fail_start(unit, "systemd does not answer", now);
+        return;
+    }
+    if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count == POLLS_BEFORE_KILL)
+        registry_bus_kill_unit(&unit->watch);
+    registry_bus_query_unit(&unit->watch);
+    (void)loop_timer_set(unit->loop, timer, monotime_add(now, poll_interval_ns(unit)));
+}
+
+void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
+                        const struct registry_backend_events *events, void *owner)
+{
+    *unit = (struct registry_unit){
+        .loop = loop,
+        .state_dir = dir,
+        .events = events,
+        .owner = owner,
+        .process = REGISTRY_PROCESS_NONE,
+        .watch = {.owner = unit, .changed = handle_changed, .queued = handle_queued},
+        .exit_io = {.name = "unit-end", .fd = -1, .handle = handle_exit, .owner = unit},
+    };
+    loop_timer_init(&unit->poll_timer, "unit-check", handle_poll_timer, unit);
+}
+
+static int watch_unit(struct registry_unit *unit, struct registry_bus *bus, const char *name)
+{
+    char instance[REGISTRY_NAME_BYTES + sizeof(REGISTRY_UNIT_SECOND_SUFFIX)];
+
+    snprintf(unit->name, sizeof(unit->name), "%s", name);
+    snprintf(instance, sizeof(instance), "%s%s", unit->name,
+             unit->is_second ? REGISTRY_UNIT_SECOND_SUFFIX : "");
+    return registry_bus_watch(bus, &unit->watch, instance);
+}
+
+int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+                        struct err *err)
+{
+    struct registry_program_failure stale_report;
+
+    if (bus == NULL)
+        return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
+    int r = watch_unit(unit, bus, name);
+    if (r == 0) {
+        (void)consume_report(unit, &stale_report); /* of a former start */
+        unit->start_queued = false;
+        r = request_start(unit);
+        enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());
+    }
+    if (r == 0)
+        return 0;
+    registry_unit_detach(unit);
+    return err_set(err, -r, "systemd cannot be reached over the system bus");
+}
+
+int registry_unit_adopt(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+                        const struct registry_process *process)
+{
+    const int r = bus == NULL ? -EOPNOTSUPP : watch_unit(unit, bus, name);
+
+    if (r < 0)
+        return r;
+    registry_bus_query_unit(&unit->watch);
+    return watch_process(unit, process, monotime_now());
+}
+
+bool registry_unit_term(struct registry_unit *unit)
+{
+    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent)
+        registry_unit_detach(unit); /* systemd was not asked yet, and will not be */
+    if (unit->phase == REGISTRY_UNIT_IDLE)
+        return false;
+    if (unit->process.pid != 0)
+        (void)registry_process_signal(&unit->process, SIGTERM);
+    else
+        (void)registry_bus_stop_unit(&unit->watch);
+    return true;
+}
+
+bool registry_unit_kill(struct registry_unit *unit)
+{
+    if (unit->phase == REGISTRY_UNIT_IDLE)
+        return false;
+    (void)registry_process_signal(&unit->process, SIGKILL);
+    registry_bus_kill_unit(&unit->watch);
+    return true;
+}
+
+void registry_unit_detach(struct registry_unit *unit)
+{
+    loop_io_stop(unit->loop, &unit->exit_io);
+    loop_timer_cancel(unit->loop, &unit->poll_timer);
+    registry_process_detach(&unit->process);
+    registry_bus_unwatch(&unit->watch);
+    unit->phase = REGISTRY_UNIT_IDLE;
+}
+
+struct registry_process registry_unit_release_process(struct registry_unit *unit)
+{
+    const struct registry_process process = unit->process;
+
+    loop_io_stop(unit->loop, &unit->exit_io);
+    unit->process = REGISTRY_PROCESS_NONE;
+    registry_unit_detach(unit);
+    unit->is_second = !unit->is_second;
+    return process;
+}
+
+bool registry_unit_parse(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
+                         bool *ret_is_second)
+{
+    const size_t length = strcspn(instance, ":");
+
+    *ret_is_second = instance[length] != '\0';
+    if (length >= REGISTRY_NAME_BYTES ||
+        (*ret_is_second && strcmp(instance + length, REGISTRY_UNIT_SECOND_SUFFIX) != 0))
+        return false;
+    memcpy(ret_name, instance, length);
+    ret_name[length] = '\0';
+    return registry_goal_check_name(ret_name);
+}

@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/bundle/capture.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bundle.h"
+#include "base/cleanup.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "base/ipc/sealed.h"
+#include "base/net/certificate.h"
+#include "base/registry_environment_file.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/spawn/allowlist.h"
+
+#define TIMEOUT_NS          (2 * NS_PER_S)
+#define REFRESH_INTERVAL_NS (10 * NS_PER_S)
+#define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
+
+/* In the child: it ends soon, and the memory of what it has read with it. */
+static int read_file(const struct registry_capture *capture, const char *path, size_t max_bytes,
+                     struct file *ret_file, struct err *err)
+{
+    struct err read_err;
+    const int r = file_read(path, max_bytes, ret_file, &read_err);
+
+    if (r == -EACCES)
+        return err_set(err, EACCES, "%.100s cannot be read by %.32s", path, capture->user);
+    return r < 0 ? err_set(err, -r, "%.100s %s", path, read_err.text) : 0;
+}
+
+static int add_item(struct bundle *bundle, const struct bundle_item *item, struct err *err)
+{
+    return bundle_add(bundle, item)
+               ? 0
+               : err_set(err, E2BIG, "a registry has more than %d files and texts",
+                         BUNDLE_ITEMS_MAX);
+}
+
+static int capture_config(const struct registry_capture *capture, struct bundle *bundle,
+                          struct err *err)
+{
+    struct file file;
+    const int r =
+        read_file(capture, capture->params->config, REGISTRY_CONFIG_BYTES_MAX, &file, err);
+
+    if (r < 0)
+        return r;
+    const struct bundle_item item = {BUNDLE_CONFIG, "", file.bytes, file.length_bytes};
+    return add_item(bundle, &item, err);
+}
+
+/*
+ * A file that is not there decides, too: the registry may make it by itself (htpasswd). So does a
+ * folder, which Debian's sample configuration names in that place.
+ */
+static int capture_file(const struct registry_capture *capture, struct bundle *bundle,
+                        const char *path, struct err *err)
+{
+    struct file file = {.bytes = NULL};
+    const int r = read_file(capture, path, BUNDLE_BYTES_MAX, &file, err);
+    struct bundle_item item = {BUNDLE_FILE, path, file.bytes, file.length_bytes};
+
+    if (r == -ENOENT || r == -EISDIR) {
+        item.kind = r == -ENOENT ? BUNDLE_ABSENT : BUNDLE_DIR;
+        item.data = "";
+    } else if (r < 0) {
+        return r;
+    }
+    return add_item(bundle, &item, err);
+}
+
+static int capture_files(const struct registry_capture *capture, struct bundle *bundle,
+                         struct err *err)
+{
+    const char *paths[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const size_t count =
+        registry_goal_check_split(capture->params->files, capture->params->files_bytes, paths);
+
+    for (size_t i = 0; i < count; i++) {
+        const int r = capture_file(capture, bundle, paths[i], err);
+        if (r < 0)
+            return r;
+    }
+    return 0;
+}
+
+static int capture_arguments(const struct registry_capture *capture, struct bundle *bundle,
+                             struct err *err)
+{
+    const char *args[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const size_t count =
+        registry_goal_check_split(capture->params->argv, capture->params->argv_bytes, args);
+    int r = 0;
+
+    for (size_t i = 0; i < count && r == 0; i++) {
+        const struct bundle_item item = {BUNDLE_ARGUMENT, "", args[i], strlen(args[i])};
+        r = add_item(bundle, &item, err);
+    }
+    return r;
+}
+
+/* The name is the text up to '=', which the check of goals and lines has seen there. */
+static int capture_variable(struct bundle *bundle, const char *text, struct err *err)
+{
+    const char *value = strchr(text, '=');
+    char *name = value == NULL ? NULL : strndup(text, (size_t)(value - text));
+
+    if (name == NULL)
+        return err_set(err, EINVAL, "its environment is no list of NAME=value");
+    const struct bundle_item item = {BUNDLE_ENVIRONMENT, name, value + 1, strlen(value + 1)};
+    return add_item(bundle, &item, err); /* the child ends soon, and the name with it */
+}
+
+static int capture_environment(const struct registry_capture *capture, struct bundle *bundle,
+                               struct err *err)
+{
+    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    struct registry_environment environment;
+    int r = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(capture->params), lines,
+                                              &environment, err);
+
+    for (size_t i = 0; r == 0 && i < environment.count; i++)
+        r = capture_variable(bundle, environment.variables[i], err);
+    return r;
+}
+
+/* Returns the sealed bundle or a negative errno. */
+static int capture_bundle(const struct registry_capture *capture,
+                          struct registry_capture_result *result, struct err *err)
+{
+    struct bundle bundle = {.count = 0};
+    int r = capture_config(capture, &bundle, err);
+
+    if (r == 0)
+        r = capture_files(capture, &bundle, err);
+    if (r == 0)
+        r = capture_arguments(capture, &bundle, err);
+    if (r == 0)
+        r = capture_environment(capture, &bundle, err);
+    if (r < 0)
+        return r;
+    bundle_sort(&bundle);
+    const size_t size_bytes = bundle_encoded_bytes(&bundle);
+    if (size_bytes > BUNDLE_BYTES_MAX)
+        return err_set(err, EFBIG, "the files of the registry are larger than %d KiB together",
+                       BUNDLE_BYTES_MAX / 1024);
+    uint8_t *bytes = malloc(size_bytes);
+    if (bytes == NULL || bundle_encode(&bundle, bytes, size_bytes) < 0)
+        return err_set(err, EINVAL, "a file or a variable of the registry is named twice");
+    digest_of(bytes, size_bytes, result->digest);
+    result->bundle_bytes = (uint32_t)size_bytes;
+    const int sealed_fd = sealed_new(bytes, size_bytes);
+    return sealed_fd < 0
+               ? err_set(err, -sealed_fd, "cannot make a memory file: %s", strerror(-sealed_fd))
+               : sealed_fd;
+}
+
+static bool is_same_file(const struct registry_binary *a, const struct registry_binary *b)
+{
+    return a->device == b->device && a->inode == b->inode && a->size_bytes == b->size_bytes &&
+           a->ctime_ns == b->ctime_ns;
+}
+
+static void digest_file(int fd, struct registry_binary *binary)
+{
+    const size_t length_bytes = (size_t)binary->size_bytes;
+    void *bytes = mmap(NULL, length_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+
+    if (bytes == MAP_FAILED)
+        return;
+    digest_of(bytes, length_bytes, binary->digest);
+    (void)munmap(bytes, length_bytes);
+}
+
+static void read_binary(const char *path, const struct registry_binary *cached,
+                        struct registry_binary *ret_binary)
+{
+    struct stat stat;
+
+    memset(ret_binary, 0, sizeof(*ret_binary));
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+    if (fd < 0 || fstat(fd, &stat) < 0 || !S_ISREG(stat.st_mode) || stat.st_size <= 0 ||
+        stat.st_size > BINARY_BYTES_MAX)
+        return;
+    ret_binary->device = stat.st_dev;
+    ret_binary->inode = stat.st_ino;
+    ret_binary->size_bytes = (uint64_t)stat.st_size;
+    ret_binary->ctime_ns = stat.st_ctim.tv_sec * NS_PER_S + stat.st_ctim.tv_nsec;
+    if (cached->digest[0] != '\0' && is_same_file(cached, ret_binary))
+        *ret_binary = *cached;
+    else
+        digest_file(fd, ret_binary);
+}
+
+/* It may be this node's own, and so in no bundle. */
+static int64_t read_certificate_expiry(const char *path)
+{
+    struct file file;
+    struct err err;
+
+    if (path[0] == '\0' || file_read(path, BUNDLE_BYTES_MAX, &file, &err) < 0)
+        return 0;
+    return certificate_expiry(file.bytes, file.length_bytes); /* the child ends soon, and frees */
+}
+
+/* In the child. */
+static void capture_in_child(const void *argument, int socket)
+{
+    const struct registry_capture *capture = argument;
+    struct registry_capture_result result = {
+        .bundle_fd = -1,
+        .binary = capture->last.binary,
+        .certificate_expiry_s = read_certificate_expiry(capture->params->certificate)};
+    struct err err;
+
+    CLEANUP(cleanup_close)
+    int sealed_fd = capture_bundle(capture, &result, &err);
+    if (capture->hash_binary && capture->params->argv_bytes > 0)
+        read_binary(capture->params->argv, &capture->last.binary, &result.binary);
+    if (sealed_fd < 0) {
+        result.bundle_bytes = 0;
+        result.digest[0] = '\0';
+        snprintf(result.error, sizeof(result.error), "%.190s", err.text);
+    }
+    registry_helper_send(socket, &result, sizeof(result), sealed_fd);
+}
+
+/* Take an answer of the child, checked, for that runs as another user. */
+static void parse_reply(struct registry_helper_reply *reply, const char *user,
+                        struct registry_capture_result *result)
+{
+    memset(result, 0, sizeof(*result));
+    if (reply->failure == NULL && reply->length_bytes == sizeof(*result))
+        memcpy(result, reply->bytes, sizeof(*result));
+    result->bundle_fd = -1;
+    result->error[sizeof(result->error) - 1] = '\0';
+    result->digest[sizeof(result->digest) - 1] = '\0';
+    result->binary.digest[sizeof(result->binary.digest) - 1] = '\0';
+    if (!digest_is_valid(result->binary.digest))
+        memset(&result->binary, 0, sizeof(result->binary));
+    if (reply->failure != NULL)
+        snprintf(result->error, sizeof(result->error),
+                 "the configuration cannot be read by %.32s: %.100s", user, reply->failure);
+    else if (result->error[0] == '\0' &&
+             (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
+              !sealed_is_valid(reply->fd, result->bundle_bytes)))
+        snprintf(result->error, sizeof(result->error),
+                 "the process that reads the configuration answers nonsense");
+    if (result->error[0] == '\0')
+        result->bundle_fd = cleanup_take_fd(&reply->fd);
+    else
+        result->digest[0] = '\0';
+}
+
+static void store_bundle(struct registry_capture *capture, struct registry_capture_result *result)
+{
+    const struct registry_params *params = capture->params;
+
+    if (capture->bundle_fd >= 0)
+        close(capture->bundle_fd);
+    capture->bundle_fd = cleanup_take_fd(&result->bundle_fd);
+    capture->bundle_changed = true;
+    memcpy(capture->captured.name, params->name, sizeof(capture->captured.name));
+    memcpy(capture->captured.path, params->config, sizeof(capture->captured.path));
+    memcpy(capture->captured.digest, result->digest, sizeof(capture->captured.digest));
+    capture->captured.bundle_bytes = result->bundle_bytes;
+}
+
+static void finish_capture(struct registry_capture *capture, struct registry_capture_result *result,
+                           bool is_fresh, struct monotime now)
+{
+    const bool same = strcmp(result->digest, capture->captured.digest) == 0;
+
+    capture->bundle_changed = false;
+    if (result->bundle_fd >= 0 && (!same || capture->bundle_fd < 0))
+        store_bundle(capture, result);
+    if (result->bundle_fd >= 0)
+        close(result->bundle_fd);
+    result->bundle_fd = -1;
+    if (result->binary.digest[0] == '\0')
+        result->binary = capture->last.binary;
+    capture->last = *result;
+    if (is_fresh)
+        capture->read_serial = capture->requested_serial;
+    capture->changed(capture->owner, is_fresh, now);
+}
+
+static void fail_capture(struct registry_capture *capture, const char *error, struct monotime now)
+{
+    struct registry_capture_result result = {.bundle_fd = -1};
+
+    snprintf(result.error, sizeof(result.error), "%.190s", error);
+    finish_capture(capture, &result, true, now);
+}
+
+/* The policy names the user, and root may have changed it since. */
+static void start_capture(struct registry_capture *capture, bool hash_binary, struct monotime now)
+{
+    struct registry_allowlist_entry allowed;
+    const struct registry_helper_job job = {capture->user, capture_in_child, capture, NULL};
+    struct err err;
+
+    capture->refresh_pending = false;
+    capture->hash_binary = hash_binary;
+    const int r = registry_allowlist_lookup(capture->context->allowlist_path, capture->params->name,
+                                            NULL, &allowed, &err);
+    if (r == 0)
+        memcpy(capture->user, allowed.user, sizeof(capture->user));
+    if (r < 0 || registry_helper_start(&capture->helper, &job, TIMEOUT_NS, now, &err) < 0)
+        fail_capture(capture, err.text, now);
+}
+
+static void handle_reply(void *owner, struct registry_helper_reply *reply, struct monotime now)
+{
+    struct registry_capture *capture = owner;
+    struct registry_capture_result result;
+
+    parse_reply(reply, capture->user, &result);
+    finish_capture(capture, &result, !capture->refresh_pending, now);
+}
+
+static void schedule_refresh(struct registry_capture *capture, int64_t wait_ns, struct monotime now)
+{
+    /* Without memory for a timer the next start reads them. */
+    (void)loop_timer_set(capture->context->loop, &capture->timer, monotime_add(now, wait_ns));
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct registry_capture *capture = timer->owner;
+
+    /* A child that hangs is not joined by another one. */
+    if (!registry_helper_is_busy(&capture->helper))
+        start_capture(capture, true, now);
+    schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
+}
+
+static void handle_idle(void *owner, struct monotime now)
+{
+    struct registry_capture *capture = owner;
+
+    if (capture->refresh_pending)
+        start_capture(capture, false, now);
+}
+
+void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,
+                           const struct registry_params *params, void *owner)
+{
+    *capture = (struct registry_capture){.context = context,
+                                         .params = params,
+                                         .owner = owner,
+                                         .last = {.bundle_fd = -1},
+                                         .bundle_fd = -1};
+    registry_helper_init(&capture->helper, context->loop, "registry-files", capture);
+    capture->helper.done = handle_reply;
+    capture->helper.idle = handle_idle;
+    loop_timer_init(&capture->timer, "registry-files", handle_timer, capture);
+}
+
+void registry_capture_refresh(struct registry_capture *capture, struct monotime now)
+{
+    if (registry_helper_is_busy(&capture->helper))
+        capture->refresh_pending = true;
+    else
+        start_capture(capture, false, now);
+    schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
+}
+
+void registry_capture_request(struct registry_capture *capture, uint32_t serial,
+                              struct monotime now)
+{
+    capture->requested_serial = serial;
+    registry_capture_refresh(capture, now);
+}
+
+void registry_capture_stop(struct registry_capture *capture)
+{
+    capture->refresh_pending = false;
+    loop_timer_cancel(capture->context->loop, &capture->timer);
+    registry_helper_stop(&capture->helper);
+}
+
+void registry_capture_fini(struct registry_capture *capture)
+{
+    registry_capture_stop(capture);
+    registry_helper_fini(&capture->helper);
+    if (capture->bundle_fd >= 0)
+        close(capture->bundle_fd);
+    capture->bundle_fd = -1;
+}

@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/bundle/dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/digest.h"
+#include "base/file.h"
+#include "registry-launcher/bundle/paths.h"
+#include "registry-launcher/spawn/child.h"
+
+#define ENCODED_BUNDLE_FILE "bundle" /* its bytes, beside its files */
+#define TEMP_DIR_NAME       ".new"
+#define PATH_GROWTH_BYTES   (256 * 1024) /* of paths that are longer in the folder than they were */
+
+struct report {
+    char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
+};
+
+int registry_bundle_dir_path(const char *base_dir, const char *name, const char *digest,
+                             char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES])
+{
+    const int length =
+        snprintf(ret_path, REGISTRY_BUNDLE_DIR_PATH_BYTES, "%s/%s/%s", base_dir, name, digest);
+
+    return length < 0 || length >= REGISTRY_BUNDLE_DIR_PATH_BYTES ? -ENAMETOOLONG : 0;
+}
+
+/*
+ * In the child, still as the launcher: make NAME, in which the registry's group may write. A folder
+ * gets the group of the process that makes it, so this needs no capability to change owners.
+ */
+static void create_parent_dir(const void *argument)
+{
+    const struct registry_bundle_dir_job *job = argument;
+    char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+    struct err err;
+    gid_t gid;
+
+    if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
+        registry_child_group(job->user, &gid, &err) < 0 || setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
+        return; /* the work fails then, and reports why */
+    if (mkdir(path, 0700) < 0 && errno != EEXIST)
+        return;
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0 && fchown(fd, (uid_t)-1, gid) == 0)
+        (void)fchmod(fd, 0770);
+}
+
+static int write_file(int dir_fd, const char *name, const char *bytes, size_t length_bytes)
+{
+    CLEANUP(cleanup_close)
+    int fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0400);
+
+    if (fd < 0)
+        return -errno;
+    for (size_t i = 0; i < length_bytes;) {
+        const ssize_t written = write(fd, bytes + i, length_bytes - i);
+
+        if (written < 0 && errno != EINTR)
+            return -errno;
+        i += written > 0 ? (size_t)written : 0;
+    }
+    return 0;
+}
+
+static int write_config(int dir_fd, const char *path, const struct bundle *bundle)
+{
+    const struct registry_bundle_paths rewrite = {.bundle = bundle, .dir = path};
+    const struct bundle_item *config = bundle_config(bundle);
+    const size_t size_bytes = config->data_bytes + PATH_GROWTH_BYTES;
+    char *text = malloc(size_bytes);
+
+    if (text == NULL)
+        return -ENOMEM;
+    const int64_t length =
+        registry_bundle_paths_rewrite(&rewrite, config->data, config->data_bytes, text, size_bytes);
+    const int r =
+        length < 0 ? (int)length : write_file(dir_fd, REGISTRY_BUNDLE_FILE, text, (size_t)length);
+    free(text);
+    return r;
+}
+
+/* `path` is its name once it is whole. */
+static int write_files(int dir_fd, const char *path, const struct registry_bundle_dir_job *job,
+                       const struct bundle *bundle)
+{
+    char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
+    int r = write_config(dir_fd, path, bundle);
+
+    for (size_t i = 0; r == 0 && i < bundle->count; i++) {
+        if (bundle->items[i].kind != BUNDLE_FILE)
+            continue;
+        registry_bundle_paths_name(bundle, i, name);
+        r = write_file(dir_fd, name, bundle->items[i].data, bundle->items[i].data_bytes);
+    }
+    return r < 0 ? r : write_file(dir_fd, ENCODED_BUNDLE_FILE, job->bytes, job->length_bytes);
+}
+
+/* A folder of ours with files in it. */
+static void remove_dir(int parent_fd, const char *name)
+{
+    const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+
+    if (entries == NULL) {
+        if (fd >= 0)
+            close(fd);
+        return;
+    }
+    while ((entry = readdir(entries)) != NULL)
+        (void)unlinkat(fd, entry->d_name, 0);
+    (void)closedir(entries);
+    (void)unlinkat(parent_fd, name, AT_REMOVEDIR);
+}
+
+/*
+ * Rename a folder that could not be removed: it belongs to the user of a former policy, or the
+ * registry made folders in it.
+ */
+static void move_aside(int parent_fd, const char *name)
+{
+    char new_name[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+
+    snprintf(new_name, sizeof(new_name), ".gone.%d%s", (int)getpid(), name);
+    (void)renameat(parent_fd, name, parent_fd, new_name);
+}
+
+/* All folders but the one that was just written and those in use. */
+static void remove_unused_dirs(const struct registry_bundle_dir_job *job, int parent_fd)
+{
+    const int fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+
+    if (entries == NULL)
+        return;
+    while ((entry = readdir(entries)) != NULL)
+        if (entry->d_name[0] != '.' && strcmp(entry->d_name, job->digest) != 0 &&
+            strcmp(entry->d_name, job->keep_digests[0]) != 0 &&
+            strcmp(entry->d_name, job->keep_digests[1]) != 0)
+            remove_dir(parent_fd, entry->d_name);
+    (void)closedir(entries);
+}
+
+/* It was written before, is whole, and belongs to this user alone. */
+static bool is_installed(const char *path, const char *digest)
+{
+    struct registry_bundle_dir_program program;
+    struct stat stat;
+    struct err err;
+
+    if (lstat(path, &stat) < 0 || !S_ISDIR(stat.st_mode) || stat.st_uid != geteuid() ||
+        (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0 ||
+        registry_bundle_dir_program(path, digest, &program, &err) < 0)
+        return false;
+    registry_bundle_dir_program_free(&program);
+    return true;
+}
+
+static int write_dir(const struct registry_bundle_dir_job *job, const char *path,
+                     const struct bundle *bundle, struct err *err)
+{
+    char parent_path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+
+    snprintf(parent_path, sizeof(parent_path), "%s/%s", job->base_dir, job->name);
+    CLEANUP(cleanup_close)
+    int parent_fd = open(parent_path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (parent_fd < 0)
+        return err_errno(err, "cannot open %.100s", parent_path);
+    remove_dir(parent_fd, TEMP_DIR_NAME);
+    move_aside(parent_fd, TEMP_DIR_NAME);
+    remove_dir(parent_fd, job->digest);
+    move_aside(parent_fd, job->digest);
+    if (mkdirat(parent_fd, TEMP_DIR_NAME, 0700) < 0)
+        return err_errno(err, "cannot make a folder in %.100s", parent_path);
+    CLEANUP(cleanup_close)
+    int dir_fd = openat(parent_fd, TEMP_DIR_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const int r = dir_fd < 0 ? -errno : write_files(dir_fd, path, job, bundle);
+    if (r < 0)
+        return err_set(err, -r, "cannot write the bundle into %.100s: %s", parent_path,
+                       strerror(-r));
+    if (renameat(parent_fd, TEMP_DIR_NAME, parent_fd, job->digest) < 0)
+        return err_errno(err, "cannot name the bundle in %.100s", parent_path);
+    remove_unused_dirs(job, parent_fd);
+    return 0;
+}
+
+static int install_bundle(const struct registry_bundle_dir_job *job, struct err *err)
+{
+    char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], digest[DIGEST_TEXT_BYTES];
+    struct bundle bundle;
+
+    if (registry_bundle_dir_path(job->base_dir, job->name, job->digest, path) < 0)
+        return err_set(err, ENAMETOOLONG, "the folder of the bundle has too long a name");
+    if (is_installed(path, job->digest))
+        return 0;
+    if (job->bytes == NULL)
+        return err_set(err, ENOENT, "the bundle %.12s has not come yet", job->digest);
+    digest_of(job->bytes, job->length_bytes, digest);
+    if (strcmp(digest, job->digest) != 0 ||
+        bundle_decode(job->bytes, job->length_bytes, &bundle) < 0)
+        return err_set(err, EPROTO, "what came is not the bundle %.12s", job->digest);
+    return write_dir(job, path, &bundle, err);
+}
+
+static void install_in_child(const void *argument, int socket)
+{
+    struct report report = {.error = ""};
+    struct err err;
+
+    if (install_bundle(argument, &err) < 0)
+        snprintf(report.error, sizeof(report.error), "%.190s", err.text);
+    registry_helper_send(socket, &report, sizeof(report), -1);
+}
+
+int registry_bundle_dir_start(struct registry_helper *helper,
+                              const struct registry_bundle_dir_job *job, struct monotime now,
+                              struct err *err)
+{
+    const struct registry_helper_job helper_job = {
+        .user = job->user, .work = install_in_child, .argument = job, .prepare = create_parent_dir};
+
+    return registry_helper_start(helper, &helper_job, REGISTRY_BUNDLE_DIR_TIMEOUT_NS, now, err);
+}
+
+void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
+                                     char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
+{
+    struct report report = {.error = "the process that writes the bundle answers nonsense"};
+
+    if (reply->failure != NULL)
+        snprintf(report.error, sizeof(report.error), "the bundle cannot be written: %.100s",
+                 reply->failure);
+    else if (reply->length_bytes == sizeof(report))
+        memcpy(&report, reply->bytes, sizeof(report));
+    report.error[sizeof(report.error) - 1] = '\0';
+    memcpy(ret_error, report.error, sizeof(report.error));
+}
+
+/* The program. */
+
+struct writer {
+    struct registry_bundle_paths rewrite;
+    char *next;
+    size_t left_bytes;
+};
+
+/* Appends one more text; NULL: no room. */
+static const char *write_text(struct writer *writer, const char *text, size_t length_bytes)
+{
+    char *const start = writer->next;
+    const int64_t length = registry_bundle_paths_rewrite(&writer->rewrite, text, length_bytes,
+                                                         start, writer->left_bytes);
+
+    if (length < 0)
+        return NULL;
+    writer->next += length + 1;
+    writer->left_bytes -= (size_t)length + 1;
+    return start;
+}
+
+static bool write_variable(struct writer *writer, const struct bundle_item *item,
+                           struct registry_environment *environment)
+{
+    const size_t name_bytes = strlen(item->name);
+    char *const start = writer->next;
+
+    if (name_bytes + 1 >= writer->left_bytes)
+        return false;
+    memcpy(start, item->name, name_bytes);
+    start[name_bytes] = '=';
+    writer->next += name_bytes + 1;
+    writer->left_bytes -= name_bytes + 1;
+    return write_text(writer, item->data, item->data_bytes) != NULL &&
+           registry_environment_add(environment, start) == REGISTRY_ENVIRONMENT_OK;
+}
+
+static bool write_program(struct writer *writer, const struct bundle *bundle,
+                          struct registry_bundle_dir_program *program)
+{
+    for (size_t i = 0; i < bundle->count; i++) {
+        const struct bundle_item *item = &bundle->items[i];
+
+        if (item->kind == BUNDLE_ENVIRONMENT &&
+            !write_variable(writer, item, &program->environment))
+            return false;
+        if (item->kind != BUNDLE_ARGUMENT)
+            continue;
+        if (program->argc == REGISTRY_GOAL_STRINGS_MAX)
+            return false;
+        program->argv[program->argc] = write_text(writer, item->data, item->data_bytes);
+        if (program->argv[program->argc++] == NULL)
+            return false;
+    }
+    program->argv[program->argc] = NULL;
+    return true;
+}
+
+static int make_program(const struct file *file, const char *path, const char *digest,
+                        struct registry_bundle_dir_program *program, struct err *err)
+{
+    char actual_digest[DIGEST_TEXT_BYTES];
+    struct bundle bundle;
+
+    digest_of(file->bytes, file->length_bytes, actual_digest);
+    if (strcmp(actual_digest, digest) != 0 ||
+        bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
+        return err_set(err, EPROTO, "what is in %.150s is another bundle", path);
+    const size_t size_bytes = file->length_bytes + PATH_GROWTH_BYTES;
+    program->strings = malloc(size_bytes);
+    struct writer writer = {
+        {.bundle = &bundle, .dir = path, .expand_placeholder = true}, program->strings, size_bytes};
+    if (program->strings == NULL)
+        return err_set(err, ENOMEM, "no memory for the bundle");
+    if (!write_program(&writer, &bundle, program)) {
+        registry_bundle_dir_program_free(program);
+        return err_set(err, EINVAL,
+                       "the bundle in %.150s has a command or variable that is not "
+                       "allowed",
+                       path);
+    }
+    return 0;
+}
+
+int registry_bundle_dir_program(const char *path, const char *digest,
+                                struct registry_bundle_dir_program *ret_program, struct err *err)
+{
+    char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(ENCODED_BUNDLE_FILE)];
+    struct file file;
+    struct err read_err;
+
+    memset(ret_program, 0, sizeof(*ret_program));
+    snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
+    const int read_result = file_read(bundle_path, BUNDLE_BYTES_MAX, &file, &read_err);
+    if (read_result < 0)
+        return err_set(err, -read_result, "%.150s %.80s", bundle_path, read_err.text);
+    const int r = make_program(&file, path, digest, ret_program, err);
+    explicit_bzero(file.bytes, file.length_bytes);
+    file_free(&file);
+    return r;
+}
+
+void registry_bundle_dir_program_free(struct registry_bundle_dir_program *program)
+{
+    free(program->strings);
+    program->strings = NULL;
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/bundle/paths.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/strbuf.h"
+
+static bool is_letter_or_digit(char byte)
+{
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+           (byte >= '0' && byte <= '9');
+}
+
+/* Fit for a name that needs no quotes in YAML, and may stand in a path. */
+static bool is_safe_char(char byte)
+{
+    return is_letter_or_digit(byte) || byte == '.' || byte == '_' || byte == '-';
+}
+
+static bool is_path_char(char byte)
+{
+    return is_safe_char(byte) || byte == '/' || byte == '+' || byte == '~' || byte == '@' ||
+           byte == '%' || (unsigned char)byte >= 0x80;
+}
+
+void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
+                                char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES])
+{
+    const char *path = bundle->items[item_index].name, *slash = strrchr(path, '/');
+    struct strbuf name = strbuf_from(ret_name, REGISTRY_BUNDLE_PATHS_NAME_BYTES);
+
+    strbuf_format(&name, "%zu-", item_index);
+    for (const char *base = slash ? slash + 1 : path; *base != '\0'; base++)
+        strbuf_add_bytes(&name, is_safe_char(*base) ? base : "_", 1);
+}
+
+static bool starts_with(const char *text, size_t left_bytes, const char *prefix, size_t *ret_length)
+{
+    *ret_length = strlen(prefix);
+    return *ret_length <= left_bytes && memcmp(text, prefix, *ret_length) == 0;
+}
+
+/* The item whose path stands at `text` as a whole; BUNDLE_ITEMS_MAX: none. */
+static size_t find_path(const struct bundle *bundle, const char *text, size_t left_bytes,
+                        size_t *ret_length)
+{
+    for (size_t i = 0; i < bundle->count; i++) {
+        const struct bundle_item *item = &bundle->items[i];
+
+        if ((item->kind == BUNDLE_FILE || item->kind == BUNDLE_ABSENT) &&
+            starts_with(text, left_bytes, item->name, ret_length) &&
+            (*ret_length == left_bytes || !is_path_char(text[*ret_length])))
+            return i;
+    }
+    return BUNDLE_ITEMS_MAX;
+}
+
+/* Returns how many bytes of `text` it took; 0: nothing to replace stands there. */
+static size_t replace_path(const struct registry_bundle_paths *paths, const char *text,
+                           size_t left_bytes, struct strbuf *output)
+{
+    char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
+    size_t length;
+
+    if (paths->expand_placeholder &&
+        starts_with(text, left_bytes, REGISTRY_BUNDLE_PLACEHOLDER, &length)) {
+        strbuf_add(output, paths->dir);
+        return length;
+    }
+    if (text[0] != '/')
+        return 0;
+    const size_t item_index = find_path(paths->bundle, text, left_bytes, &length);
+    if (item_index == BUNDLE_ITEMS_MAX)
+        return 0;
+    registry_bundle_paths_name(paths->bundle, item_index, name);
+    strbuf_add(output, paths->dir);
+    strbuf_add(output, "/");
+    strbuf_add(output, name);
+    return length;
+}
+
+int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
+                                      size_t length_bytes, char *resolved, size_t size_bytes)
+{
+    size_t offset = 0;
+
+    if (size_bytes == 0)
+        return -EMSGSIZE;
+    struct strbuf output = strbuf_from(resolved, size_bytes);
+    while (offset < length_bytes) {
+        const bool is_start = offset == 0 || !is_path_char(text[offset - 1]);
+        const size_t consumed =
+            is_start || text[offset] == '{'
+                ? replace_path(paths, text + offset, length_bytes - offset, &output)
+                : 0;
+
+        if (consumed == 0)
+            strbuf_add_bytes(&output, text + offset, 1);
+        offset += consumed == 0 ? 1 : consumed;
+    }
+    if (output.truncated)
+        return -EMSGSIZE;
+    return (int64_t)output.length;
+}

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/jobs/exec_probes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/spawn/allowlist.h"
+#include "registry-launcher/spawn/runner.h"
+
+struct command {
+    struct registry_exec_probes *probes;
+    bool wanted;
+    bool is_pending; /* `goal` is to be run */
+    struct registry_exec_goal goal;
+    uint32_t serial; /* of the one that runs */
+    struct registry_runner runner;
+};
+
+struct registry_exec_probes {
+    const struct registry_context *context;
+    struct command *commands[REGISTRY_EXECS_MAX];
+    size_t count;
+};
+
+static void start_command(struct command *command, struct monotime now);
+
+static void report_status(const struct registry_exec_probes *probes, const char *name,
+                          struct registry_exec_status *status, const char *output)
+{
+    const size_t length = strcspn(output, "\n");
+
+    snprintf(status->name, sizeof(status->name), "%s", name);
+    snprintf(status->output, sizeof(status->output), "%.*s",
+             (int)(length < sizeof(status->output) ? length : sizeof(status->output) - 1), output);
+    probes->context->report(probes->context->owner, &registry_message_exec_status, status, -1);
+}
+
+/* The attempt was not made, so its result is unknown. */
+static void report_refused(const struct registry_exec_probes *probes,
+                           const struct registry_exec_goal *goal, const char *output)
+{
+    struct registry_exec_status status = {.serial = goal->serial,
+                                          .outcome = REGISTRY_EXEC_OUTCOME_REFUSED};
+
+    report_status(probes, goal->name, &status, output);
+}
+
+static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
+                        struct monotime now)
+{
+    struct command *command = owner;
+    struct registry_exec_status status = {.serial = command->serial,
+                                          .outcome = REGISTRY_EXEC_OUTCOME_STATUS,
+                                          .code = exit_info->code};
+
+    if (exit_info->timed_out)
+        status.outcome = REGISTRY_EXEC_OUTCOME_TIMEOUT;
+    else if (!exit_info->known || exit_info->signalled)
+        status.outcome = REGISTRY_EXEC_OUTCOME_SIGNAL;
+    else if (exit_info->code == REGISTRY_RUNNER_EXEC_FAILED)
+        status.outcome = REGISTRY_EXEC_OUTCOME_REFUSED;
+    if (command->wanted)
+        report_status(command->probes, command->goal.name, &status, exit_info->output);
+    if (command->is_pending)
+        start_command(command, now);
+}
+
+static void start_command(struct command *command, struct monotime now)
+{
+    static const char *const environment[] = {REGISTRY_RUNNER_PATH, NULL};
+    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const struct registry_exec_goal *goal = &command->goal;
+    struct registry_allowlist_entry allowed;
+    struct err err;
+
+    command->is_pending = false;
+    command->serial = goal->serial;
+    registry_goal_check_split(goal->argv, goal->argv_bytes, argv);
+    int r = registry_allowlist_lookup(command->probes->context->allowlist_path,
+                                      REGISTRY_ALLOWLIST_EXEC, goal->argv, &allowed, &err);
+    if (r == 0) {
+        const struct registry_runner_job job = {.user = allowed.user,
+                                                .argv = argv,
+                                                .environment = environment,
+                                                .timeout_ns = goal->timeout_ns};
+        r = registry_runner_start(&command->runner, &job, now, &err);
+    }
+    if (r < 0)
+        report_refused(command->probes, goal, err.text);
+}
+
+static struct command *find_command(const struct registry_exec_probes *probes, const char *name)
+{
+    for (size_t i = 0; i < probes->count; i++)
+        if (strcmp(probes->commands[i]->goal.name, name) == 0)
+            return probes->commands[i];
+    return NULL;
+}
+
+static struct command *add_command(struct registry_exec_probes *probes,
+                                   const struct registry_exec_goal *goal)
+{
+    struct command *command =
+        probes->count < REGISTRY_EXECS_MAX ? calloc(1, sizeof(*command)) : NULL;
+
+    if (command == NULL)
+        return NULL;
+    command->probes = probes;
+    command->goal = *goal;
+    command->serial = ~goal->serial; /* any other than the one that is asked for */
+    registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
+    command->runner.done = handle_done;
+    probes->commands[probes->count++] = command;
+    return command;
+}
+
+static void apply_goal(struct command *command, const struct registry_exec_goal *goal,
+                       struct monotime now)
+{
+    command->wanted = true;
+    if (goal->serial == command->serial ||
+        (command->is_pending && goal->serial == command->goal.serial))
+        return;
+    command->goal = *goal;
+    command->is_pending = true;
+    if (!registry_runner_is_busy(&command->runner))
+        start_command(command, now);
+}
+
+static void free_command(struct command *command)
+{
+    registry_runner_fini(&command->runner);
+    free(command);
+}
+
+/*
+ * A command that hangs in the kernel does not end by SIGKILL, and is not waited for: the next set
+ * after its end forgets it.
+ */
+static void remove_unwanted(struct registry_exec_probes *probes)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < probes->count; i++) {
+        struct command *command = probes->commands[i];
+
+        if (!command->wanted) {
+            command->is_pending = false;
+            registry_runner_kill(&command->runner);
+        }
+        if (command->wanted || registry_runner_is_busy(&command->runner))
+            probes->commands[kept++] = command;
+        else
+            free_command(command);
+    }
+    probes->count = kept;
+}
+
+static bool has_goal(const struct registry_exec_goal *const *goals, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(goals[i]->name, name) == 0)
+            return true;
+    return false;
+}
+
+void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
+                                    const struct registry_exec_goal *const *goals, size_t count,
+                                    bool partial, struct monotime now)
+{
+    for (size_t i = 0; i < probes->count && !partial; i++)
+        probes->commands[i]->wanted = has_goal(goals, count, probes->commands[i]->goal.name);
+    remove_unwanted(probes); /* there is room for those that come in their place */
+    for (size_t i = 0; i < count; i++) {
+        const char *problem = registry_goal_check_exec(goals[i]);
+        if (problem != NULL) {
+            log_err("the goal of an exec probe is refused" LOG_ID(
+                        "a goal for the command of a probe makes no sense"),
+                    "reason=\"%s\"", problem);
+            continue;
+        }
+        struct command *command = find_command(probes, goals[i]->name);
+        if (command == NULL)
+            command = add_command(probes, goals[i]);
+        if (command != NULL)
+            apply_goal(command, goals[i], now);
+        else
+            report_refused(probes, goals[i], "there is no room for the command of another probe");
+    }
+}
+
+int registry_exec_probes_new(const struct registry_context *context,
+                             struct registry_exec_probes **ret_probes, struct err *err)
+{
+    struct registry_exec_probes *probes = calloc(1, sizeof(*probes));
+
+    if (probes == NULL)
+        return err_set(err, ENOMEM, "no memory for the commands of probes");
+    probes->context = context;
+    *ret_probes = probes;
+    return 0;
+}
+
+void registry_exec_probes_free(struct registry_exec_probes *probes)
+{
+    if (probes == NULL)
+        return;
+    for (size_t i = 0; i < probes->count; i++)
+        free_command(probes->commands[i]);
+    free(probes);
+}

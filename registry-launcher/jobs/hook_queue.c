@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/jobs/hook_queue.h"
+
+static bool is_same_change(const struct registry_hook_change *a,
+                           const struct registry_hook_change *b)
+{
+    return a->state == b->state && a->since_ns == b->since_ns;
+}
+
+void registry_hook_queue_init(struct registry_hook_queue *queue,
+                              struct registry_hook_change current)
+{
+    *queue = (struct registry_hook_queue){.latest = current, .current = current, .is_done = true};
+}
+
+void registry_hook_queue_push(struct registry_hook_queue *queue, struct registry_hook_change change)
+{
+    if (is_same_change(&queue->latest, &change))
+        return;
+    /* A change that waits is dropped; of one that is being told the remaining programs are. */
+    if (!is_same_change(&queue->latest, &queue->current))
+        queue->coalesced++;
+    queue->latest = change;
+}
+
+bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_count,
+                              size_t *ret_index)
+{
+    if (queue->is_running)
+        return false;
+    if (!is_same_change(&queue->latest, &queue->current)) {
+        queue->current = queue->latest;
+        queue->program_count = program_count;
+        queue->program_index = 0;
+        queue->is_done = false;
+    }
+    if (queue->program_index >= queue->program_count)
+        queue->is_done = true;
+    if (queue->is_done)
+        return false;
+    queue->is_running = true;
+    *ret_index = queue->program_index;
+    return true;
+}
+
+void registry_hook_queue_exited(struct registry_hook_queue *queue)
+{
+    queue->is_running = false;
+    queue->program_index++;
+}
+
+bool registry_hook_queue_is_idle(const struct registry_hook_queue *queue)
+{
+    return !queue->is_running && queue->is_done && is_same_change(&queue->latest, &queue->current);
+}

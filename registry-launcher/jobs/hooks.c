@@ -1,0 +1,422 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/jobs/hooks.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/log.h"
+#include "base/macro.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/jobs/hook_queue.h"
+#include "registry-launcher/spawn/allowlist.h"
+#include "registry-launcher/spawn/runner.h"
+
+#define LINES_MAX     8 /* of one program's output in the journal */
+#define VARIABLES_MAX 16
+#define VARIABLE_SIZE 640
+
+struct hook {
+    struct registry_hooks *hooks;
+    bool wanted;                       /* else forgotten once its programs were told STOP */
+    struct registry_hook_goal goal;    /* the newest */
+    struct registry_hook_goal current; /* the one of queue.told */
+    struct registry_hook_queue queue;
+    struct registry_runner runner;
+    const char *program; /* that runs, in `told` */
+    struct registry_hook_status status;
+};
+
+struct registry_hooks {
+    const struct registry_context *context;
+    struct hook *hooks[REGISTRY_HOOKS_MAX];
+    size_t count;
+};
+
+static void run_next_program(struct hook *hook, struct monotime now);
+
+static int marker_path(const struct hook *hook, char path[PATH_MAX])
+{
+    const int length = snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
+                                hook->goal.name, hook->goal.is_registry ? "registry" : "vrouter");
+
+    return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
+}
+
+/* Without a note that can be read a change may be told twice, no more. */
+static struct registry_hook_change read_marker(const struct hook *hook)
+{
+    char path[PATH_MAX], text[64];
+    unsigned state;
+    long long since_ns;
+
+    if (marker_path(hook, path) < 0)
+        return (struct registry_hook_change){0};
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    const ssize_t length = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
+    if (length < 0)
+        return (struct registry_hook_change){0};
+    text[length] = '\0';
+    if (sscanf(text, "%u %lld", &state, &since_ns) != 2 || state >= REGISTRY_HOOK_STATES)
+        return (struct registry_hook_change){0};
+    return (struct registry_hook_change){(uint8_t)state, since_ns};
+}
+
+static void write_marker(const struct hook *hook)
+{
+    char path[PATH_MAX], text[64];
+
+    if (marker_path(hook, path) < 0)
+        return;
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current.state,
+                                (long long)hook->queue.current.since_ns);
+    if (fd < 0 || write(fd, text, (size_t)length) != length)
+        log_warning("the note of a hook cannot be written" LOG_ID(
+                        "a restart of the launcher would tell a hook again"),
+                    "vrouter=%s", hook->goal.name);
+}
+
+static void remove_marker(const struct hook *hook)
+{
+    char path[PATH_MAX];
+
+    if (marker_path(hook, path) == 0)
+        (void)unlink(path);
+}
+
+static void report_status(struct hook *hook)
+{
+    struct registry_hook_status *status = &hook->status;
+
+    status->state = hook->queue.current.state;
+    status->since_ns = hook->queue.current.since_ns;
+    status->running = hook->queue.is_running;
+    status->coalesced = hook->queue.coalesced;
+    hook->hooks->context->report(hook->hooks->context->owner, &registry_message_hook_status, status,
+                                 -1);
+}
+
+static void record_failure(struct hook *hook, const char *reason)
+{
+    hook->status.failures++;
+    snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
+             hook->program, reason);
+    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current.name,
+                registry_message_hook_name(hook->queue.current.state), hook->program, reason);
+}
+
+/* A few lines: a hook with more output should have a log of its own. */
+static void log_output(const struct hook *hook, const struct registry_runner_exit *exit_info)
+{
+    const char *line = exit_info->output;
+    char quoted[512];
+
+    for (int lines = 0; *line != '\0' && lines < LINES_MAX; lines++) {
+        const size_t length = strcspn(line, "\n");
+        char text[200];
+
+        snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
+        if (length > 0)
+            log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
+                     hook->current.name, hook->program, log_quote(text, quoted, sizeof(quoted)));
+        line += length + (line[length] == '\n');
+    }
+    if (*line != '\0' || exit_info->dropped_bytes > 0)
+        log_info("output of a hook is cut" LOG_ID("a hook says more than is kept"),
+                 "vrouter=%s program=%s", hook->current.name, hook->program);
+}
+
+static void free_hook(struct hook *hook)
+{
+    registry_runner_fini(&hook->runner);
+    free(hook);
+}
+
+/* Forget those that are not wanted any more, once their programs were told STOP. */
+static void remove_unwanted(struct registry_hooks *hooks)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < hooks->count; i++) {
+        struct hook *hook = hooks->hooks[i];
+
+        if (hook->wanted || !registry_hook_queue_is_idle(&hook->queue)) {
+            hooks->hooks[kept++] = hook;
+            continue;
+        }
+        remove_marker(hook);
+        free_hook(hook);
+    }
+    hooks->count = kept;
+}
+
+static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
+                        struct monotime now)
+{
+    struct hook *hook = owner;
+    char reason[64];
+
+    log_output(hook, exit_info);
+    if (exit_info->timed_out)
+        record_failure(hook, "it was killed, for its time was over");
+    else if (exit_info->known && (exit_info->signalled || exit_info->code != 0)) {
+        snprintf(reason, sizeof(reason), "it ended with %s %d",
+                 exit_info->signalled ? "signal" : "status", exit_info->code);
+        record_failure(hook, reason);
+    }
+    registry_hook_queue_exited(&hook->queue);
+    run_next_program(hook, now);
+    remove_unwanted(hook->hooks); /* and `hook` may be gone */
+}
+
+struct variables {
+    char texts[VARIABLES_MAX][VARIABLE_SIZE];
+    const char *list[VARIABLES_MAX + 1];
+    size_t count;
+};
+
+__attribute__((format(printf, 2, 3))) static void add_variable(struct variables *variables,
+                                                               const char *format, ...)
+{
+    va_list args;
+    char *text = variables->texts[variables->count];
+
+    va_start(args, format);
+    vsnprintf(text, VARIABLE_SIZE, format, args);
+    va_end(args);
+    variables->list[variables->count++] = text;
+    variables->list[variables->count] = NULL;
+}
+
+static void set_variables(struct variables *variables, const struct hook *hook)
+{
+    const struct registry_hook_goal *goal = &hook->current;
+
+    add_variable(variables, "%s", REGISTRY_RUNNER_PATH);
+    add_variable(variables, "REGHA_%s=%s", goal->is_registry ? "REGISTRY" : "VROUTER", goal->name);
+    add_variable(variables, "REGHA_VRID=%u", goal->vrid);
+    add_variable(variables, "REGHA_INTERFACE=%s", goal->interface);
+    add_variable(variables, "REGHA_FROM=%s", registry_message_hook_name(goal->previous_state));
+    add_variable(variables, "REGHA_TO=%s", registry_message_hook_name(hook->queue.current.state));
+    add_variable(variables, "REGHA_PRIORITY=%u", goal->priority);
+    add_variable(variables, "REGHA_REASON=%s", goal->reason);
+    add_variable(variables, "REGHA_ADDRESSES=%s", goal->addresses);
+    add_variable(variables, "REGHA_NODE=%s", goal->node);
+}
+
+/* keepalived's four arguments. */
+static int start_program(struct hook *hook, struct monotime now, struct err *err)
+{
+    const struct registry_context *context = hook->hooks->context;
+    struct registry_allowlist_entry allowed;
+    struct variables variables = {.count = 0};
+    char priority[8];
+    const char *const argv[] = {
+        hook->program,      "INSTANCE",
+        hook->current.name, registry_message_hook_name(hook->queue.current.state),
+        priority,           NULL};
+
+    const int r = registry_allowlist_lookup(context->allowlist_path, REGISTRY_ALLOWLIST_HOOK,
+                                            hook->program, &allowed, err);
+    if (r < 0)
+        return r;
+    snprintf(priority, sizeof(priority), "%u", hook->current.priority);
+    set_variables(&variables, hook);
+    const struct registry_runner_job job = {.user = allowed.user,
+                                            .argv = argv,
+                                            .environment = variables.list,
+                                            .timeout_ns = hook->current.timeout_ns};
+    return registry_runner_start(&hook->runner, &job, now, err);
+}
+
+static const char *const *split_programs(const struct registry_hook_goal *goal,
+                                         const char *programs[REGISTRY_GOAL_STRINGS_MAX + 1],
+                                         size_t *ret_count)
+{
+    *ret_count = registry_goal_check_split(goal->programs, goal->programs_bytes, programs);
+    return programs;
+}
+
+static void run_next_program(struct hook *hook, struct monotime now)
+{
+    const struct registry_hook_change previous_change = hook->queue.current;
+    const bool was_done = hook->queue.is_done;
+    const char *programs[REGISTRY_GOAL_STRINGS_MAX + 1];
+    struct err err;
+    size_t count, i;
+
+    split_programs(&hook->goal, programs, &count);
+    while (registry_hook_queue_next(&hook->queue, count, &i)) {
+        if (i == 0) {
+            hook->current = hook->goal;
+            log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
+                     "vrouter=%s state=%s programs=%zu", hook->goal.name,
+                     registry_message_hook_name(hook->queue.current.state), count);
+        }
+        hook->program = split_programs(&hook->current, programs, &count)[i];
+        hook->status.runs++;
+        if (start_program(hook, now, &err) == 0)
+            break;
+        record_failure(hook, err.text);
+        registry_hook_queue_exited(&hook->queue);
+    }
+    if (hook->queue.is_done &&
+        (!was_done || previous_change.since_ns != hook->queue.current.since_ns))
+        write_marker(hook);
+    report_status(hook);
+}
+
+static struct hook *find_hook(const struct registry_hooks *hooks,
+                              const struct registry_hook_goal *goal)
+{
+    for (size_t i = 0; i < hooks->count; i++)
+        if (strcmp(hooks->hooks[i]->goal.name, goal->name) == 0 &&
+            hooks->hooks[i]->goal.is_registry == goal->is_registry)
+            return hooks->hooks[i];
+    return NULL;
+}
+
+static struct hook *add_hook(struct registry_hooks *hooks, const struct registry_hook_goal *goal)
+{
+    struct hook *hook = hooks->count < REGISTRY_HOOKS_MAX ? calloc(1, sizeof(*hook)) : NULL;
+
+    if (hook == NULL) {
+        log_err("there is no room for another hook", "vrouter=%s", goal->name);
+        return NULL;
+    }
+    hook->hooks = hooks;
+    hook->goal = *goal;
+    memcpy(hook->status.name, goal->name, sizeof(hook->status.name));
+    hook->status.is_registry = goal->is_registry;
+    registry_hook_queue_init(&hook->queue, read_marker(hook));
+    registry_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
+    hook->runner.done = handle_done;
+    hooks->hooks[hooks->count++] = hook;
+    return hook;
+}
+
+/*
+ * No change: a new reghad does not know which states were told, and sends the present one; a
+ * regha-vrrp that resumes after a restart dates its state anew. Another process of a registry is a
+ * change.
+ */
+static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
+{
+    return goal->previous_state == REGISTRY_HOOK_NONE && goal->state == hook->queue.latest.state &&
+           (!goal->is_registry || goal->since_ns == 0);
+}
+
+static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
+                       struct monotime now)
+{
+    const uint8_t previous_state = hook->goal.previous_state;
+
+    hook->wanted = true;
+    if (goal->state == REGISTRY_HOOK_NONE)
+        return;
+    if (is_repeated_state(hook, goal)) { /* a reload may have changed its programs */
+        hook->goal = *goal;
+        hook->goal.previous_state = previous_state;
+        return;
+    }
+    hook->goal = *goal;
+    registry_hook_queue_push(&hook->queue,
+                             (struct registry_hook_change){goal->state, goal->since_ns});
+    run_next_program(hook, now);
+}
+
+/* Programs that were never told a state need not be told STOP. */
+static void stop_hook(struct hook *hook, struct monotime now)
+{
+    hook->wanted = false;
+    if (hook->queue.latest.state == REGISTRY_HOOK_NONE ||
+        hook->queue.latest.state == REGISTRY_HOOK_STOP)
+        return;
+    hook->goal.previous_state = hook->queue.latest.state;
+    hook->goal.state = REGISTRY_HOOK_STOP;
+    registry_hook_queue_push(&hook->queue,
+                             (struct registry_hook_change){REGISTRY_HOOK_STOP, now.ns});
+    run_next_program(hook, now);
+}
+
+static bool has_goal(const struct registry_hook_goal *const *goals, size_t count,
+                     const struct registry_hook_goal *goal)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(goals[i]->name, goal->name) == 0 && goals[i]->is_registry == goal->is_registry)
+            return true;
+    return false;
+}
+
+void registry_hooks_set_goals(struct registry_hooks *hooks,
+                              const struct registry_hook_goal *const *goals, size_t count,
+                              bool partial, struct monotime now)
+{
+    for (size_t i = 0; i < hooks->count && !partial; i++)
+        if (hooks->hooks[i]->wanted && !has_goal(goals, count, &hooks->hooks[i]->goal))
+            stop_hook(hooks->hooks[i], now);
+    remove_unwanted(hooks);
+    for (size_t i = 0; i < count; i++) {
+        const char *problem = registry_goal_check_hook(goals[i]);
+        if (problem != NULL) {
+            log_err("the goal of a hook is refused" LOG_ID("a goal for a hook makes no sense"),
+                    "reason=\"%s\"", problem);
+            continue;
+        }
+        struct hook *hook = find_hook(hooks, goals[i]);
+        if (hook == NULL)
+            hook = add_hook(hooks, goals[i]);
+        if (hook != NULL)
+            apply_goal(hook, goals[i], now);
+    }
+}
+
+void registry_hooks_stop(struct registry_hooks *hooks, struct monotime now)
+{
+    for (size_t i = 0; i < hooks->count; i++)
+        stop_hook(hooks->hooks[i], now);
+}
+
+bool registry_hooks_are_idle(const struct registry_hooks *hooks)
+{
+    for (size_t i = 0; i < hooks->count; i++)
+        if (!registry_hook_queue_is_idle(&hooks->hooks[i]->queue))
+            return false;
+    return true;
+}
+
+const struct registry_hook_status *registry_hooks_status(const struct registry_hooks *hooks,
+                                                         size_t i)
+{
+    return i < hooks->count ? &hooks->hooks[i]->status : NULL;
+}
+
+int registry_hooks_new(const struct registry_context *context, struct registry_hooks **ret_hooks,
+                       struct err *err)
+{
+    struct registry_hooks *hooks = calloc(1, sizeof(*hooks));
+
+    if (hooks == NULL)
+        return err_set(err, ENOMEM, "no memory for the hooks");
+    hooks->context = context;
+    *ret_hooks = hooks;
+    return 0;
+}
+
+void registry_hooks_free(struct registry_hooks *hooks)
+{
+    if (hooks == NULL)
+        return;
+    for (size_t i = 0; i < hooks->count; i++)
+        free_hook(hooks->hooks[i]);
+    free(hooks);
+}

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/port/port.h"
+
+#include <arpa/inet.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pwd.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/macro.h"
+#include "base/net/address.h"
+#include "registry-launcher/goal_check.h"
+#include "registry-launcher/port/listen.h"
+#include "registry-launcher/spawn/allowlist.h"
+
+/*
+ * which program listens on a port: its socket, user, unit and process.
+ *
+ * Reads much and may take long, so it is called in a helper's child, as the registry's user. A
+ * process of another user is found by the cgroup of its socket only. Source: sock_diag(7),
+ * cgroups(7).
+ */
+
+#define REPLY_BYTES    32768
+#define UNIT_BYTES     128
+#define NAME_BYTES     32
+#define RECV_TIMEOUT_S 1
+
+struct port_owner {
+    bool found;
+    uint32_t inode;
+    uid_t user;
+    uint64_t cgroup; /* its number, which is the inode of its folder; 0: unknown */
+    char cgroup_dir[PATH_MAX];
+    char unit[UNIT_BYTES];
+    pid_t pid; /* 0: unknown */
+    char name[NAME_BYTES];
+};
+
+static const uint8_t wildcard_address[ADDRESS_IPV6_BYTES];
+
+static bool overlaps(const struct inet_diag_msg *socket, const struct registry_listen *listen)
+{
+    struct address address;
+    const size_t bytes = socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+
+    if (ntohs(socket->id.idiag_sport) != listen->port)
+        return false;
+    if (memcmp(socket->id.idiag_src, wildcard_address, bytes) == 0 ||
+        address_parse(listen->host, &address) < 0 ||
+        memcmp(address.bytes, wildcard_address, bytes) == 0)
+        return true;
+    return address.family == socket->idiag_family &&
+           memcmp(address.bytes, socket->id.idiag_src, bytes) == 0;
+}
+
+static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
+{
+    const struct inet_diag_msg *socket = NLMSG_DATA(header);
+    const size_t attributes_offset = NLMSG_ALIGN(NLMSG_LENGTH(sizeof(*socket)));
+
+    owner->found = true;
+    owner->inode = socket->idiag_inode;
+    owner->user = socket->idiag_uid;
+    for (size_t i = attributes_offset; i + sizeof(struct rtattr) <= header->nlmsg_len;) {
+        struct rtattr attribute;
+        const char *bytes = (const char *)header + i;
+
+        memcpy(&attribute, bytes, sizeof(attribute));
+        if (attribute.rta_len < sizeof(attribute) || attribute.rta_len > header->nlmsg_len - i)
+            return;
+        if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
+            attribute.rta_len == RTA_LENGTH(sizeof(owner->cgroup)))
+            memcpy(&owner->cgroup, bytes + RTA_LENGTH(0), sizeof(owner->cgroup));
+        i += RTA_ALIGN(attribute.rta_len);
+    }
+}
+
+/* One datagram of the dump; false: it was the last one. */
+static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
+                       struct nlmsghdr *header, ssize_t length)
+{
+    for (unsigned left = (unsigned)length; NLMSG_OK(header, left);
+         header = NLMSG_NEXT(header, left)) {
+        if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
+            return false;
+        if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
+            return false;
+        if (!owner->found && overlaps(NLMSG_DATA(header), listen))
+            record_socket(owner, header);
+    }
+    return true;
+}
+
+static void find_socket(struct port_owner *owner, const struct registry_listen *listen,
+                        uint8_t family)
+{
+    const struct timeval timeout = {.tv_sec = RECV_TIMEOUT_S};
+    const struct {
+        struct nlmsghdr header;
+        struct inet_diag_req_v2 request;
+    } query = {
+        {.nlmsg_len = sizeof(query),
+         .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+         .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+        {.sdiag_family = family, .sdiag_protocol = IPPROTO_TCP, .idiag_states = 1U << TCP_LISTEN},
+    };
+    union {
+        struct nlmsghdr header;
+        char bytes[REPLY_BYTES];
+    } reply;
+
+    CLEANUP(cleanup_close)
+    int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
+        send(fd, &query, sizeof(query), 0) < 0)
+        return;
+    for (;;) {
+        const ssize_t length = recv(fd, &reply, sizeof(reply), 0);
+        if (length <= 0 || !read_reply(owner, listen, &reply.header, length))
+            return;
+    }
+}
+
+/* The number of a cgroup is the inode of its folder. */
+static void find_cgroup_dir(struct port_owner *owner, char *root)
+{
+    char *const roots[] = {root, NULL};
+    FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_XDEV | FTS_NOCHDIR, NULL);
+
+    if (tree == NULL)
+        return;
+    for (const FTSENT *entry = fts_read(tree); entry != NULL; entry = fts_read(tree)) {
+        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->cgroup)
+            continue;
+        snprintf(owner->cgroup_dir, sizeof(owner->cgroup_dir), "%s", entry->fts_path);
+        break;
+    }
+    fts_close(tree);
+}
+
+static void copy_printable(char *to, size_t size_bytes, const char *from)
+{
+    size_t i = 0;
+
+    for (; i + 1 < size_bytes && from[i] != '\0' && from[i] != '\n'; i++)
+        to[i] = from[i] >= ' ' && from[i] < 0x7f ? from[i] : '?';
+    to[i] = '\0';
+}
+
+/* "/system.slice/docker-registry.service": the last part that names a unit. */
+static void find_unit(struct port_owner *owner)
+{
+    char hybrid[] = "/sys/fs/cgroup/unified", unified[] = "/sys/fs/cgroup";
+
+    if (owner->cgroup <= 1)
+        return;
+    find_cgroup_dir(owner, hybrid);
+    if (owner->cgroup_dir[0] == '\0')
+        find_cgroup_dir(owner, unified);
+    const char *last = strrchr(owner->cgroup_dir, '/');
+    if (last != NULL && (strstr(last, ".service") != NULL || strstr(last, ".scope") != NULL))
+        copy_printable(owner->unit, sizeof(owner->unit), last + 1);
+}
+
+static void find_pid_by_cgroup(struct port_owner *owner)
+{
+    char path[PATH_MAX + 16];
+    int pid;
+
+    if (owner->cgroup_dir[0] == '\0')
+        return;
+    snprintf(path, sizeof(path), "%s/cgroup.procs", owner->cgroup_dir);
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return;
+    if (fscanf(file, "%d", &pid) == 1 && pid > 0)
+        owner->pid = pid;
+    fclose(file);
+}
+
+static bool has_socket(const char *pid, uint32_t inode)
+{
+    char path[64], link[64], expected[64];
+    bool found = false;
+
+    snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
+    snprintf(expected, sizeof(expected), "socket:[%u]", inode);
+    DIR *dir = opendir(path);
+    if (dir == NULL)
+        return false;
+    for (const struct dirent *entry = readdir(dir); entry != NULL && !found; entry = readdir(dir)) {
+        const ssize_t length = readlinkat(dirfd(dir), entry->d_name, link, sizeof(link) - 1);
+
+        if (length > 0)
+            link[length] = '\0';
+        found = length > 0 && strcmp(link, expected) == 0;
+    }
+    closedir(dir);
+    return found;
+}
+
+static void find_pid_by_socket(struct port_owner *owner)
+{
+    DIR *dir = opendir("/proc");
+
+    if (dir == NULL)
+        return;
+    for (const struct dirent *entry = readdir(dir); entry != NULL && owner->pid == 0;
+         entry = readdir(dir))
+        if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
+            has_socket(entry->d_name, owner->inode))
+            owner->pid = (pid_t)strtol(entry->d_name, NULL, 10);
+    closedir(dir);
+}
+
+static void find_name(struct port_owner *owner)
+{
+    char path[64], text[NAME_BYTES] = "";
+
+    snprintf(path, sizeof(path), "/proc/%d/comm", owner->pid);
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
+        return;
+    copy_printable(owner->name, sizeof(owner->name), text);
+}
+
+static void describe_owner(const struct port_owner *owner, uint16_t port, char *description,
+                           size_t size_bytes)
+{
+    const struct passwd *user = owner->found ? getpwuid(owner->user) : NULL;
+
+    if (owner->name[0] != '\0' && owner->unit[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s (pid %d, %s)", port, owner->name,
+                 owner->pid, owner->unit);
+    else if (owner->name[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s (pid %d)", port, owner->name,
+                 owner->pid);
+    else if (owner->unit[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s", port, owner->unit);
+    else if (user != NULL)
+        snprintf(description, size_bytes, "port %u is taken by a process of the user %.32s", port,
+                 user->pw_name);
+    else
+        snprintf(description, size_bytes, "port %u is taken", port);
+}
+
+/* "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", and less. */
+static void registry_port_owner_find(const struct registry_listen *listen, char *ret_description,
+                                     size_t size_bytes)
+{
+    struct port_owner owner = {.found = false};
+
+    find_socket(&owner, listen, AF_INET);
+    if (!owner.found)
+        find_socket(&owner, listen, AF_INET6);
+    if (owner.found) {
+        find_unit(&owner);
+        find_pid_by_socket(&owner);
+        if (owner.pid == 0)
+            find_pid_by_cgroup(&owner);
+        find_name(&owner);
+    }
+    describe_owner(&owner, listen->port, ret_description, size_bytes);
+}
+
+/* The port check. */
+
+/* It reads all of /proc, and the owner of a port rarely changes. */
+#define SEARCH_INTERVAL_NS (10 * NS_PER_S)
+#define SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
+
+#define LISTEN_COUNT ARRAY_SIZE(((struct registry_port *)0)->listens)
+
+union socket_address {
+    struct sockaddr any;
+    struct sockaddr_in ipv4;
+    struct sockaddr_in6 ipv6;
+};
+
+/* Returns the length, or 0: the host is a name. */
+static socklen_t to_socket_address(const char *host, uint16_t port,
+                                   union socket_address *ret_address)
+{
+    struct address address;
+
+    if (address_parse(strcmp(host, "localhost") == 0 ? "127.0.0.1" : host, &address) < 0)
+        return 0;
+    memset(ret_address, 0, sizeof(*ret_address));
+    if (address.family == AF_INET6) {
+        ret_address->ipv6.sin6_family = AF_INET6;
+        ret_address->ipv6.sin6_port = htons(port);
+        memcpy(&ret_address->ipv6.sin6_addr, address.bytes, sizeof(address.bytes));
+        return sizeof(ret_address->ipv6);
+    }
+    ret_address->ipv4.sin_family = AF_INET;
+    ret_address->ipv4.sin_port = htons(port);
+    ret_address->ipv4.sin_addr = address_ipv4(&address);
+    return sizeof(ret_address->ipv4);
+}
+
+/* Returns 0 or a negative errno. */
+static int try_bind(const char *host, uint16_t port)
+{
+    union socket_address address;
+    const socklen_t length = to_socket_address(host, port, &address);
+    const int on = 1;
+
+    if (length == 0)
+        return -EINVAL;
+    CLEANUP(cleanup_close)
+    int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    /* As the registry binds it: a connection in TIME_WAIT does not keep it from that. */
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
+        bind(fd, &address.any, length) < 0)
+        return -errno;
+    return 0;
+}
+
+bool registry_port_is_bound(const struct registry_listen *listen)
+{
+    const bool is_wildcard = listen->host[0] == '\0'; /* of both families, where there are two */
+    int r = try_bind(is_wildcard ? "::" : listen->host, listen->port);
+
+    if (is_wildcard && (r == -EAFNOSUPPORT || r == -EADDRNOTAVAIL))
+        r = try_bind("0.0.0.0", listen->port);
+    return r == -EADDRINUSE;
+}
+
+/* A registry that drains closes the port of its clients at once, and that of its debug server last. */
+bool registry_port_is_taken(struct registry_port *port)
+{
+    for (size_t i = 0; i < LISTEN_COUNT; i++) {
+        if (port->listens[i].port == 0 || !registry_port_is_bound(&port->listens[i]))
+            continue;
+        port->busy_address = port->listens[i];
+        return true;
+    }
+    return false;
+}
+
+/* In the child. */
+static void search_in_child(const void *argument, int socket)
+{
+    char description[REGISTRY_PORT_DESCRIPTION_BYTES];
+
+    registry_port_owner_find(argument, description, sizeof(description));
+    registry_helper_send(socket, description, strlen(description) + 1, -1);
+}
+
+static void handle_found(void *owner, struct registry_helper_reply *reply, struct monotime now)
+{
+    struct registry_port *port = owner;
+
+    if (reply->failure == NULL && reply->length_bytes > 1)
+        snprintf(port->description, sizeof(port->description), "%.*s", (int)reply->length_bytes,
+                 (const char *)reply->bytes);
+    else
+        port->next_search = now; /* with the next attempt */
+    port->found(port->owner, now);
+}
+
+void registry_port_init(struct registry_port *port, const struct registry_context *context,
+                        const char *name, void *owner)
+{
+    *port = (struct registry_port){.context = context, .name = name, .owner = owner};
+    registry_helper_init(&port->helper, context->loop, "registry-port", port);
+    port->helper.done = handle_found;
+}
+
+void registry_port_set(struct registry_port *port, const struct registry_params *params)
+{
+    const char *const addresses[LISTEN_COUNT] = {params->listen, params->debug};
+
+    for (size_t i = 0; i < LISTEN_COUNT; i++)
+        if (registry_goal_check_is_container(params->argv) ||
+            !registry_listen_parse(addresses[i], &port->listens[i]))
+            port->listens[i].port = 0;
+}
+
+const char *registry_port_describe_owner(struct registry_port *port, struct monotime now)
+{
+    struct registry_allowlist_entry allowed;
+    const struct registry_helper_job job = {allowed.user, search_in_child, &port->busy_address,
+                                            NULL};
+    struct err err;
+
+    if (port->description[0] == '\0')
+        snprintf(port->description, sizeof(port->description), "port %u is taken",
+                 port->busy_address.port);
+    if (!monotime_reached(port->next_search, now) || registry_helper_is_busy(&port->helper))
+        return port->description;
+    port->next_search = monotime_add(now, SEARCH_INTERVAL_NS);
+    if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowed,
+                                  &err) == 0)
+        (void)registry_helper_start(&port->helper, &job, SEARCH_TIMEOUT_NS, now, &err);
+    return port->description;
+}
+
+void registry_port_clear_owner(struct registry_port *port, struct monotime now)
+{
+    port->description[0] = '\0';
+    port->next_search = now;
+}

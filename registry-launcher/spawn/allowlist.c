@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/spawn/allowlist.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+
+static int result_to_error(enum registry_allowlist_result result, size_t line, const char *path,
+                           const char *name, struct err *err)
+{
+    switch (result) {
+    case REGISTRY_ALLOWLIST_FOUND:
+        return 0;
+    case REGISTRY_ALLOWLIST_NO_SUCH_NAME:
+        return err_set(err, EACCES, "the local policy %s does not name the registry %s", path,
+                       name);
+    case REGISTRY_ALLOWLIST_TOO_LONG:
+        return err_set(err, EACCES, "the local policy %s is larger than %d bytes", path,
+                       REGISTRY_ALLOWLIST_FILE_BYTES);
+    case REGISTRY_ALLOWLIST_BAD_LINE:
+        return err_set(err, EACCES, "%s:%zu: must be NAME USER BINARY", path, line);
+    case REGISTRY_ALLOWLIST_BAD_PATH:
+        return err_set(err, EACCES, "%s:%zu: the path of the binary must be absolute", path, line);
+    case REGISTRY_ALLOWLIST_DUPLICATE:
+        return err_set(err, EACCES, "%s:%zu: names the registry %s again", path, line, name);
+    }
+    return err_set(err, EACCES, "the local policy %s cannot be understood", path);
+}
+
+/* Returns the length, one byte more than a policy may have at most, or a negative errno. */
+static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1],
+                         struct err *err)
+{
+    struct stat stat;
+
+    CLEANUP(cleanup_close)
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0 || fstat(fd, &stat) < 0)
+        return err_errno(err, "cannot read the local policy %s", path);
+    if (!S_ISREG(stat.st_mode) || stat.st_uid != 0 || (stat.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+        return err_set(err, EACCES, "the local policy %s is not root's alone to write", path);
+    const ssize_t length = read(fd, text, REGISTRY_ALLOWLIST_FILE_BYTES + 1);
+    return length < 0 ? err_errno(err, "cannot read the local policy %s", path) : length;
+}
+
+int registry_allowlist_lookup(const char *path, const char *name, const char *program,
+                              struct registry_allowlist_entry *ret_entry, struct err *err)
+{
+    char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1];
+    const struct registry_allowlist_query query = {name, program};
+    const ssize_t length = load_file(path, text, err);
+    size_t line = 0;
+
+    if (length < 0)
+        return (int)length;
+    const enum registry_allowlist_result result =
+        registry_allowlist_parse_find(text, (size_t)length, &query, ret_entry, &line);
+    if (result == REGISTRY_ALLOWLIST_NO_SUCH_NAME && program != NULL)
+        return err_set(err, EACCES, "the local policy %s does not allow %s %s", path, name,
+                       program);
+    return result_to_error(result, line, path, program != NULL ? program : name, err);
+}

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/spawn/process.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "base/os/system.h"
+
+/* linux/pidfd.h of Linux 6.15; older headers have none of it. */
+#define INFO_EXIT    (UINT64_C(1) << 3)
+#define SIGNAL_GROUP (1U << 2) /* PIDFD_SIGNAL_PROCESS_GROUP, Linux 6.9 */
+
+struct pidfd_exit_info {
+    uint64_t mask;
+    uint64_t cgroup;
+    uint32_t ids[11];
+    int32_t exit_code; /* as waitpid(2) gives it; filled once it has been reaped */
+};
+#define GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
+_Static_assert(sizeof(struct pidfd_exit_info) == 64,
+               "the first published size of the kernel's struct");
+
+#define KILL_WAIT_MS 1000 /* a process that hangs in the kernel is not waited for */
+
+/* 0, which no process has: it is gone. */
+static uint64_t read_start_ticks(pid_t pid)
+{
+    const int64_t ticks = process_start_ticks(pid);
+
+    return ticks < 0 ? 0 : (uint64_t)ticks;
+}
+
+int registry_process_start(int (*work)(void *argument), void *argument,
+                           struct registry_process *ret_process, struct err *err)
+{
+    const pid_t pid = fork();
+
+    if (pid < 0)
+        return err_errno(err, "cannot start a process");
+    if (pid == 0)
+        _exit(work(argument));
+
+    struct registry_process process = {
+        .pid = pid, .is_child = true, .start_ticks = read_start_ticks(pid)};
+    process.pidfd = process_watch_open(pid);
+    if (process.pidfd < 0) {
+        const int r =
+            err_set(err, -process.pidfd, "cannot watch a process: %s", strerror(-process.pidfd));
+        (void)kill(pid, SIGKILL);
+        (void)waitpid(pid, NULL, 0); /* it was killed: this does not last */
+        return r;
+    }
+    *ret_process = process;
+    return 0;
+}
+
+static bool has_exited(int pidfd)
+{
+    struct pollfd poll_fd = {.fd = pidfd, .events = POLLIN};
+
+    return poll(&poll_fd, 1, 0) > 0;
+}
+
+int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
+{
+    struct registry_process process = {.pid = pid};
+
+    if (pid <= 0)
+        return -ESRCH;
+    CLEANUP(cleanup_close)
+    int pidfd = process_watch_open(pid);
+    if (pidfd < 0)
+        return pidfd;
+    /* In this order: if it still lives after its time was read, the time is its own. */
+    process.start_ticks = read_start_ticks(pid);
+    if (process.start_ticks == 0 || has_exited(pidfd))
+        return -ESRCH;
+    process.pidfd = cleanup_take_fd(&pidfd);
+    *ret_process = process;
+    return 0;
+}
+
+int registry_process_find(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process)
+{
+    struct registry_process process;
+    const int r = registry_process_find_any(pid, &process);
+
+    if (r < 0)
+        return r;
+    if (process.start_ticks != start_ticks) {
+        close(process.pidfd);
+        return -ESRCH;
+    }
+    *ret_process = process;
+    return 0;
+}
+
+int registry_process_signal(const struct registry_process *process, int signal)
+{
+    if (process->pid <= 0)
+        return -ESRCH;
+    return process_watch_signal(process->pidfd, process->pid, (int64_t)process->start_ticks,
+                                signal);
+}
+
+void registry_process_signal_group(const struct registry_process *process, int signal)
+{
+    if (process->pid <= 0)
+        return;
+    /* By the pidfd it cannot hit others, even when the leader is gone and its number taken. */
+    if (pidfd_send_signal(process->pidfd, signal, NULL, SIGNAL_GROUP) == 0 || errno == ESRCH)
+        return;
+    /* Older kernels, or no pidfd: an unreaped child keeps its number, so the group is still its own. */
+    if (process->is_child || !has_exited(process->pidfd))
+        (void)kill(-process->pid, signal);
+}
+
+static void decode_wait_status(struct registry_process_exit *exit_status, int status)
+{
+    exit_status->known = true;
+    exit_status->signalled = WIFSIGNALED(status);
+    exit_status->code = exit_status->signalled ? WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+static int reap_child(const struct registry_process *process,
+                      struct registry_process_exit *exit_status)
+{
+    siginfo_t info = {.si_pid = 0};
+
+    /* Nobody else gets the number of a child before that is reaped. */
+    if (waitid(P_PID, (id_t)process->pid, &info, WEXITED | WNOHANG) < 0)
+        return errno == ECHILD ? 0 : -errno;
+    if (info.si_pid == 0)
+        return -EAGAIN;
+    exit_status->known = true;
+    exit_status->signalled = info.si_code != CLD_EXITED;
+    exit_status->code = info.si_status;
+    return 0;
+}
+
+static int query_pidfd_exit(const struct registry_process *process,
+                            struct registry_process_exit *exit_status)
+{
+    struct pidfd_exit_info info = {.mask = INFO_EXIT};
+
+    if (!has_exited(process->pidfd))
+        return -EAGAIN;
+    if (ioctl(process->pidfd, GET_INFO, &info) < 0)
+        return errno == ESRCH ? -EAGAIN
+                              : 0; /* ENOTTY, EINVAL: an older kernel, which never tells */
+    if ((info.mask & INFO_EXIT) == 0)
+        return -EAGAIN;
+    decode_wait_status(exit_status, info.exit_code);
+    return 0;
+}
+
+int registry_process_reap(struct registry_process *process, struct registry_process_exit *ret_exit)
+{
+    struct registry_process_exit exit_status = {.known = false};
+    const int r = process->is_child ? reap_child(process, &exit_status)
+                                    : query_pidfd_exit(process, &exit_status);
+
+    if (r < 0)
+        return r;
+    registry_process_detach(process);
+    *ret_exit = exit_status;
+    return 0;
+}
+
+void registry_process_kill_child(struct registry_process *process)
+{
+    struct pollfd poll_fd = {.fd = process->pidfd, .events = POLLIN};
+
+    if (process->pid > 0 && process->is_child) {
+        (void)registry_process_signal(process, SIGKILL);
+        if (poll(&poll_fd, 1, KILL_WAIT_MS) > 0)
+            (void)waitid(P_PID, (id_t)process->pid, NULL, WEXITED | WNOHANG);
+    }
+    registry_process_detach(process);
+}
+
+void registry_process_detach(struct registry_process *process)
+{
+    if (process->pidfd >= 0)
+        close(process->pidfd);
+    *process = REGISTRY_PROCESS_NONE;
+}

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/spawn/runner.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "registry-launcher/spawn/child.h"
+
+struct start {
+    const struct registry_runner_job *job;
+    int output;
+};
+
+static int set_streams(int output, struct err *err)
+{
+    CLEANUP(cleanup_close)
+    int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+    if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
+        dup2(output, STDERR_FILENO) < 0)
+        return err_errno(err, "cannot set its streams");
+    return 0;
+}
+
+/* In the child. */
+static int child_main(void *argument)
+{
+    const struct start *start = argument;
+    const struct registry_runner_job *job = start->job;
+    struct err err;
+
+    if (set_streams(start->output, &err) < 0)
+        return REGISTRY_RUNNER_EXEC_FAILED;
+    if (registry_child_reset(&err) < 0 || registry_child_switch_user(job->user, &err) < 0) {
+        dprintf(STDERR_FILENO, "%s\n", err.text);
+        return REGISTRY_RUNNER_EXEC_FAILED;
+    }
+    /* After the change of user, which clears it. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+    if (job->execute != NULL) {
+        job->execute(job->argument);
+        return REGISTRY_RUNNER_EXEC_FAILED;
+    }
+    const int r = registry_child_execute(job->argv, job->environment);
+    dprintf(STDERR_FILENO, "cannot execute %s: %s\n", job->argv[0], strerror(-r));
+    return REGISTRY_RUNNER_EXEC_FAILED;
+}
+
+static void append_output(struct registry_runner *runner, const char *bytes, size_t length)
+{
+    for (size_t i = 0; i < length; i++) {
+        const unsigned char byte = (unsigned char)bytes[i];
+
+        if (runner->used_bytes == REGISTRY_RUNNER_OUTPUT_BYTES)
+            runner->dropped_bytes++;
+        else
+            runner->output[runner->used_bytes++] =
+                (byte < ' ' && byte != '\n') || byte == 0x7f ? ' ' : (char)byte;
+    }
+    runner->output[runner->used_bytes] = '\0';
+}
+
+static void close_output(struct registry_runner *runner)
+{
+    loop_io_stop(runner->loop, &runner->output_io);
+    if (runner->output_io.fd >= 0)
+        close(runner->output_io.fd);
+    runner->output_io.fd = -1;
+}
+
+/*
+ * One piece a call: a program that never stops writing must not hold the loop up. False: there will
+ * be no more, for it has closed its output; it may run on.
+ */
+static bool read_output(struct registry_runner *runner)
+{
+    char bytes[4096];
+    const ssize_t length = read(runner->output_io.fd, bytes, sizeof(bytes));
+
+    if (length > 0)
+        append_output(runner, bytes, (size_t)length);
+    return length > 0 || (length < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+static void handle_output(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct registry_runner *runner = io->owner;
+
+    (void)events;
+    (void)now;
+    if (!read_output(runner))
+        close_output(runner);
+}
+
+static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct registry_runner *runner = io->owner;
+    struct registry_process_exit exit_info = {.known = false};
+
+    (void)events;
+    loop_io_stop(runner->loop, io);
+    if (registry_process_reap(&runner->process, &exit_info) < 0)
+        registry_process_detach(&runner->process);
+    io->fd = -1;
+    if (runner->output_io.fd >= 0)
+        (void)read_output(runner); /* what it wrote last */
+    close_output(runner);
+    loop_timer_cancel(runner->loop, &runner->deadline);
+    const struct registry_runner_exit result = {
+        .known = exit_info.known,
+        .timed_out = runner->timed_out,
+        .signalled = exit_info.signalled,
+        .code = exit_info.code,
+        .output = runner->output,
+        .dropped_bytes = runner->dropped_bytes,
+    };
+    runner->done(runner->owner, &result, now);
+}
+
+void registry_runner_kill(struct registry_runner *runner)
+{
+    if (!registry_runner_is_busy(runner))
+        return;
+    runner->timed_out = true;
+    registry_process_signal_group(&runner->process, SIGKILL);
+    (void)registry_process_signal(&runner->process, SIGKILL);
+}
+
+static void handle_deadline(struct loop_timer *timer, struct monotime now)
+{
+    (void)now;
+    registry_runner_kill(timer->owner);
+}
+
+void registry_runner_init(struct registry_runner *runner, struct loop *loop, const char *name,
+                          void *owner)
+{
+    *runner = (struct registry_runner){
+        .loop = loop,
+        .name = name,
+        .owner = owner,
+        .process = REGISTRY_PROCESS_NONE,
+        .output_io = {.name = name, .fd = -1, .handle = handle_output, .owner = runner},
+        .exit_io = {.name = name, .fd = -1, .handle = handle_exit, .owner = runner},
+    };
+    loop_timer_init(&runner->deadline, name, handle_deadline, runner);
+}
+
+bool registry_runner_is_busy(const struct registry_runner *runner)
+{
+    return runner->process.pid != 0;
+}
+
+static int watch_process(struct registry_runner *runner, int64_t timeout_ns, struct monotime now)
+{
+    int r = loop_io_start(runner->loop, &runner->output_io, LOOP_READ);
+
+    runner->exit_io.fd = runner->process.pidfd;
+    if (r == 0)
+        r = loop_io_start(runner->loop, &runner->exit_io, LOOP_READ);
+    if (r == 0)
+        r = loop_timer_set(runner->loop, &runner->deadline, monotime_add(now, timeout_ns));
+    return r;
+}
+
+int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
+                          struct monotime now, struct err *err)
+{
+    int pipes[2];
+
+    if (pipe2(pipes, O_CLOEXEC) < 0)
+        return err_errno(err, "cannot make a pipe");
+    CLEANUP(cleanup_close)
+    int write_fd = pipes[1];
+    struct start start = {job, write_fd};
+
+    runner->output_io.fd = pipes[0];
+    runner->timed_out = false;
+    runner->used_bytes = runner->dropped_bytes = 0;
+    runner->output[0] = '\0';
+    int r = fcntl(pipes[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
+    if (r == 0)
+        r = registry_process_start(child_main, &start, &runner->process, err);
+    if (r == 0)
+        r = watch_process(runner, job->timeout_ns, now);
+    if (r == 0)
+        return 0;
+    registry_runner_fini(runner);
+    return err_set(err, -r, "cannot run %.100s: %s", job->argv[0], strerror(-r));
+}
+
+void registry_runner_fini(struct registry_runner *runner)
+{
+    loop_timer_cancel(runner->loop, &runner->deadline);
+    close_output(runner);
+    loop_io_stop(runner->loop, &runner->exit_io);
+    runner->exit_io.fd = -1;
+    /* Its own children would run without a deadline. */
+    registry_process_signal_group(&runner->process, SIGKILL);
+    registry_process_kill_child(&runner->process);
+}
