@@ -21,12 +21,12 @@
 #include "supervisord/import/import.h"
 #include "supervisord/settings/host.h"
 
-#define DEFAULT_PATH   "/etc/regha/regha.conf"
-#define EXIT_USAGE     2
-#define EXIT_CONFIG    78 /* sysexits.h: a restart would not help */
-#define STALL_NS       (20 * NS_PER_MS)
-#define LARGE_BYTES    (128 * 1024)
-#define VERSION_STRING "reghad " REGHA_VERSION
+#define DEFAULT_PATH           "/etc/regha/regha.conf"
+#define EXIT_USAGE             2
+#define EXIT_CONFIG            78 /* sysexits.h: a restart would not help */
+#define STALL_NS               (20 * NS_PER_MS)
+#define MALLOC_THRESHOLD_BYTES (128 * 1024)
+#define VERSION_STRING         "reghad " REGHA_VERSION
 
 static const char usage[] =
     "usage: reghad [-c FILE] [--log-level LEVEL]\n"
@@ -68,7 +68,7 @@ enum long_option {
     OPTION_IMPORT,
 };
 
-static int complain(const char *what, const char *value)
+static int usage_error(const char *what, const char *value)
 {
     fprintf(stderr, "reghad: %s%s; see reghad --help\n", what, value);
     return EXIT_USAGE;
@@ -77,13 +77,13 @@ static int complain(const char *what, const char *value)
 static int add_import(struct options *options, char *file)
 {
     if (options->import_count == IMPORT_SOURCES_MAX)
-        return complain("too many nodes: ", file);
+        return usage_error("too many nodes: ", file);
     options->imports[options->import_count++] = file;
     return 0;
 }
 
 /* Returns 0 to go on, 1 if all is said, or EXIT_USAGE. */
-static int take_option(int option, struct options *options)
+static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'c':
@@ -106,7 +106,7 @@ static int take_option(int option, struct options *options)
         return add_import(options, optarg);
     case OPTION_LOG_LEVEL:
         if (log_level_parse(optarg, &options->level) < 0)
-            return complain("no such log level: ", optarg);
+            return usage_error("no such log level: ", optarg);
         return 0;
     case 'h':
         fputs(usage, stdout);
@@ -115,7 +115,7 @@ static int take_option(int option, struct options *options)
         puts(VERSION_STRING);
         return 1;
     default:
-        return complain("unknown option", "");
+        return usage_error("unknown option", "");
     }
 }
 
@@ -136,18 +136,19 @@ static int parse_options(int argc, char **argv, struct options *options)
     int option;
 
     while ((option = getopt_long(argc, argv, "c:thV", names, NULL)) != -1) {
-        const int done = take_option(option, options);
+        const int done = handle_option(option, options);
         if (done != 0)
             return done;
     }
     for (; optind < argc; optind++) {
-        const int refused = options->mode == MODE_IMPORT ? add_import(options, argv[optind])
-                                                         : complain("what is this: ", argv[optind]);
+        const int refused = options->mode == MODE_IMPORT
+                                ? add_import(options, argv[optind])
+                                : usage_error("what is this: ", argv[optind]);
         if (refused != 0)
             return refused;
     }
     if (options->dump && options->mode != MODE_TEST)
-        return complain("--dump goes with -t", "");
+        return usage_error("--dump goes with -t", "");
     return 0;
 }
 
@@ -155,7 +156,7 @@ static int parse_options(int argc, char **argv, struct options *options)
 struct daemon {
     struct loop *loop;
     struct core core;
-    struct command_desk desk;
+    struct command_desk context;
     struct control *control;
     struct http_server *http;
     struct remote *remote;
@@ -185,11 +186,11 @@ static void open_http(struct daemon *daemon)
 {
     const struct world *world = &daemon->core.world;
     struct err err;
-    const int failed =
-        daemon->http ? http_server_apply(daemon->http, world->settings, &err)
-                     : http_server_open(daemon->loop, world, world->settings, &daemon->http, &err);
+    const int r = daemon->http
+                      ? http_server_apply(daemon->http, world->settings, &err)
+                      : http_server_open(daemon->loop, world, world->settings, &daemon->http, &err);
 
-    if (failed < 0)
+    if (r < 0)
         log_err("metrics are not served as configured", "reason=\"%s\"", err.text);
 }
 
@@ -205,23 +206,23 @@ static void handle_settings(void *owner)
     open_http(daemon);
 }
 
-static int open_doors(struct daemon *daemon, struct err *err)
+static int open_listeners(struct daemon *daemon, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP, 0};
-    int failed = loop_signals(daemon->loop, signals, handle_signal, daemon);
+    int r = loop_signals(daemon->loop, signals, handle_signal, daemon);
 
-    if (failed < 0)
-        return err_set(err, -failed, "cannot take signals");
-    daemon->desk.core = &daemon->core;
+    if (r < 0)
+        return err_set(err, -r, "cannot take signals");
+    daemon->context.core = &daemon->core;
     const struct control_params params = {
-        .desk = &daemon->desk,
+        .desk = &daemon->context,
         .path = daemon->core.world.settings->control.socket,
     };
-    failed = remote_new(&daemon->desk, &daemon->remote, err);
-    if (failed == 0)
-        failed = control_open(daemon->loop, &params, &daemon->control, err);
-    if (failed < 0)
-        return failed;
+    r = remote_new(&daemon->context, &daemon->remote, err);
+    if (r == 0)
+        r = control_open(daemon->loop, &params, &daemon->control, err);
+    if (r < 0)
+        return r;
     daemon->core.settings_changed = handle_settings;
     daemon->core.owner = daemon;
     open_http(daemon);
@@ -244,13 +245,13 @@ static int run_daemon(const struct options *options)
     }
     process_raise_file_limit(); /* each probe keeps a connection */
     /* Pages of metrics and texts of configurations are large and short-lived: they go back at once. */
-    (void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
-    (void)mallopt(M_TRIM_THRESHOLD, LARGE_BYTES);
+    (void)mallopt(M_MMAP_THRESHOLD, MALLOC_THRESHOLD_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, MALLOC_THRESHOLD_BYTES);
     const int opened = core_open(&daemon->core, daemon->loop, options->path, stderr);
     if (opened < 0) {
         log_err("cannot start with this configuration", "file=%s", options->path);
         status = opened == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE; /* the rest may pass */
-    } else if (open_doors(daemon, &err) < 0) {
+    } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->path);
@@ -262,7 +263,7 @@ static int run_daemon(const struct options *options)
     control_close(daemon->control);
     remote_free(daemon->remote);
     core_close(&daemon->core);
-    fields_errors_free(daemon->desk.baseline);
+    fields_errors_free(daemon->context.baseline);
     loop_free(daemon->loop);
     free(daemon);
     return status;
@@ -270,7 +271,7 @@ static int run_daemon(const struct options *options)
 
 static int print_policy(const char *path)
 {
-    struct settings_host answers;
+    struct settings_host host_queries;
     struct settings *settings;
     struct host *host;
     struct err err;
@@ -279,11 +280,12 @@ static int print_policy(const char *path)
         fprintf(stderr, "reghad: %s\n", err.text);
         return EXIT_FAILURE;
     }
-    answers = host_settings(host);
-    answers.find_facts = host_no_facts; /* a broken one must not keep the programs from starting */
-    const int failed = settings_read(path, &answers, stderr, stderr, &settings);
+    host_queries = host_settings(host);
+    host_queries.find_facts =
+        host_no_facts; /* a broken one must not keep the programs from starting */
+    const int r = settings_read(path, &host_queries, stderr, stderr, &settings);
     host_free(host);
-    if (failed < 0)
+    if (r < 0)
         return EXIT_CONFIG;
     settings_write_policy(settings, stdout);
     settings_free(settings);
