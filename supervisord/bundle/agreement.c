@@ -12,20 +12,20 @@
 
 #include "base/macro.h"
 
-#define ATTEMPT_NS (10 * NS_PER_S)
+#define PROPOSAL_TIMEOUT_NS (10 * NS_PER_S)
 
 void agreement_log(const struct agreement *agreement, enum log_level level, struct monotime now,
                    const char *format, ...)
 {
     const struct journal_entry entry = {WORLD_EVENT_BUNDLE, level,
                                         agreement->registry->settings.params.name, "", ""};
-    char words[160];
-    va_list list;
+    char message[160];
+    va_list args;
 
-    va_start(list, format);
-    vsnprintf(words, sizeof(words), format, list);
-    va_end(list);
-    journal_add(agreement->bundles->world, now, &entry, "%s", words);
+    va_start(args, format);
+    vsnprintf(message, sizeof(message), format, args);
+    va_end(args);
+    journal_add(agreement->bundles->world, now, &entry, "%s", message);
 }
 
 struct agreement *agreement_new(struct world_registry *registry)
@@ -42,9 +42,9 @@ void agreement_free(struct agreement *agreement)
     if (!agreement)
         return;
     bundle_store_fini(&agreement->store);
-    blob_drop(agreement->files);
-    blob_drop(agreement->acknowledged);
-    blob_drop(agreement->current);
+    blob_unref(agreement->files);
+    blob_unref(agreement->acknowledged);
+    blob_unref(agreement->current);
     free(agreement);
 }
 
@@ -56,13 +56,13 @@ struct agreement *agreement_find(const struct bundles *bundles, const char *name
                                                                            : NULL;
 }
 
-struct blob *agreement_blob(const struct agreement *agreement, const char *digest)
+struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest)
 {
     struct blob *const blobs[] = {agreement->current, agreement->acknowledged, agreement->files};
 
-    for (size_t at = 0; at < ARRAY_SIZE(blobs); at++)
-        if (blobs[at] && strcmp(blobs[at]->digest, digest) == 0)
-            return blobs[at];
+    for (size_t i = 0; i < ARRAY_SIZE(blobs); i++)
+        if (blobs[i] && strcmp(blobs[i]->digest, digest) == 0)
+            return blobs[i];
     return NULL;
 }
 
@@ -72,12 +72,12 @@ static void set_saved(struct agreement *agreement, const struct bundle_store_sta
 {
     struct bundle_order *order = &agreement->state.order;
     struct bundle_order_report *own = &order->reports[order->self];
-    struct world_bundle *shown = &agreement->registry->bundle;
+    struct world_bundle *view = &agreement->registry->bundle;
 
     *own = saved->own;
     memcpy(own->files, agreement->state.wanted.files, sizeof(own->files));
-    shown->history_count = saved->history_count;
-    memcpy(shown->history, saved->history, sizeof(shown->history));
+    view->history_count = saved->history_count;
+    memcpy(view->history, saved->history, sizeof(view->history));
 }
 
 static void handle_saved(void *owner, int result, struct monotime now)
@@ -85,22 +85,22 @@ static void handle_saved(void *owner, int result, struct monotime now)
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_report *own = &state->order.reports[state->order.self];
-    char former[sizeof(agreement->disk_words)];
+    char previous[sizeof(agreement->disk_message)];
 
-    agreement->is_awake = true;
+    agreement->is_dirty = true;
     agreement->disk_error = result;
     state->is_saving = false;
     state->is_disk_broken = result < 0;
-    memcpy(former, agreement->disk_words, sizeof(former));
-    agreement->disk_words[0] = '\0';
+    memcpy(previous, agreement->disk_message, sizeof(previous));
+    agreement->disk_message[0] = '\0';
     if (result == 0) {
         set_saved(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->disk_words, sizeof(former), "%.60s cannot be written: %s",
-             agreement->store.job.folder, strerror(-result));
-    if (strcmp(former, agreement->disk_words) != 0) /* it is tried again and again */
-        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_words);
+    snprintf(agreement->disk_message, sizeof(previous), "%.60s cannot be written: %s",
+             agreement->store.job.dir, strerror(-result));
+    if (strcmp(previous, agreement->disk_message) != 0) /* it is tried again and again */
+        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_message);
     /* A vote that is not on the disk was not given. */
     state->wanted.acknowledged = own->acknowledged.generation > state->wanted.current.generation
                                      ? own->acknowledged
@@ -110,7 +110,7 @@ static void handle_saved(void *owner, int result, struct monotime now)
     state->retry = monotime_add(now, BUNDLE_STEP_RETRY_NS);
 }
 
-static void note_history(struct bundle_store_state *state, int64_t wall_ns)
+static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 {
     const struct bundle_order_version *current = &state->own.current;
 
@@ -131,23 +131,23 @@ void agreement_save(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_report *own = &state->order.reports[state->order.self];
-    const struct world_bundle *shown = &agreement->registry->bundle;
+    const struct world_bundle *view = &agreement->registry->bundle;
     struct bundle_store_job *job = &agreement->store.job;
 
     job->state.own = state->wanted;
-    job->state.history_count = (uint8_t)shown->history_count;
-    memcpy(job->state.history, shown->history, sizeof(shown->history));
-    note_history(&job->state, agreement->bundles->world->wall_ns);
+    job->state.history_count = (uint8_t)view->history_count;
+    memcpy(job->state.history, view->history, sizeof(view->history));
+    add_to_history(&job->state, agreement->bundles->world->wall_ns);
     job->bundles[0] = bundle_order_is_same(&own->acknowledged, &state->wanted.acknowledged)
                           ? NULL
-                          : agreement_blob(agreement, state->wanted.acknowledged.digest);
+                          : agreement_find_blob(agreement, state->wanted.acknowledged.digest);
     job->bundles[1] = bundle_order_is_same(&own->current, &state->wanted.current)
                           ? NULL
-                          : agreement_blob(agreement, state->wanted.current.digest);
+                          : agreement_find_blob(agreement, state->wanted.current.digest);
     state->is_saving = true;
-    const int failed = bundle_store_begin(&agreement->store, now);
-    if (failed < 0)
-        handle_saved(agreement, failed, now);
+    const int r = bundle_store_begin(&agreement->store, now);
+    if (r < 0)
+        handle_saved(agreement, r, now);
 }
 
 /* A damaged bundle is not used: it is fetched again from a node that has it. */
@@ -158,8 +158,7 @@ static struct blob *read_bundle(struct agreement *agreement,
 
     if (version->generation == 0)
         return NULL;
-    struct blob *blob =
-        bundle_store_read_bundle(agreement->store.job.folder, version->digest, &err);
+    struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
     if (!blob) {
         agreement->registry->bundle.damaged[WORLD_BUNDLE_STORED]++;
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
@@ -176,12 +175,12 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     agreement->bundles = bundles;
     bundle_store_init(&agreement->store, bundles->loop, agreement);
     agreement->store.done = handle_saved;
-    snprintf(agreement->store.job.folder, sizeof(agreement->store.job.folder), "%s/%s",
-             bundles->folder, agreement->registry->settings.params.name);
-    const int failed = bundle_store_read(agreement->store.job.folder, saved, &err);
-    if (failed < 0 && failed != -ENOENT)
+    snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s", bundles->dir,
+             agreement->registry->settings.params.name);
+    const int r = bundle_store_read(agreement->store.job.dir, saved, &err);
+    if (r < 0 && r != -ENOENT)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
-    if (failed < 0) {
+    if (r < 0) {
         /* A former state may say what was current, but not what was acknowledged since. */
         own->acknowledged = (struct bundle_order_version){.generation = 0};
         own->is_blank = true;
@@ -200,7 +199,7 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
 /* Files, votes, commits. */
 
 /* Files that were here when another bundle became current are not new until they change. */
-static void note_replaced_files(struct agreement *agreement)
+static void record_replaced_files(struct agreement *agreement)
 {
     struct bundle_order_report *wanted = &agreement->state.wanted;
 
@@ -214,15 +213,15 @@ static void note_replaced_files(struct agreement *agreement)
         memset(wanted->replaced_files, 0, sizeof(wanted->replaced_files));
 }
 
-void agreement_take_files(struct agreement *agreement, struct blob *files)
+void agreement_set_files(struct agreement *agreement, struct blob *files)
 {
     struct bundle_order *order = &agreement->state.order;
 
     blob_set(&agreement->files, files);
     memcpy(agreement->state.wanted.files, files->digest, sizeof(files->digest));
     memcpy(order->reports[order->self].files, files->digest, sizeof(files->digest));
-    note_replaced_files(agreement);
-    agreement->is_awake = true;
+    record_replaced_files(agreement);
+    agreement->is_dirty = true;
 }
 
 void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
@@ -230,7 +229,7 @@ void agreement_vote(struct agreement *agreement, const struct bundle_order_versi
 {
     agreement->state.wanted.acknowledged = *version;
     blob_set(&agreement->acknowledged, blob);
-    agreement->is_awake = true;
+    agreement->is_dirty = true;
 }
 
 void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
@@ -250,8 +249,8 @@ void agreement_commit(struct agreement *agreement, const struct bundle_order_ver
     if (version->generation > wanted->acknowledged.generation)
         agreement_vote(agreement, version, blob);
     agreement->replaces_files = true;
-    note_replaced_files(agreement);
-    agreement->is_awake = true;
+    record_replaced_files(agreement);
+    agreement->is_dirty = true;
 }
 
 void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monotime now)
@@ -260,13 +259,14 @@ void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monoti
                   (unsigned long long)floor);
     agreement->state.wanted.is_blank = false;
     agreement->state.wanted.floor = floor;
-    agreement->is_awake = true;
+    agreement->is_dirty = true;
 }
 
 /* Attempts. */
 
-void agreement_begin(struct agreement *agreement, const struct bundle_order_version *version,
-                     struct blob *blob, uid_t uid, struct monotime now)
+void agreement_begin_proposal(struct agreement *agreement,
+                              const struct bundle_order_version *version, struct blob *blob,
+                              uid_t uid, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
@@ -275,14 +275,14 @@ void agreement_begin(struct agreement *agreement, const struct bundle_order_vers
     bundle_order_begin(&state->ballot, state->order.count, version);
     state->is_trying = true;
     state->is_offered = false;
-    state->deadline = monotime_add(now, ATTEMPT_NS);
-    agreement->uid = uid == AGREEMENT_NOBODY ? getuid() : uid;
+    state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
+    agreement->uid = uid == AGREEMENT_NO_USER ? getuid() : uid;
     agreement->refusal[0] = '\0';
-    agreement->is_awake = true;
+    agreement->is_dirty = true;
     attempt->number++;
     attempt->is_running = true;
     attempt->generation = generation;
-    if (uid != AGREEMENT_NOBODY)
+    if (uid != AGREEMENT_NO_USER)
         agreement_log(agreement, LOG_LEVEL_INFO, now, "uid %u publishes generation %llu: %.12s",
                       (unsigned)uid, generation, version->digest);
     else
@@ -293,19 +293,19 @@ void agreement_begin(struct agreement *agreement, const struct bundle_order_vers
         agreement_vote(agreement, version, blob);
 }
 
-void agreement_end(struct agreement *agreement, bool succeeded, const char *words,
-                   struct monotime now)
+void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,
+                            struct monotime now)
 {
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
-    const bool is_known = strcmp(attempt->words, words) == 0; /* it is tried again and again */
+    const bool is_repeat = strcmp(attempt->words, message) == 0; /* it is tried again and again */
 
     agreement->state.is_trying = false;
     agreement->state.retry = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);
-    agreement->is_awake = true;
+    agreement->is_dirty = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;
-    snprintf(attempt->words, sizeof(attempt->words), "%s", words);
-    if (!succeeded && !is_known)
+    snprintf(attempt->words, sizeof(attempt->words), "%s", message);
+    if (!succeeded && !is_repeat)
         agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu is not published: %s",
-                      (unsigned long long)attempt->generation, words);
+                      (unsigned long long)attempt->generation, message);
 }

@@ -10,16 +10,16 @@ struct blob *blob_new(const void *bytes, size_t length_bytes)
 
     if (!blob)
         return NULL;
-    blob->users = 1;
+    blob->refcount = 1;
     blob->length_bytes = length_bytes;
     memcpy(blob->bytes, bytes, length_bytes);
     digest_of(blob->bytes, length_bytes, blob->digest);
     return blob;
 }
 
-void blob_drop(struct blob *blob)
+void blob_unref(struct blob *blob)
 {
-    if (!blob || --blob->users > 0)
+    if (!blob || --blob->refcount > 0)
         return;
     explicit_bzero(blob, sizeof(*blob) + blob->length_bytes);
     free(blob);
@@ -27,10 +27,10 @@ void blob_drop(struct blob *blob)
 
 void blob_set(struct blob **slot, struct blob *blob)
 {
-    struct blob *former = *slot;
+    struct blob *previous = *slot;
 
     if (blob)
-        blob->users++;
+        blob->refcount++;
     *slot = blob;
-    blob_drop(former);
+    blob_unref(previous);
 }

@@ -12,7 +12,7 @@
 #include "base/digest.h"
 
 struct blob {
-    size_t users;
+    size_t refcount;
     char digest[DIGEST_TEXT_BYTES];
     size_t length_bytes;
     uint8_t bytes[];
@@ -22,7 +22,7 @@ struct blob {
 struct blob *blob_new(const void *bytes, size_t length_bytes);
 
 /* One user less, and the end of it with the last one. */
-void blob_drop(struct blob *blob);
+void blob_unref(struct blob *blob);
 
 /* `slot` uses `blob` from now on, instead of what it used before. */
 void blob_set(struct blob **slot, struct blob *blob);

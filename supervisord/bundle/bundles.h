@@ -65,7 +65,7 @@ struct bundles_changes {
 };
 
 /* Do all that follows from what was changed since the last call. */
-struct bundles_changes bundles_judge(struct bundles *bundles, struct monotime now);
+struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now);
 
 /* Give the launcher the bundle that the registry starts with. 0, also if it has none; or -errno. */
 int bundles_send(const struct world_registry *registry, struct channel_client *launcher);

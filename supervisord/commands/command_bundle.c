@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "supervisord/bundle/bundle_publish.h"
+#include "supervisord/bundle/publish.h"
 #include "supervisord/commands/command_table.h"
 #include "supervisord/core/launcher.h"
 

@@ -8,8 +8,8 @@
 #include "base/macro.h"
 #include "base/os/confine.h"
 #include "base/wall_clock.h"
-#include "supervisord/bundle/bundle_answer.h"
 #include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/server.h"
 #include "supervisord/core/assemble.h"
 #include "supervisord/core/breakers.h"
 #include "supervisord/core/core_operator.h"
@@ -77,7 +77,7 @@ static int read_settings(struct core *core, uint32_t text_hash, FILE *mistakes,
 
 static void judge_bundles(struct core *core, struct monotime now)
 {
-    const struct bundles_changes changes = bundles_judge(core->bundles, now);
+    const struct bundles_changes changes = bundles_evaluate(core->bundles, now);
 
     core->is_dirty |= changes.goals;
     core->is_stale |= changes.facts;
@@ -399,7 +399,7 @@ static int open_bundles(struct core *core, struct err *err)
         return err_set(err, ENOMEM, "no memory for bundles");
     for (int type = REQUESTS_BUNDLE_STATE; type <= REQUESTS_BUNDLE_COMMIT; type++)
         core->request_handlers[type] =
-            (struct core_request_handler){bundle_answer_call, core->bundles};
+            (struct core_request_handler){bundle_server_handle_request, core->bundles};
     return 0;
 }
 

@@ -3,7 +3,7 @@
  * What another node says of bundles: what is taken has digests where it should, and is said again
  * in the same bytes.
  */
-#include "supervisord/bundle/bundle_message.h"
+#include "supervisord/bundle/message.h"
 #include "tests/fuzz/grown.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "supervisord/bundle/bundle_publish.h"
+#include "supervisord/bundle/publish.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/launcher.h"
 #include "tests/supervisord/replace.h"

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/bundle/bundle_diff.h"
+#include "supervisord/bundle/diff.h"
 
 static struct bundle make(const char *config, const char *users)
 {

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/bundle/bundle_message.h"
+#include "supervisord/bundle/message.h"
 
 #define BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_TRIALS_BYTES)
 
@@ -20,13 +20,13 @@ static struct bundle_message_state make_state(size_t count)
     char digest[DIGEST_TEXT_BYTES];
 
     digest_of("a", 1, digest);
-    memcpy(state.nodes, digest, sizeof(digest));
+    memcpy(state.node_list_digest, digest, sizeof(digest));
     for (size_t at = 0; at < count; at++) {
         struct bundle_message_registry *registry = &state.registries[at];
         struct bundle_order_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
-        report->store_id = registry->met = UINT64_MAX;
+        report->store_id = registry->requester_store_id = UINT64_MAX;
         report->acknowledged.generation = report->current.generation = 7;
         report->trial.generation = 7;
         report->trial.state = BUNDLE_ORDER_TRIAL_BACK;

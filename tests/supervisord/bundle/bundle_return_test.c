@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/bundle/bundle_return.h"
+#include "supervisord/bundle/rollback.h"
 #include "tests/supervisord/world_fixture.h"
 
 enum ready { READS, SHALLOW, CACHE, CONNECTS };
@@ -73,7 +73,7 @@ static void test_bucket_counts(void **state)
                              : row->ready == CONNECTS ? PROBE_TYPE_TCP
                                                       : PROBE_TYPE_REGISTRY;
         set_bucket(row->bucket);
-        const struct bundle_trial_evidence got = bundle_return_gather(&agreement, fixture.now);
+        const struct bundle_trial_evidence got = bundle_rollback_gather(&agreement, fixture.now);
         if (got.serves != row->serves || got.has_errors != row->has_errors ||
             got.is_unproven != row->is_unproven || got.is_down != row->is_down)
             fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule, got.serves,

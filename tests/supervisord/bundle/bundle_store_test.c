@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "base/ipc/wire.h"
-#include "supervisord/bundle/bundle_store.h"
+#include "supervisord/bundle/store.h"
 
 #define PATH_BYTES 512
 
@@ -33,7 +33,7 @@ static void write_generation(struct stage *stage, uint64_t generation)
     struct bundle_store_state *state = &stage->job.state;
 
     snprintf(stage->text, sizeof(stage->text), "bundle %d", (int)generation);
-    blob_drop(stage->blob);
+    blob_unref(stage->blob);
     stage->blob = blob_new(stage->text, strlen(stage->text));
     assert_non_null(stage->blob);
     stage->job.bundles[0] = stage->job.bundles[1] = stage->blob;
@@ -56,7 +56,7 @@ static int set_up(void **slot)
     assert_non_null(stage);
     snprintf(stage->root, sizeof(stage->root), "/tmp/regha-bundles-XXXXXX");
     assert_non_null(mkdtemp(stage->root));
-    snprintf(stage->job.folder, sizeof(stage->job.folder), "%s/bundles/registry", stage->root);
+    snprintf(stage->job.dir, sizeof(stage->job.dir), "%s/bundles/registry", stage->root);
     *slot = stage;
     return 0;
 }
@@ -74,7 +74,7 @@ static int tear_down(void **slot)
     struct stage *stage = *slot;
     const int failed = nftw(stage->root, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 
-    blob_drop(stage->blob);
+    blob_unref(stage->blob);
     free(stage);
     return failed;
 }
@@ -88,19 +88,19 @@ static void test_there_and_back(void **slot)
     char path[PATH_BYTES];
 
     assert_int_equal(mkdir(stage->root, 0700), -1);
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), -ENOENT);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -ENOENT);
     write_generation(stage, 1);
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), 0);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
     assert_memory_equal(&state, &stage->job.state, sizeof(state));
-    struct blob *blob = bundle_store_read_bundle(stage->job.folder, state.own.current.digest, &err);
+    struct blob *blob = bundle_store_read_bundle(stage->job.dir, state.own.current.digest, &err);
     assert_non_null(blob);
     assert_int_equal(blob->length_bytes, strlen("bundle 1"));
     assert_memory_equal(blob->bytes, "bundle 1", blob->length_bytes);
-    blob_drop(blob);
-    snprintf(path, sizeof(path), "%s/state", stage->job.folder);
+    blob_unref(blob);
+    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
     assert_int_equal(stat(path, &stat_of), 0);
     assert_int_equal(stat_of.st_mode & 0777, 0600);
-    assert_int_equal(stat(stage->job.folder, &stat_of), 0);
+    assert_int_equal(stat(stage->job.dir, &stat_of), 0);
     assert_int_equal(stat_of.st_mode & 0777, 0700);
 }
 
@@ -134,12 +134,12 @@ static void test_older_state(void **slot)
     const int length = wire_encode(&layout, &stage->job.state, bytes, sizeof(bytes));
     assert_true(length > 0);
     digest_of(bytes, (size_t)length, (char *)bytes + length);
-    snprintf(path, sizeof(path), "%s/state", stage->job.folder);
+    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
     FILE *file = fopen(path, "w");
     assert_non_null(file);
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), 0);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
     assert_true(state.own.store_id != 0 && !state.own.is_blank && state.own.floor == 0);
     assert_int_equal(state.own.current.generation, 1);
 }
@@ -154,17 +154,17 @@ static void test_keeps_three(void **slot)
     digest_of("bundle 2", 8, second);
     for (uint64_t generation = 1; generation <= 4; generation++)
         write_generation(stage, generation);
-    assert_null(bundle_store_read_bundle(stage->job.folder, first, &err));
-    struct blob *blob = bundle_store_read_bundle(stage->job.folder, second, &err);
+    assert_null(bundle_store_read_bundle(stage->job.dir, first, &err));
+    struct blob *blob = bundle_store_read_bundle(stage->job.dir, second, &err);
     assert_non_null(blob);
-    blob_drop(blob);
+    blob_unref(blob);
 }
 
 static void damage(const struct stage *stage, const char *name, off_t at, bool cut)
 {
     char path[PATH_BYTES], byte;
 
-    snprintf(path, sizeof(path), "%s/%s", stage->job.folder, name);
+    snprintf(path, sizeof(path), "%s/%s", stage->job.dir, name);
     if (cut) {
         assert_int_equal(truncate(path, at), 0);
         return;
@@ -188,20 +188,20 @@ static void test_damaged(void **slot)
     write_generation(stage, 2);
     snprintf(name, sizeof(name), "%s.bundle", stage->blob->digest);
     damage(stage, name, 3, true);
-    assert_null(bundle_store_read_bundle(stage->job.folder, stage->blob->digest, &err));
+    assert_null(bundle_store_read_bundle(stage->job.dir, stage->blob->digest, &err));
     assert_non_null(strstr(err.text, "is not the bundle of its name"));
     for (off_t at = 0; at < 200; at += 11) {
         damage(stage, "state", at, false);
-        assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), -EPROTO);
+        assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
         assert_int_equal(state.own.current.generation, 1); /* the one before */
         damage(stage, "state", at, false);
     }
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), 0);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
     damage(stage, "state", 100, true);
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), -EPROTO);
-    snprintf(path, sizeof(path), "%s/state", stage->job.folder);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
+    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(bundle_store_read(stage->job.folder, &state, &err), -EPROTO);
+    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
     assert_int_equal(state.own.current.generation, 1);
 }
 
@@ -210,9 +210,9 @@ static void test_no_folder(void **slot)
 {
     struct stage *stage = *slot;
 
-    snprintf(stage->job.folder, sizeof(stage->job.folder), "%s/a/b/c", stage->root);
+    snprintf(stage->job.dir, sizeof(stage->job.dir), "%s/a/b/c", stage->root);
     assert_int_equal(bundle_store_write(&stage->job), -ENOENT);
-    snprintf(stage->job.folder, sizeof(stage->job.folder), "/dev/null/x");
+    snprintf(stage->job.dir, sizeof(stage->job.dir), "/dev/null/x");
     assert_true(bundle_store_write(&stage->job) < 0);
 }
 

@@ -19,10 +19,10 @@
 #include "base/bundle.h"
 #include "base/ipc/sealed.h"
 #include "supervisord/bundle/agreement.h"
-#include "supervisord/bundle/bundle_answer.h"
-#include "supervisord/bundle/bundle_message.h"
-#include "supervisord/bundle/bundle_publish.h"
 #include "supervisord/bundle/bundles.h"
+#include "supervisord/bundle/message.h"
+#include "supervisord/bundle/publish.h"
+#include "supervisord/bundle/server.h"
 #include "tests/supervisord/pointers.h"
 
 #define NODES    3
@@ -64,7 +64,7 @@ struct stage {
 
 static void dispatch(void *owner, const struct requests_call *call, struct monotime now)
 {
-    bundle_answer_call(((struct node *)owner)->bundles, call, now);
+    bundle_server_handle_request(((struct node *)owner)->bundles, call, now);
 }
 
 static struct agreement *agreement_of(const struct stage *stage, int at)
@@ -107,7 +107,7 @@ static void start(struct stage *stage, int self)
     node->shown.agreement = agreement_new(&node->shown);
     node->bundles = bundles_new(stage->loop, &node->world, node->requests, &node->facts);
     assert_true(node->shown.agreement && node->bundles);
-    node->bundles->folder = node->folder;
+    node->bundles->dir = node->folder;
     node->bundles->settle_ns = 0;
     bundles_apply(node->bundles, true, monotime_now());
 }
@@ -166,7 +166,7 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     for (int at = 0; at < NODES; at++)
         if (stage->nodes[at].bundles)
-            (void)bundles_judge(stage->nodes[at].bundles, now);
+            (void)bundles_evaluate(stage->nodes[at].bundles, now);
 }
 
 /* The registry of n1 runs with what is in force, or ends with it again and again. */
@@ -199,7 +199,7 @@ static void handle_step(struct loop_timer *timer, struct monotime now)
     run_first(stage, now);
     for (int at = 0; at < NODES; at++)
         if (stage->nodes[at].bundles)
-            (void)loop_timer_set(stage->loop, &stage->nodes[at].bundles->poll, now);
+            (void)loop_timer_set(stage->loop, &stage->nodes[at].bundles->poll_timer, now);
     if (stage->is_over(stage))
         loop_stop(stage->loop, 0);
     else if (monotime_reached(stage->limit, now))
@@ -375,8 +375,8 @@ static void await_trial(struct stage *stage, enum bundle_order_trial_state state
 
 static void judge_at(struct stage *stage, int at, struct monotime now)
 {
-    agreement_of(stage, at)->is_awake = true;
-    (void)bundles_judge(stage->nodes[at].bundles, now);
+    agreement_of(stage, at)->is_dirty = true;
+    (void)bundles_evaluate(stage->nodes[at].bundles, now);
 }
 
 /* On n1, with the bundle that is current now. */
@@ -583,7 +583,7 @@ static void tell(struct stage *stage, enum requests_type type, size_t cut_bytes,
 
     memcpy(message.name, NAME, sizeof(NAME));
     memcpy(message.version.digest, blob->digest, sizeof(blob->digest));
-    memcpy(message.nodes, list, sizeof(message.nodes));
+    memcpy(message.node_list_digest, list, sizeof(message.node_list_digest));
     message.store_id = on_disk(stage, 0)->store_id;
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
@@ -610,7 +610,7 @@ static void what_is_damaged_is_refused(void **slot)
 
     publish_first(stage);
     digest_of("others", 6, other);
-    const char *list = stage->nodes[0].bundles->list;
+    const char *list = stage->nodes[0].bundles->node_list_digest;
     tell(stage, REQUESTS_BUNDLE_OFFER, 0, list, -EPROTO);
     tell(stage, REQUESTS_BUNDLE_OFFER, 3, list, -EPROTO);
     assert_int_equal(shown(stage, 1)->damaged[WORLD_BUNDLE_OFFERED], 2);
@@ -628,7 +628,7 @@ static void what_strangers_agreed_on_is_not_current(void **slot)
     digest_of("others", 6, other);
     tell(stage, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
     assert_int_equal(agreement_of(stage, 1)->state.wanted.current.generation, 1);
-    tell(stage, REQUESTS_BUNDLE_COMMIT, 0, stage->nodes[0].bundles->list, 0);
+    tell(stage, REQUESTS_BUNDLE_COMMIT, 0, stage->nodes[0].bundles->node_list_digest, 0);
     assert_int_equal(agreement_of(stage, 1)->state.wanted.current.generation, 9);
 }
 

@@ -27,14 +27,14 @@ struct bundle_store_state {
  * Returns 0; -ENOENT: nothing was ever written; another negative errno with a sentence: the file is
  * of no use, and `ret_state` is the one before, or none. It is not known then which version was acknowledged.
  */
-int bundle_store_read(const char *folder, struct bundle_store_state *ret_state, struct err *err);
+int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err);
 
 /* Returns the bundle, or NULL with a sentence: it is not there, or damaged. */
-struct blob *bundle_store_read_bundle(const char *folder, const char *digest, struct err *err);
+struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err);
 
 /* The state that is to be on the disk, and bundles that may not be there yet. */
 struct bundle_store_job {
-    char folder[BUNDLE_STORE_PATH_BYTES];
+    char dir[BUNDLE_STORE_PATH_BYTES];
     struct bundle_store_state state;
     const struct blob *bundles[2]; /* NULL: none */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundle_diff.h"
+#include "supervisord/bundle/diff.h"
 
 #include <string.h>
 
@@ -38,15 +38,15 @@ static bool is_same(const struct bundle_item *a, const struct bundle_item *b)
 }
 
 /* The item of `to` with the name of item `at` of `from`: arguments, which have none, by their order. */
-static const struct bundle_item *find_item(const struct bundle *from, size_t at,
+static const struct bundle_item *find_item(const struct bundle *from, size_t i,
                                            const struct bundle *to)
 {
     size_t before = 0;
 
-    for (size_t other = 0; other < at; other++)
-        before += is_same_name(&from->items[other], &from->items[at]);
+    for (size_t other = 0; other < i; other++)
+        before += is_same_name(&from->items[other], &from->items[i]);
     for (size_t other = 0; other < to->count; other++)
-        if (is_same_name(&to->items[other], &from->items[at]) && before-- == 0)
+        if (is_same_name(&to->items[other], &from->items[i]) && before-- == 0)
             return &to->items[other];
     return NULL;
 }
@@ -81,13 +81,13 @@ static size_t count_line(const char *text, const char *line)
  */
 static size_t key_bytes(const char *line)
 {
-    const size_t blank = strspn(line, " -");
-    const size_t name = strspn(line + blank, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    const size_t indent = strspn(line, " -");
+    const size_t name = strspn(line + indent, "abcdefghijklmnopqrstuvwxyz0123456789_");
 
-    return name > 0 && line[blank + name] == ':' ? blank + name + 1 : 0;
+    return name > 0 && line[indent + name] == ':' ? indent + name + 1 : 0;
 }
 
-static bool is_shown(const char *line, size_t length)
+static bool is_safe_to_show(const char *line, size_t length)
 {
     return !redact_is_secret(line, length) && !memchr(line, '@', length) &&
            !memchr(line, '{', length);
@@ -97,14 +97,14 @@ static bool is_shown(const char *line, size_t length)
 static void write_line(char sign, size_t number, const char *line, FILE *out)
 {
     const size_t length = line_bytes(line), key = key_bytes(line);
-    const bool is_whole = length == key || (key > 0 && is_shown(line, length));
+    const bool show_value = length == key || (key > 0 && is_safe_to_show(line, length));
 
-    fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(is_whole ? length : key), line,
-            is_whole || key == 0 ? "" : " ", is_whole ? "" : REDACT_HIDDEN);
+    fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(show_value ? length : key), line,
+            show_value || key == 0 ? "" : " ", show_value ? "" : REDACT_HIDDEN);
 }
 
 /* The lines that `text` has more often than `other`. Returns how many. */
-static size_t write_more(char sign, const char *text, const char *other, FILE *out)
+static size_t write_extra_lines(char sign, const char *text, const char *other, FILE *out)
 {
     size_t number = 0, count = 0;
 
@@ -121,12 +121,13 @@ static size_t write_more(char sign, const char *text, const char *other, FILE *o
 }
 
 /* A configuration has a few hundred lines; in a longer one looking for each would take too long. */
-static void write_lines(const struct bundle_item *here, const struct bundle_item *former, FILE *out)
+static void write_lines(const struct bundle_item *local, const struct bundle_item *previous,
+                        FILE *out)
 {
-    if (here->data_bytes > COMPARED_BYTES || former->data_bytes > COMPARED_BYTES)
+    if (local->data_bytes > COMPARED_BYTES || previous->data_bytes > COMPARED_BYTES)
         return;
-    if (write_more('-', former->data, here->data, out) +
-            write_more('+', here->data, former->data, out) ==
+    if (write_extra_lines('-', previous->data, local->data, out) +
+            write_extra_lines('+', local->data, previous->data, out) ==
         0)
         fprintf(out, "  the same lines in another order\n");
 }
@@ -136,9 +137,9 @@ static size_t write_differing(const struct bundle *from, const struct bundle *to
 {
     size_t count = 0;
 
-    for (size_t at = 0; at < from->count; at++) {
-        const struct bundle_item *item = &from->items[at];
-        const struct bundle_item *other = find_item(from, at, to);
+    for (size_t i = 0; i < from->count; i++) {
+        const struct bundle_item *item = &from->items[i];
+        const struct bundle_item *other = find_item(from, i, to);
 
         if (other && (only_missing || is_same(item, other)))
             continue;
@@ -157,9 +158,9 @@ static size_t write_differing(const struct bundle *from, const struct bundle *to
     return count;
 }
 
-size_t bundle_diff_write(const struct bundle *here, const struct bundle *current, FILE *out)
+size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out)
 {
-    return write_differing(here, current, false, out) + write_differing(current, here, true, out);
+    return write_differing(local, current, false, out) + write_differing(current, local, true, out);
 }
 
 /* The first item of `from` that `to` has not, or has otherwise unless `only_missing`. */
@@ -168,34 +169,34 @@ static const struct bundle_item *find_differing(const struct bundle *from, const
 {
     const struct bundle_item *first = NULL;
 
-    for (size_t at = 0; at < from->count; at++) {
-        const struct bundle_item *other = find_item(from, at, to);
+    for (size_t i = 0; i < from->count; i++) {
+        const struct bundle_item *other = find_item(from, i, to);
 
-        if (other && (only_missing || is_same(&from->items[at], other)))
+        if (other && (only_missing || is_same(&from->items[i], other)))
             continue;
-        first = first ? first : &from->items[at];
+        first = first ? first : &from->items[i];
         ++*count;
     }
     return first;
 }
 
-void bundle_diff_name(const struct bundle *here, const struct bundle *current, const char *config,
-                      char *words, size_t size_bytes)
+void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
+                           const char *config, char *summary, size_t size_bytes)
 {
     size_t count = 0;
-    const struct bundle_item *first = find_differing(here, current, false, &count);
-    const struct bundle_item *missing = find_differing(current, here, true, &count);
+    const struct bundle_item *first = find_differing(local, current, false, &count);
+    const struct bundle_item *missing = find_differing(current, local, true, &count);
     const struct bundle_item *item = first ? first : missing;
     char more[32] = "";
 
     if (count > 1)
         snprintf(more, sizeof(more), " and %zu more", count - 1);
     if (!item)
-        words[0] = '\0';
+        summary[0] = '\0';
     else if (item->kind == BUNDLE_CONFIG || bundle_is_file(item->kind))
-        snprintf(words, size_bytes, "%.70s%s", item->kind == BUNDLE_CONFIG ? config : item->name,
+        snprintf(summary, size_bytes, "%.70s%s", item->kind == BUNDLE_CONFIG ? config : item->name,
                  more);
     else
-        snprintf(words, size_bytes, "%s%s%.40s%s", kind_text(item->kind),
+        snprintf(summary, size_bytes, "%s%s%.40s%s", kind_text(item->kind),
                  item->name[0] != '\0' ? " " : "", item->name, more);
 }

@@ -1,36 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundle_publish.h"
+#include "supervisord/bundle/publish.h"
 
 #include <errno.h>
 #include <string.h>
 
 #include "base/bundle.h"
 #include "supervisord/bundle/agreement.h"
-#include "supervisord/bundle/bundle_diff.h"
-#include "supervisord/bundle/bundle_show.h"
+#include "supervisord/bundle/diff.h"
+#include "supervisord/bundle/show.h"
 
 /* More generations than can have been begun without the nodes that are heard. */
 #define SKIPPED_GENERATIONS 1000
 
 static int check_majority(const struct bundle_order *order, struct err *err)
 {
-    const size_t heard = bundle_order_heard(order), majority = bundle_order_majority(order->count);
+    const size_t reachable = bundle_order_heard(order),
+                 majority = bundle_order_majority(order->count);
 
-    return heard >= majority
+    return reachable >= majority
                ? 0
                : err_set(err, EPERM, "%zu of %zu nodes are heard, %zu must be: a majority decides",
-                         heard, order->count, majority);
+                         reachable, order->count, majority);
 }
 
-static int check(const struct agreement *agreement, struct err *err)
+static int check_can_publish(const struct agreement *agreement, struct err *err)
 {
     const struct bundle_step_state *state = &agreement->state;
     const struct bundle_order *order = &state->order;
 
-    if (agreement->bundles->obstacle)
-        return err_set(err, EPERM, "%s", agreement->bundles->obstacle);
+    if (agreement->bundles->blocked_reason)
+        return err_set(err, EPERM, "%s", agreement->bundles->blocked_reason);
     if (state->is_disk_broken)
-        return err_set(err, EPERM, "%s", agreement->disk_words);
+        return err_set(err, EPERM, "%s", agreement->disk_message);
     if (state->wanted.is_blank)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
@@ -39,26 +40,25 @@ static int check(const struct agreement *agreement, struct err *err)
     if (state->is_trying)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
-    if (bundle_show_blank(agreement, err->text, sizeof(err->text)))
+    if (bundle_show_missing_vote_record(agreement, err->text, sizeof(err->text)))
         return -EPERM;
-    const int failed = check_majority(order, err);
-    if (failed == 0 && bundle_order_undecided(order).generation > 0)
+    const int r = check_majority(order, err);
+    if (r == 0 && bundle_order_undecided(order).generation > 0)
         return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
                        (unsigned long long)bundle_order_undecided(order).generation);
-    return failed;
+    return r;
 }
 
 /* The bundle of a generation, for one more user; NULL with a sentence. */
 static struct blob *find_blob(const struct agreement *agreement, uint64_t generation,
                               struct err *err)
 {
-    const struct world_bundle *shown = &agreement->registry->bundle;
+    const struct world_bundle *view = &agreement->registry->bundle;
     struct blob *files = NULL;
 
-    for (size_t at = 0; at < shown->history_count && generation > 0; at++)
-        if (shown->history[at].generation == generation)
-            return bundle_store_read_bundle(agreement->store.job.folder, shown->history[at].digest,
-                                            err);
+    for (size_t i = 0; i < view->history_count && generation > 0; i++)
+        if (view->history[i].generation == generation)
+            return bundle_store_read_bundle(agreement->store.job.dir, view->history[i].digest, err);
     if (generation > 0)
         err_set(err, ENOENT, "generation %llu is not kept; see bundle history",
                 (unsigned long long)generation);
@@ -75,16 +75,16 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     struct agreement *agreement = registry->agreement;
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_version current = bundle_order_current(&state->order);
-    const enum bundle_trial_by by =
+    const enum bundle_trial_by cause =
         generation > 0 ? BUNDLE_TRIAL_BY_ROLLBACK : BUNDLE_TRIAL_BY_PUBLISH;
     struct bundle_order_version version = {bundle_order_next(&state->order), ""};
 
     if (state->is_trying && generation == 0 &&
         strcmp(state->ballot.version.digest, state->wanted.files) == 0)
         return 0; /* these files are being published: the caller waits for the same end */
-    const int failed = check(agreement, err);
-    if (failed < 0)
-        return failed;
+    const int r = check_can_publish(agreement, err);
+    if (r < 0)
+        return r;
     struct blob *blob = find_blob(agreement, generation, err);
     if (!blob)
         return -ENOENT;
@@ -94,10 +94,10 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
                             !bundle_order_is_disputed(&state->order, &current) &&
                             !bundle_trial_is_open(&state->wanted);
     if (!is_current)
-        state->begun = bundle_trial_begin(&state->wanted, &version, by);
+        state->begun = bundle_trial_begin(&state->wanted, &version, cause);
     if (!is_current)
-        agreement_begin(agreement, &version, blob, uid, monotime_now());
-    blob_drop(blob);
+        agreement_begin_proposal(agreement, &version, blob, uid, monotime_now());
+    blob_unref(blob);
     return is_current ? err_set(err, EALREADY, "generation %llu is current, and the same",
                                 (unsigned long long)current.generation)
                       : 0;
@@ -111,11 +111,11 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
 
     if (!agreement->state.wanted.is_blank)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
-    if (agreement->bundles->obstacle || agreement->state.is_disk_broken)
+    if (agreement->bundles->blocked_reason || agreement->state.is_disk_broken)
         return err_set(err, EPERM, "%s", registry->bundle.trouble);
-    const int failed = check_majority(order, err);
-    if (failed < 0)
-        return failed;
+    const int r = check_majority(order, err);
+    if (r < 0)
+        return r;
     agreement_log(
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
@@ -129,17 +129,17 @@ int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *files = agreement->files;
-    const struct blob *blob = agreement_blob(agreement, agreement->state.in_force.digest);
-    struct bundle current, here;
+    const struct blob *blob = agreement_find_blob(agreement, agreement->state.in_force.digest);
+    struct bundle current, local;
 
     if (!blob)
         return err_set(err, ENOENT, "no bundle of it was ever published");
     if (!files)
         return err_set(err, ENOENT, "its files cannot be read here");
     if (bundle_decode(blob->bytes, blob->length_bytes, &current) < 0 ||
-        bundle_decode(files->bytes, files->length_bytes, &here) < 0)
+        bundle_decode(files->bytes, files->length_bytes, &local) < 0)
         return err_set(err, EPROTO, "a bundle cannot be understood");
-    if (bundle_diff_write(&here, &current, out) == 0)
+    if (bundle_diff_write(&local, &current, out) == 0)
         fprintf(out, "its files here are the current bundle\n");
     return 0;
 }

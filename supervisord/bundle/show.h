@@ -13,6 +13,7 @@ void bundle_show_update(struct agreement *agreement);
  * Enough nodes are heard, but not enough of them know what they voted for: write which one does not,
  * and what helps. Returns false if it is not so.
  */
-bool bundle_show_blank(const struct agreement *agreement, char *words, size_t size_bytes);
+bool bundle_show_missing_vote_record(const struct agreement *agreement, char *message,
+                                     size_t size_bytes);
 
 #endif

@@ -15,10 +15,10 @@
 #include "base/bundle.h"
 
 /* Returns how many items differ. */
-size_t bundle_diff_write(const struct bundle *here, const struct bundle *current, FILE *out);
+size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out);
 
 /* Name the first item that differs, the configuration by its path `config`, and count the others. */
-void bundle_diff_name(const struct bundle *here, const struct bundle *current, const char *config,
-                      char *words, size_t size_bytes);
+void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
+                           const char *config, char *summary, size_t size_bytes);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundle_store.h"
+#include "supervisord/bundle/store.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -13,12 +13,12 @@
 #include "base/file.h"
 #include "base/ipc/wire.h"
 
-#define STATE       "state"
-#define STATE_OLD   "state.old"
-#define STATE_BYTES 2048
-#define SUFFIX      ".bundle"
-#define FRESH       ".new"
-#define NAME_BYTES  (DIGEST_TEXT_BYTES + sizeof(SUFFIX))
+#define STATE_FILE     "state"
+#define STATE_FILE_OLD "state.old"
+#define STATE_BYTES    2048
+#define BUNDLE_SUFFIX  ".bundle"
+#define TEMP_FILE      ".new"
+#define NAME_BYTES     (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
 
 static const struct wire_field entry_fields[] = {
     WIRE_INT(world_bundle_former, generation),
@@ -50,7 +50,7 @@ static const struct wire_field state_fields[] = {
 static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_store_state),
                                                 state_fields, "state of a bundle"};
 
-static bool is_version(const struct bundle_order_version *version)
+static bool is_valid_version(const struct bundle_order_version *version)
 {
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
@@ -68,56 +68,56 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
         wire_decode(&state_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
-        state.own.store_id == 0 || !is_version(&state.own.acknowledged) ||
-        !is_version(&state.own.current) || !is_version(&state.own.trial.other))
+        state.own.store_id == 0 || !is_valid_version(&state.own.acknowledged) ||
+        !is_valid_version(&state.own.current) || !is_valid_version(&state.own.trial.other))
         return false;
     *ret_state = state;
     return true;
 }
 
-static int read_state(const char *folder, const char *name, struct bundle_store_state *ret_state,
+static int read_state(const char *dir, const char *name, struct bundle_store_state *ret_state,
                       struct err *err)
 {
-    char path[BUNDLE_STORE_PATH_BYTES + sizeof(STATE_OLD)];
+    char path[BUNDLE_STORE_PATH_BYTES + sizeof(STATE_FILE_OLD)];
     struct file file;
-    struct err why;
+    struct err cause;
 
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
-    const int failed = file_read(path, STATE_BYTES, &file, &why);
-    if (failed < 0)
-        return err_set(err, -failed, "%.150s %.90s", path, why.text);
-    const bool is_state = parse_state(&file, ret_state);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    const int r = file_read(path, STATE_BYTES, &file, &cause);
+    if (r < 0)
+        return err_set(err, -r, "%.150s %.90s", path, cause.text);
+    const bool is_valid = parse_state(&file, ret_state);
     file_free(&file);
-    return is_state ? 0 : err_set(err, EPROTO, "%.150s is not what was written", path);
+    return is_valid ? 0 : err_set(err, EPROTO, "%.150s is not what was written", path);
 }
 
-int bundle_store_read(const char *folder, struct bundle_store_state *ret_state, struct err *err)
+int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err)
 {
-    struct err other;
+    struct err ignored;
 
     memset(ret_state, 0, sizeof(*ret_state));
-    const int failed = read_state(folder, STATE, ret_state, err);
-    if (failed < 0 && read_state(folder, STATE_OLD, ret_state, &other) == 0 && failed == -ENOENT)
-        return err_set(err, EPROTO, "%.150s/" STATE " is missing", folder);
-    return failed;
+    const int r = read_state(dir, STATE_FILE, ret_state, err);
+    if (r < 0 && read_state(dir, STATE_FILE_OLD, ret_state, &ignored) == 0 && r == -ENOENT)
+        return err_set(err, EPROTO, "%.150s/" STATE_FILE " is missing", dir);
+    return r;
 }
 
-static void name_bundle(char name[NAME_BYTES], const char *digest)
+static void format_bundle_name(char name[NAME_BYTES], const char *digest)
 {
-    snprintf(name, NAME_BYTES, "%.64s" SUFFIX, digest);
+    snprintf(name, NAME_BYTES, "%.64s" BUNDLE_SUFFIX, digest);
 }
 
-struct blob *bundle_store_read_bundle(const char *folder, const char *digest, struct err *err)
+struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err)
 {
     char path[BUNDLE_STORE_PATH_BYTES + NAME_BYTES], name[NAME_BYTES];
     struct file file;
-    struct err why;
+    struct err cause;
 
-    name_bundle(name, digest);
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
-    const int failed = file_read(path, BUNDLE_BYTES_MAX, &file, &why);
-    if (failed < 0) {
-        err_set(err, -failed, "%.150s %.90s", path, why.text);
+    format_bundle_name(name, digest);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    const int r = file_read(path, BUNDLE_BYTES_MAX, &file, &cause);
+    if (r < 0) {
+        err_set(err, -r, "%.150s %.90s", path, cause.text);
         return NULL;
     }
     struct blob *blob = blob_new(file.bytes, file.length_bytes);
@@ -126,21 +126,21 @@ struct blob *bundle_store_read_bundle(const char *folder, const char *digest, st
     if (blob && strcmp(blob->digest, digest) == 0)
         return blob;
     err_set(err, EPROTO, "%.200s is not the bundle of its name", path);
-    blob_drop(blob);
+    blob_unref(blob);
     return NULL;
 }
 
 /* Writing. */
 
-static int write_file(int folder, const char *name, const void *bytes, size_t length_bytes)
+static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
     const struct file_target target = {
-        .path = name, .temporary = FRESH, .mode = 0600, .flags = FILE_SYNC};
+        .path = name, .temporary = TEMP_FILE, .mode = 0600, .flags = FILE_SYNC};
 
-    return file_replace(folder, &target, bytes, length_bytes);
+    return file_replace(dir, &target, bytes, length_bytes);
 }
 
-static int write_state(int folder, const struct bundle_store_state *state)
+static int write_state(int dir, const struct bundle_store_state *state)
 {
     uint8_t bytes[STATE_BYTES];
     const int length = wire_encode(&state_layout, state, bytes, sizeof(bytes) - DIGEST_TEXT_BYTES);
@@ -149,57 +149,58 @@ static int write_state(int folder, const struct bundle_store_state *state)
         return length;
     digest_of(bytes, (size_t)length, (char *)bytes + length);
     /* The one before stays for a state that is damaged later. */
-    (void)unlinkat(folder, STATE_OLD, 0);
-    if (linkat(folder, STATE, folder, STATE_OLD, 0) < 0 && errno != ENOENT)
+    (void)unlinkat(dir, STATE_FILE_OLD, 0);
+    if (linkat(dir, STATE_FILE, dir, STATE_FILE_OLD, 0) < 0 && errno != ENOENT)
         return -errno;
-    return write_file(folder, STATE, bytes, (size_t)length + DIGEST_TEXT_BYTES);
+    return write_file(dir, STATE_FILE, bytes, (size_t)length + DIGEST_TEXT_BYTES);
 }
 
-static bool is_named(const struct bundle_store_state *state, const char *name)
+static bool is_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
     bool is_kept = strncmp(name, state->own.acknowledged.digest, length) == 0 ||
                    strncmp(name, state->own.current.digest, length) == 0 ||
                    strncmp(name, state->own.trial.other.digest, length) == 0;
 
-    for (size_t at = 0; at < state->history_count; at++)
-        is_kept |= strncmp(name, state->history[at].digest, length) == 0;
+    for (size_t i = 0; i < state->history_count; i++)
+        is_kept |= strncmp(name, state->history[i].digest, length) == 0;
     return is_kept;
 }
 
-static void sweep(int folder, const struct bundle_store_state *state)
+static void remove_unreferenced(int dir, const struct bundle_store_state *state)
 {
-    const int fd = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *entries = fd < 0 ? NULL : fdopendir(fd);
     const struct dirent *entry;
 
     if (!entries)
         return;
     while ((entry = readdir(entries))) {
-        const char *suffix = strstr(entry->d_name, SUFFIX);
+        const char *suffix = strstr(entry->d_name, BUNDLE_SUFFIX);
 
-        if (suffix && suffix[sizeof(SUFFIX) - 1] == '\0' && !is_named(state, entry->d_name))
-            (void)unlinkat(folder, entry->d_name, 0);
+        if (suffix && suffix[sizeof(BUNDLE_SUFFIX) - 1] == '\0' &&
+            !is_referenced(state, entry->d_name))
+            (void)unlinkat(dir, entry->d_name, 0);
     }
     (void)closedir(entries);
 }
 
 /* The folder and the one above it, made if they are not there; each is there for good with its parent. */
-static int open_folder(const char *path)
+static int open_dir(const char *path)
 {
     static const char *const parents[] = {"..", "../.."};
     const char *slash = strrchr(path, '/');
-    char above[BUNDLE_STORE_PATH_BYTES];
+    char parent_path[BUNDLE_STORE_PATH_BYTES];
 
-    snprintf(above, sizeof(above), "%.*s", slash ? (int)(slash - path) : 0, path);
-    (void)mkdir(above, 0700);
+    snprintf(parent_path, sizeof(parent_path), "%.*s", slash ? (int)(slash - path) : 0, path);
+    (void)mkdir(parent_path, 0700);
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return -errno;
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    for (size_t at = 0; at < 2 && fd >= 0; at++) {
+    for (size_t i = 0; i < 2 && fd >= 0; i++) {
         CLEANUP(cleanup_close)
-        const int parent = openat(fd, parents[at], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        const int parent = openat(fd, parents[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
         if (parent < 0 || fsync(parent) < 0)
             return -errno;
@@ -210,30 +211,30 @@ static int open_folder(const char *path)
 int bundle_store_write(const struct bundle_store_job *job)
 {
     char name[NAME_BYTES];
-    int failed = 0;
+    int r = 0;
 
     CLEANUP(cleanup_close)
-    int folder = open_folder(job->folder);
-    if (folder < 0)
-        return folder;
-    for (size_t at = 0; at < 2 && failed == 0; at++) {
-        const struct blob *blob = job->bundles[at];
+    int dir = open_dir(job->dir);
+    if (dir < 0)
+        return dir;
+    for (size_t i = 0; i < 2 && r == 0; i++) {
+        const struct blob *blob = job->bundles[i];
 
-        if (!blob || (at > 0 && blob == job->bundles[0]))
+        if (!blob || (i > 0 && blob == job->bundles[0]))
             continue;
-        name_bundle(name, blob->digest);
-        failed = write_file(folder, name, blob->bytes, blob->length_bytes);
+        format_bundle_name(name, blob->digest);
+        r = write_file(dir, name, blob->bytes, blob->length_bytes);
     }
     /* The bundle first: a state never names one that is not there. */
-    if (failed == 0 && fsync(folder) < 0)
-        failed = -errno;
-    if (failed == 0)
-        failed = write_state(folder, &job->state);
-    if (failed == 0 && fsync(folder) < 0)
-        failed = -errno;
-    if (failed == 0)
-        sweep(folder, &job->state);
-    return failed;
+    if (r == 0 && fsync(dir) < 0)
+        r = -errno;
+    if (r == 0)
+        r = write_state(dir, &job->state);
+    if (r == 0 && fsync(dir) < 0)
+        r = -errno;
+    if (r == 0)
+        remove_unreferenced(dir, &job->state);
+    return r;
 }
 
 /* The child. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundle_message.h"
+#include "supervisord/bundle/message.h"
 
 #include <errno.h>
 #include <string.h>
@@ -15,7 +15,7 @@ static const struct wire_field registry_fields[] = {
     WIRE_TEXT(bundle_message_registry, report.binary),
     WIRE_INT(bundle_message_registry, report.known),
     WIRE_INT(bundle_message_registry, report.store_id),
-    WIRE_INT(bundle_message_registry, met),
+    WIRE_INT(bundle_message_registry, requester_store_id),
     WIRE_END,
 };
 
@@ -29,7 +29,7 @@ static const struct wire_field trial_fields[] = {
 };
 
 static const struct wire_field state_fields[] = {
-    WIRE_TEXT(bundle_message_state, nodes),
+    WIRE_TEXT(bundle_message_state, node_list_digest),
     WIRE_ARRAY(bundle_message_state, registries, count, registry_fields),
     WIRE_GROWS,
 };
@@ -50,35 +50,35 @@ static const struct wire_field version_fields[] = {
     WIRE_INT(bundle_message_version, version.generation),
     WIRE_TEXT(bundle_message_version, version.digest),
     WIRE_INT(bundle_message_version, store_id),
-    WIRE_TEXT(bundle_message_version, nodes),
+    WIRE_TEXT(bundle_message_version, node_list_digest),
     WIRE_GROWS,
 };
 
 static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_message_version),
                                                   version_fields, "version of a bundle"};
 
-static bool is_version(const struct bundle_order_version *version)
+static bool is_valid_version(const struct bundle_order_version *version)
 {
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
 /* The reason is shown to people. */
-static bool is_trial(const struct bundle_order_trial *trial)
+static bool is_valid_trial(const struct bundle_order_trial *trial)
 {
-    for (const char *at = trial->reason; *at != '\0'; at++)
-        if ((unsigned char)*at < ' ' || *at == '\x7f')
+    for (const char *cursor = trial->reason; *cursor != '\0'; cursor++)
+        if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
-    return is_version(&trial->other);
+    return is_valid_version(&trial->other);
 }
 
 /* The message at the start of the bytes, with its header; 0: it is cut. */
-static size_t first_bytes(const uint8_t *bytes, size_t length_bytes)
+static size_t first_message_bytes(const uint8_t *bytes, size_t length_bytes)
 {
-    const size_t whole_bytes = length_bytes < WIRE_HEADER_BYTES
+    const size_t total_bytes = length_bytes < WIRE_HEADER_BYTES
                                    ? SIZE_MAX
                                    : WIRE_HEADER_BYTES + ((size_t)bytes[2] | (size_t)bytes[3] << 8);
 
-    return whole_bytes <= length_bytes ? whole_bytes : 0;
+    return total_bytes <= length_bytes ? total_bytes : 0;
 }
 
 int bundle_message_encode_state(const struct bundle_message_state *state,
@@ -97,13 +97,13 @@ static int decode_trials(const uint8_t *bytes, size_t length_bytes,
                          struct bundle_message_state *state)
 {
     struct bundle_message_state trials;
-    const int failed = wire_decode(&trials_layout, bytes, length_bytes, &trials, sizeof(trials));
+    const int r = wire_decode(&trials_layout, bytes, length_bytes, &trials, sizeof(trials));
 
-    if (failed < 0 || trials.count != state->count)
+    if (r < 0 || trials.count != state->count)
         return -EPROTO;
-    for (size_t at = 0; at < state->count; at++) {
-        state->registries[at].report.trial = trials.registries[at].report.trial;
-        if (!is_trial(&state->registries[at].report.trial))
+    for (size_t i = 0; i < state->count; i++) {
+        state->registries[i].report.trial = trials.registries[i].report.trial;
+        if (!is_valid_trial(&state->registries[i].report.trial))
             return -EPROTO;
     }
     return 0;
@@ -112,42 +112,42 @@ static int decode_trials(const uint8_t *bytes, size_t length_bytes,
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
                                 struct bundle_message_state *ret_state)
 {
-    const size_t state_bytes = first_bytes(bytes, length_bytes);
-    int failed = wire_decode(&state_layout, bytes, state_bytes, ret_state, sizeof(*ret_state));
+    const size_t state_bytes = first_message_bytes(bytes, length_bytes);
+    int r = wire_decode(&state_layout, bytes, state_bytes, ret_state, sizeof(*ret_state));
 
-    if (failed == 0 && state_bytes < length_bytes)
-        failed = decode_trials(bytes + state_bytes, length_bytes - state_bytes, ret_state);
+    if (r == 0 && state_bytes < length_bytes)
+        r = decode_trials(bytes + state_bytes, length_bytes - state_bytes, ret_state);
 
-    if (failed == 0 && !digest_is_valid(ret_state->nodes))
+    if (r == 0 && !digest_is_valid(ret_state->node_list_digest))
         return -EPROTO;
-    for (size_t at = 0; failed == 0 && at < ret_state->count; at++) {
-        const struct bundle_order_report *report = &ret_state->registries[at].report;
+    for (size_t i = 0; r == 0 && i < ret_state->count; i++) {
+        const struct bundle_order_report *report = &ret_state->registries[i].report;
 
-        if (report->store_id == 0 || !is_version(&report->acknowledged) ||
-            !is_version(&report->current) ||
+        if (report->store_id == 0 || !is_valid_version(&report->acknowledged) ||
+            !is_valid_version(&report->current) ||
             (report->files[0] != '\0' && !digest_is_valid(report->files)) ||
             (report->binary[0] != '\0' && !digest_is_valid(report->binary)))
             return -EPROTO;
     }
-    return failed;
+    return r;
 }
 
 int bundle_message_encode_version(const struct bundle_message_version *version,
-                                  uint8_t bytes[BUNDLE_MESSAGE_HEAD_BYTES])
+                                  uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES])
 {
-    return wire_encode(&version_layout, version, bytes, BUNDLE_MESSAGE_HEAD_BYTES);
+    return wire_encode(&version_layout, version, bytes, BUNDLE_MESSAGE_VERSION_BYTES);
 }
 
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
                                   struct bundle_message_version *ret_version)
 {
-    const size_t head_bytes = first_bytes(bytes, length_bytes);
-    const int failed =
-        wire_decode(&version_layout, bytes, head_bytes, ret_version, sizeof(*ret_version));
-    if (failed < 0)
-        return failed;
-    if (ret_version->version.generation == 0 || !is_version(&ret_version->version) ||
-        ret_version->store_id == 0 || !digest_is_valid(ret_version->nodes))
+    const size_t message_bytes = first_message_bytes(bytes, length_bytes);
+    const int r =
+        wire_decode(&version_layout, bytes, message_bytes, ret_version, sizeof(*ret_version));
+    if (r < 0)
+        return r;
+    if (ret_version->version.generation == 0 || !is_valid_version(&ret_version->version) ||
+        ret_version->store_id == 0 || !digest_is_valid(ret_version->node_list_digest))
         return -EPROTO;
-    return (int)head_bytes;
+    return (int)message_bytes;
 }

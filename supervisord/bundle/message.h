@@ -13,20 +13,21 @@
 #include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_order.h"
 
-#define BUNDLE_MESSAGE_NAME_BYTES   32
-#define BUNDLE_MESSAGE_REGISTRIES   16
-#define BUNDLE_MESSAGE_STATE_BYTES  8192
-#define BUNDLE_MESSAGE_TRIALS_BYTES 8192
-#define BUNDLE_MESSAGE_HEAD_BYTES   256 /* at most, of a version */
+#define BUNDLE_MESSAGE_NAME_BYTES    32
+#define BUNDLE_MESSAGE_REGISTRIES    16
+#define BUNDLE_MESSAGE_STATE_BYTES   8192
+#define BUNDLE_MESSAGE_TRIALS_BYTES  8192
+#define BUNDLE_MESSAGE_VERSION_BYTES 256 /* at most, of a version */
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_report report; /* of what the sender knows of itself */
-    uint64_t met; /* store_id of the node that asked, as far as the sender knows; 0: it does not */
+    uint64_t
+        requester_store_id; /* store_id of the node that asked, as far as the sender knows; 0: it does not */
 };
 
 struct bundle_message_state {
-    char nodes[DIGEST_TEXT_BYTES]; /* of its list of nodes */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* of its list of nodes */
     uint8_t count;
     struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES];
 };
@@ -44,12 +45,12 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_version version;
-    uint64_t store_id;             /* of the sender */
-    char nodes[DIGEST_TEXT_BYTES]; /* of its list of nodes */
+    uint64_t store_id;                        /* of the sender */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* of its list of nodes */
 };
 
 int bundle_message_encode_version(const struct bundle_message_version *version,
-                                  uint8_t bytes[BUNDLE_MESSAGE_HEAD_BYTES]);
+                                  uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES]);
 
 /* Returns how many bytes it took, the rest is the bundle's; or a negative errno. */
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/bundle/bundle_return.h"
+#include "supervisord/bundle/rollback.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/bundle.h"
-#include "supervisord/bundle/bundle_diff.h"
+#include "supervisord/bundle/diff.h"
 #include "supervisord/world/world_ready.h"
 
 /* The registry has answered, though not as one that serves. */
@@ -38,8 +38,9 @@ static bool is_down(const struct world *world, const struct world_registry *regi
  * The registry answers, which says nothing of its storage: the probe of its bucket must agree. That
  * has the keys of a bundle from before the registry is started with it, so only later attempts count.
  */
-static void add_bucket(const struct probe_state *bucket, const struct registry_status *status,
-                       struct bundle_trial_evidence *evidence)
+static void add_bucket_evidence(const struct probe_state *bucket,
+                                const struct registry_status *status,
+                                struct bundle_trial_evidence *evidence)
 {
     const bool fails =
         bucket->started.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
@@ -50,21 +51,21 @@ static void add_bucket(const struct probe_state *bucket, const struct registry_s
     evidence->is_down |= fails && bucket->health == PROBE_DOWN;
 }
 
-struct bundle_trial_evidence bundle_return_gather(const struct agreement *agreement,
-                                                  struct monotime now)
+struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agreement,
+                                                    struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_ready_probe(world, registry);
-    const bool is_asked = probe && probe->started.ns > status->started_ns;
+    const bool was_probed = probe && probe->started.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket(world, registry);
     struct bundle_trial_evidence evidence = {
         .is_known = registry->known && world->processes[WORLD_LAUNCHER].connected,
         .serves = status->pid != 0 && world_ready_is_alive(registry) &&
                   world_ready_serves(world, registry),
-        .has_errors = status->pid != 0 && is_asked && has_errors(probe),
-        .is_unproven = status->state == REGISTRY_RUNNING && is_asked &&
+        .has_errors = status->pid != 0 && was_probed && has_errors(probe),
+        .is_unproven = status->state == REGISTRY_RUNNING && was_probed &&
                        probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crashing(status),
         .is_down = probe && is_down(world, registry, probe, now),
@@ -73,13 +74,13 @@ struct bundle_trial_evidence bundle_return_gather(const struct agreement *agreem
     };
 
     if (bucket && evidence.serves)
-        add_bucket(bucket, status, &evidence);
+        add_bucket_evidence(bucket, status, &evidence);
     return evidence;
 }
 
 /* The probe whose last word says why the registry does not serve; NULL: there is none. */
-static const struct probe_state *find_witness(const struct world *world,
-                                              const struct world_registry *registry)
+static const struct probe_state *find_failing_probe(const struct world *world,
+                                                    const struct world_registry *registry)
 {
     const struct probe_state *bucket = world_ready_bucket(world, registry);
 
@@ -88,49 +89,49 @@ static const struct probe_state *find_witness(const struct world *world,
 }
 
 /* The file that is another one than in the former bundle, and the last word of that probe. */
-static void explain(const struct agreement *agreement, const struct blob *former, char *reason,
-                    size_t size_bytes)
+static void describe_failure(const struct agreement *agreement, const struct blob *previous,
+                             char *reason, size_t size_bytes)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
-    const struct probe_state *probe = find_witness(agreement->bundles->world, registry);
+    const struct probe_state *probe = find_failing_probe(agreement->bundles->world, registry);
     const struct blob *blob = agreement->current;
     struct bundle current, before;
     char name[96] = "";
 
     if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current) == 0 &&
-        bundle_decode(former->bytes, former->length_bytes, &before) == 0)
-        bundle_diff_name(&current, &before, registry->settings.params.config, name, sizeof(name));
+        bundle_decode(previous->bytes, previous->length_bytes, &before) == 0)
+        bundle_diff_summarize(&current, &before, registry->settings.params.config, name,
+                              sizeof(name));
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
              status->pid == 0 && status->detail[0] != '\0' ? status->detail
              : probe && probe->text[0] != '\0'             ? probe->text
                                                            : "it does not run");
 }
 
-void bundle_return_begin(struct agreement *agreement, const struct bundle_order_version *version,
-                         struct monotime now)
+void bundle_rollback_begin(struct agreement *agreement, const struct bundle_order_version *version,
+                           struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const unsigned long long generation = state->wanted.current.generation;
     struct err err;
-    struct blob *blob =
-        bundle_store_read_bundle(agreement->store.job.folder, version->digest, &err);
+    struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
 
     if (!blob) {
         agreement->registry->bundle.attempt.generation = version->generation;
-        agreement_end(agreement, false, err.text, now);
+        agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
     if (state->begun.state == BUNDLE_ORDER_TRIAL_BACK)
-        explain(agreement, blob, state->begun.reason, sizeof(state->begun.reason));
+        describe_failure(agreement, blob, state->begun.reason, sizeof(state->begun.reason));
     agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
                   generation, state->begun.reason[0] != '\0' ? ": " : "", state->begun.reason);
-    agreement_begin(agreement, version, blob, AGREEMENT_NOBODY, now);
-    blob_drop(blob);
+    agreement_begin_proposal(agreement, version, blob, AGREEMENT_NO_USER, now);
+    blob_unref(blob);
 }
 
-void bundle_return_tell(const struct agreement *agreement, const struct bundle_order_trial *before,
-                        struct monotime now)
+void bundle_rollback_log_success(const struct agreement *agreement,
+                                 const struct bundle_order_trial *before, struct monotime now)
 {
     const struct bundle_order_report *own = &agreement->state.wanted;
     const bool was_open =

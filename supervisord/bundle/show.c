@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/bundle/show.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Packages are upgraded node by node: that is shown, and changes nothing. */
+static void show_binaries(const struct agreement *agreement, struct world_bundle *view)
+{
+    const struct bundle_order *order = &agreement->state.order;
+
+    memcpy(view->binary, agreement->registry->status.binary_digest, sizeof(view->binary));
+    view->other_binaries = 0;
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
+
+        if (i == order->self || !report->is_heard || report->binary[0] == '\0' ||
+            view->binary[0] == '\0' || strcmp(report->binary, view->binary) == 0)
+            continue;
+        view->other_binaries++;
+        snprintf(view->other_node, sizeof(view->other_node), "%s",
+                 agreement->bundles->world->nodes[i]->settings.name);
+    }
+}
+
+bool bundle_show_missing_vote_record(const struct agreement *agreement, char *message,
+                                     size_t size_bytes)
+{
+    const struct bundle_order *order = &agreement->state.order;
+
+    if (bundle_order_has_majority(order) ||
+        bundle_order_heard(order) < bundle_order_majority(order->count))
+        return false;
+    for (size_t i = 0; i < order->count; i++) {
+        if (i == order->self || !order->reports[i].is_heard || !order->reports[i].is_blank)
+            continue;
+        snprintf(message, size_bytes,
+                 "%s has no record of its votes and does not count until all nodes are heard: "
+                 "see bundle forget, there",
+                 agreement->bundles->world->nodes[i]->settings.name);
+        return true;
+    }
+    return false;
+}
+
+/* The first reason why something is not as it should be. */
+static void show_issue(const struct agreement *agreement, char *message, size_t size_bytes)
+{
+    const struct bundles *bundles = agreement->bundles;
+    size_t mismatched = 0;
+
+    message[0] = '\0';
+    while (mismatched < agreement->state.order.count &&
+           !bundles->peers[mismatched].node_list_differs)
+        mismatched++;
+    if (agreement->disk_message[0] != '\0')
+        snprintf(message, size_bytes, "%s", agreement->disk_message);
+    else if (bundles->blocked_reason)
+        snprintf(message, size_bytes, "%s", bundles->blocked_reason);
+    else if (agreement->delay_reason)
+        snprintf(message, size_bytes, "%s", agreement->delay_reason);
+    else if (mismatched < agreement->state.order.count)
+        snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
+                 bundles->world->nodes[mismatched]->settings.name);
+    else if (agreement->state.wanted.is_blank)
+        snprintf(message, size_bytes,
+                 "no record of its votes: it votes when all other nodes have been heard");
+    else
+        (void)bundle_show_missing_vote_record(agreement, message, size_bytes);
+}
+
+void bundle_show_update(struct agreement *agreement)
+{
+    const struct bundle_step_state *state = &agreement->state;
+    struct world_bundle *view = &agreement->registry->bundle;
+
+    view->can_agree = !agreement->bundles->blocked_reason;
+    view->is_ready = state->is_ready;
+    view->is_confirmed = state->is_confirmed;
+    view->generation = state->in_force.generation;
+    memcpy(view->digest, state->in_force.digest, sizeof(view->digest));
+    memcpy(view->files, state->wanted.files, sizeof(view->files));
+    view->differs =
+        view->digest[0] != '\0' && view->files[0] != '\0' && strcmp(view->digest, view->files) != 0;
+    show_binaries(agreement, view);
+    view->is_blank = state->wanted.is_blank;
+    view->undecided = bundle_order_undecided(&state->order).generation;
+    view->heard = bundle_order_heard(&state->order);
+    view->nodes = state->order.count;
+    view->strangers = 0;
+    for (size_t i = 0; i < state->order.count; i++)
+        view->strangers += agreement->bundles->peers[i].node_list_differs;
+    view->trial = state->wanted.trial;
+    view->trial.state = (uint8_t)bundle_trial_state(&state->wanted);
+    view->is_unwritable = agreement->disk_message[0] != '\0';
+    show_issue(agreement, view->trouble, sizeof(view->trouble));
+}
