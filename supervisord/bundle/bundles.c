@@ -109,13 +109,13 @@ static void bundle_client_poll_states(struct bundles *bundles, struct monotime n
     const struct world *world = bundles->world;
 
     for (size_t node = 0; node < world->node_count && node < SETTINGS_NODES_MAX; node++) {
-        const struct requests_question request = {.node = node,
+        const struct requests_outgoing request = {.node = node,
                                                   .type = REQUESTS_BUNDLE_STATE,
                                                   .uid = getuid(),
                                                   .body = wants_trials,
                                                   .body_bytes = sizeof(wants_trials),
                                                   .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                                  .answered = handle_state,
+                                                  .on_reply = handle_state,
                                                   .owner = bundles};
         struct agreement_peer *peer = &bundles->peers[node];
 
@@ -139,7 +139,7 @@ struct subject {
 /* Ask `question->node` about a version, with its bundle in an offer. */
 static bool send_version_request(const struct agreement *agreement,
                                  const struct bundle_order_version *version,
-                                 const struct blob *blob, struct requests_question *request)
+                                 const struct blob *blob, struct requests_outgoing *request)
 {
     const struct bundles *bundles = agreement->bundles;
     struct bundle_message_version message = {.version = *version,
@@ -214,11 +214,11 @@ static void bundle_client_send_offer(struct agreement *agreement, struct monotim
     state->is_offered = true;
     bundle_order_count(&state->ballot, state->order.self, true);
     for (size_t node = 0; node < state->order.count; node++) {
-        struct requests_question request = {.node = node,
+        struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_OFFER,
                                             .uid = agreement->uid,
                                             .deadline = state->deadline,
-                                            .answered = handle_vote};
+                                            .on_reply = handle_vote};
 
         if (node != state->order.self &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
@@ -239,11 +239,11 @@ static void bundle_client_send_commit(struct agreement *agreement,
                                       struct monotime now)
 {
     for (size_t node = 0; node < agreement->state.order.count; node++) {
-        struct requests_question request = {.node = node,
+        struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_COMMIT,
                                             .uid = getuid(),
                                             .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                            .answered = handle_commit};
+                                            .on_reply = handle_commit};
 
         if (node != agreement->state.order.self)
             (void)send_version_request(agreement, version, NULL, &request);
@@ -285,11 +285,11 @@ static void bundle_client_fetch(struct agreement *agreement,
 
     for (size_t attempt = 0; attempt < state->order.count && !state->is_fetching; attempt++) {
         const size_t node = (agreement->fetched_from + 1) % state->order.count;
-        struct requests_question request = {.node = node,
+        struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_FETCH,
                                             .uid = getuid(),
                                             .deadline = monotime_add(now, FETCH_TIMEOUT_NS),
-                                            .answered = handle_fetched};
+                                            .on_reply = handle_fetched};
 
         agreement->fetched_from = node;
         state->is_fetching = node != state->order.self &&

@@ -32,8 +32,8 @@ static void send_state(const struct bundles *bundles, const struct requests_call
                                  ? 0
                                  : bundle_message_encode_trials(&state, bytes + length);
     length = trials_bytes < 0 ? trials_bytes : length + trials_bytes;
-    requests_answer(bundles->requests, call->call, length < 0 ? length : 0, bytes,
-                    length < 0 ? 0 : (size_t)length);
+    requests_send_reply(bundles->requests, call->call, length < 0 ? length : 0, bytes,
+                        length < 0 ? 0 : (size_t)length);
 }
 
 /* Each once: an offer that is refused comes again and again. */
@@ -100,7 +100,7 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
     if (result != BUNDLE_ORDER_YES && (result != BUNDLE_ORDER_AGAIN || is_saved))
         return result;
     if (agreement->offer_call != 0)
-        requests_answer(agreement->bundles->requests, agreement->offer_call, -EAGAIN, NULL, 0);
+        requests_send_reply(agreement->bundles->requests, agreement->offer_call, -EAGAIN, NULL, 0);
     agreement->offer_call = call->call;
     agreement->state.offer = offered->version;
     agreement->is_dirty = true;
@@ -116,7 +116,7 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
                                                    : BUNDLE_ORDER_OLDER;
 
     (void)now;
-    requests_answer(agreement->bundles->requests, agreement->offer_call, result, NULL, 0);
+    requests_send_reply(agreement->bundles->requests, agreement->offer_call, result, NULL, 0);
     agreement->offer_call = 0;
     state->offer = (struct bundle_order_version){.generation = 0};
 }
@@ -143,7 +143,8 @@ static int handle_fetch(const struct agreement *agreement, const struct requests
 
     if (!blob)
         return -ENOENT;
-    requests_answer(agreement->bundles->requests, call->call, 0, blob->bytes, blob->length_bytes);
+    requests_send_reply(agreement->bundles->requests, call->call, 0, blob->bytes,
+                        blob->length_bytes);
     return -EINPROGRESS;
 }
 
@@ -167,5 +168,5 @@ void bundle_server_handle_request(void *owner, const struct requests_call *call,
     else if (agreement && call->type == REQUESTS_BUNDLE_FETCH)
         result = handle_fetch(agreement, call, &message);
     if (result != -EINPROGRESS)
-        requests_answer(bundles->requests, call->call, result, NULL, 0);
+        requests_send_reply(bundles->requests, call->call, result, NULL, 0);
 }

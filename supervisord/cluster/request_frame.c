@@ -11,25 +11,25 @@
 static const uint8_t magic[4] = {'R', 'G', 'R', 'Q'};
 
 /* Where things are in a hello. */
-enum place {
+enum hello_offset {
     HELLO_MAJOR = sizeof(magic),
     HELLO_MINOR,
-    HELLO_PUBLIC = REQUEST_FRAME_HELLO_BYTES - REQUEST_FRAME_PUBLIC_BYTES,
+    HELLO_PUBLIC_KEY = REQUEST_FRAME_HELLO_BYTES - REQUEST_FRAME_PUBLIC_KEY_BYTES,
 };
 
-static const struct wire_field head_fields[] = {
-    WIRE_UPTO(request_frame_head, kind, REQUEST_FRAME_ANSWER),
-    WIRE_INT(request_frame_head, type),
-    WIRE_BYTES(request_frame_head, id),
-    WIRE_INT(request_frame_head, uid),
-    WIRE_INT(request_frame_head, result),
-    WIRE_INT(request_frame_head, body_bytes),
-    WIRE_INT(request_frame_head, patience_ms),
+static const struct wire_field header_fields[] = {
+    WIRE_UPTO(request_frame_header, kind, REQUEST_FRAME_REPLY),
+    WIRE_INT(request_frame_header, type),
+    WIRE_BYTES(request_frame_header, id),
+    WIRE_INT(request_frame_header, uid),
+    WIRE_INT(request_frame_header, result),
+    WIRE_INT(request_frame_header, body_bytes),
+    WIRE_INT(request_frame_header, timeout_ms),
     WIRE_GROWS,
 };
 
-static const struct wire_layout head_layout = {52, 1, sizeof(struct request_frame_head),
-                                               head_fields, "head of a request"};
+static const struct wire_layout header_layout = {52, 1, sizeof(struct request_frame_header),
+                                                 header_fields, "head of a request"};
 
 void request_frame_put_hello(const struct request_frame_hello *hello,
                              uint8_t bytes[REQUEST_FRAME_HELLO_BYTES])
@@ -38,45 +38,45 @@ void request_frame_put_hello(const struct request_frame_hello *hello,
     memcpy(bytes, magic, sizeof(magic));
     bytes[HELLO_MAJOR] = REQUEST_FRAME_MAJOR;
     bytes[HELLO_MINOR] = hello->minor;
-    memcpy(bytes + HELLO_PUBLIC, hello->public, sizeof(hello->public));
+    memcpy(bytes + HELLO_PUBLIC_KEY, hello->public_key, sizeof(hello->public_key));
 }
 
-enum request_frame_drop request_frame_take_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
-                                                 struct request_frame_hello *ret_hello)
+enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
+                                                  struct request_frame_hello *ret_hello)
 {
     if (memcmp(bytes, magic, sizeof(magic)) != 0)
-        return REQUEST_FRAME_GREETING;
+        return REQUEST_FRAME_BAD_HELLO;
     if (bytes[HELLO_MAJOR] != REQUEST_FRAME_MAJOR)
         return REQUEST_FRAME_VERSION;
     ret_hello->minor = bytes[HELLO_MINOR];
-    memcpy(ret_hello->public, bytes + HELLO_PUBLIC, sizeof(ret_hello->public));
+    memcpy(ret_hello->public_key, bytes + HELLO_PUBLIC_KEY, sizeof(ret_hello->public_key));
     return REQUEST_FRAME_ACCEPTED;
 }
 
-void request_frame_put_head(const struct request_frame_head *head,
-                            uint8_t bytes[REQUEST_FRAME_HEAD_BYTES])
+void request_frame_put_header(const struct request_frame_header *header,
+                              uint8_t bytes[REQUEST_FRAME_HEADER_BYTES])
 {
-    const int length = wire_encode(&head_layout, head, bytes, REQUEST_FRAME_HEAD_BYTES);
+    const int length = wire_encode(&header_layout, header, bytes, REQUEST_FRAME_HEADER_BYTES);
 
-    assert(length == REQUEST_FRAME_HEAD_BYTES);
+    assert(length == REQUEST_FRAME_HEADER_BYTES);
 }
 
-enum request_frame_drop request_frame_take_head(const uint8_t *bytes, size_t length_bytes,
-                                                size_t body_most,
-                                                struct request_frame_head *ret_head)
+enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
+                                                   size_t body_max,
+                                                   struct request_frame_header *ret_header)
 {
-    struct request_frame_head head;
-    const int failed = wire_decode(&head_layout, bytes, length_bytes, &head, sizeof(head));
+    struct request_frame_header header;
+    const int r = wire_decode(&header_layout, bytes, length_bytes, &header, sizeof(header));
 
-    if (failed == -EPROTONOSUPPORT)
+    if (r == -EPROTONOSUPPORT)
         return REQUEST_FRAME_VERSION;
     /* INT32_MIN is no errno, and has no opposite. */
-    if (failed < 0 || length_bytes > REQUEST_FRAME_HEAD_MOST || head.kind == 0 ||
-        head.result == INT32_MIN)
+    if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_MAX || header.kind == 0 ||
+        header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;
-    if (head.body_bytes > body_most)
+    if (header.body_bytes > body_max)
         return REQUEST_FRAME_LENGTH;
-    *ret_head = head;
+    *ret_header = header;
     return REQUEST_FRAME_ACCEPTED;
 }
 
@@ -85,11 +85,11 @@ void request_frame_put_length(size_t plain_bytes, uint8_t bytes[REQUEST_FRAME_LE
     integer_put_le(bytes, REQUEST_FRAME_LENGTH_BYTES, plain_bytes);
 }
 
-size_t request_frame_take_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t most)
+size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max)
 {
     const uint64_t length = integer_get_le(bytes, REQUEST_FRAME_LENGTH_BYTES);
 
-    return length <= most && length <= REQUEST_FRAME_RECORD_BYTES ? (size_t)length : 0;
+    return length <= max && length <= REQUEST_FRAME_RECORD_BYTES ? (size_t)length : 0;
 }
 
 const char *request_frame_drop_name(enum request_frame_drop drop)

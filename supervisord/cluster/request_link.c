@@ -9,9 +9,9 @@
 #include "base/macro.h"
 
 /* So many at once, so that a long body lets others have their turn. */
-#define RECORDS_AT_ONCE 64
+#define RECORDS_PER_CALL 64
 
-static enum request_link_event fail(struct request_link *link, enum request_frame_drop drop)
+static enum request_link_event fail_link(struct request_link *link, enum request_frame_drop drop)
 {
     link->drop = drop;
     return REQUEST_LINK_FAILED;
@@ -19,18 +19,18 @@ static enum request_link_event fail(struct request_link *link, enum request_fram
 
 static enum request_link_event fail_errno(struct request_link *link)
 {
-    link->failed = errno;
-    return fail(link, REQUEST_FRAME_TRUNCATED);
+    link->error = errno;
+    return fail_link(link, REQUEST_FRAME_TRUNCATED);
 }
 
 static uint8_t *own_hello(struct request_link *link)
 {
-    return link->is_asker ? link->ends.asker_hello : link->ends.asked_hello;
+    return link->is_client ? link->endpoints.client_hello : link->endpoints.server_hello;
 }
 
-static uint8_t *other_hello(struct request_link *link)
+static uint8_t *peer_hello(struct request_link *link)
 {
-    return link->is_asker ? link->ends.asked_hello : link->ends.asker_hello;
+    return link->is_client ? link->endpoints.server_hello : link->endpoints.client_hello;
 }
 
 static void put_hello(struct request_link *link)
@@ -39,45 +39,46 @@ static void put_hello(struct request_link *link)
     link->output.length = REQUEST_FRAME_HELLO_BYTES;
 }
 
-void request_link_init(struct request_link *link, int fd, bool is_asker,
-                       const struct request_link_keys *keys, const struct request_seal_ends *ends)
+void request_link_init(struct request_link *link, int fd, bool is_client,
+                       const struct request_link_keys *keys,
+                       const struct request_crypto_endpoints *endpoints)
 {
     struct request_frame_hello hello = {.minor = REQUEST_FRAME_MINOR};
 
     memset(link, 0, sizeof(*link));
     link->fd = fd;
-    link->is_asker = is_asker;
+    link->is_client = is_client;
     link->keys = *keys;
-    link->ends = *ends;
-    link->pair = request_seal_pair();
-    memcpy(hello.public, link->pair.public, sizeof(hello.public));
+    link->endpoints = *endpoints;
+    link->keypair = request_crypto_keypair();
+    memcpy(hello.public_key, link->keypair.public_key, sizeof(hello.public_key));
     request_frame_put_hello(&hello, own_hello(link));
     link->input.needed = REQUEST_FRAME_HELLO_BYTES;
-    if (is_asker)
+    if (is_client)
         put_hello(link);
 }
 
 void request_link_fini(struct request_link *link)
 {
     close(link->fd);
-    request_seal_free(link->input.body, link->input.body_used);
-    request_seal_forget(link, sizeof(*link));
+    request_crypto_free(link->input.body, link->input.body_used);
+    request_crypto_wipe(link, sizeof(*link));
     link->fd = -1;
 }
 
-void request_link_send(struct request_link *link, const struct request_frame_head *head,
+void request_link_send(struct request_link *link, const struct request_frame_header *header,
                        const uint8_t *body)
 {
-    link->output.head = *head;
+    link->output.header = *header;
     link->output.body = body;
     link->output.has_message = true;
 }
 
 /* Sending. */
 
-static const struct request_seal_key *own_key(const struct request_link *link)
+static const struct request_crypto_key *send_key(const struct request_link *link)
 {
-    return link->is_asker ? &link->session.to_asked : &link->session.to_asker;
+    return link->is_client ? &link->session.to_server : &link->session.to_client;
 }
 
 static void put_record(struct request_link *link, const uint8_t *plain, size_t plain_bytes)
@@ -85,179 +86,183 @@ static void put_record(struct request_link *link, const uint8_t *plain, size_t p
     struct request_link_output *output = &link->output;
 
     request_frame_put_length(plain_bytes, output->bytes);
-    request_seal_wrap(own_key(link), output->number++, plain, plain_bytes,
-                      output->bytes + REQUEST_FRAME_LENGTH_BYTES);
-    output->length = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_SEAL_TAG_BYTES;
+    request_crypto_encrypt(send_key(link), output->sequence++, plain, plain_bytes,
+                           output->bytes + REQUEST_FRAME_LENGTH_BYTES);
+    output->length = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
 }
 
 /* Whether the session's keys are settled: for the asked when a record has been opened. */
 static bool may_send(const struct request_link *link)
 {
     return link->output.has_message &&
-           (link->is_asker ? link->input.has_hello : link->input.has_head);
+           (link->is_client ? link->input.has_hello : link->input.has_header);
 }
 
 /* The next bytes to send, if there are any. */
-static bool refill(struct request_link *link)
+static bool refill_output(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
-    uint8_t head[REQUEST_FRAME_HEAD_BYTES];
+    uint8_t header[REQUEST_FRAME_HEADER_BYTES];
 
     output->length = output->sent = 0;
     if (!may_send(link))
         return false;
-    if (!output->is_begun) {
-        output->is_begun = true;
-        request_frame_put_head(&output->head, head);
-        put_record(link, head, sizeof(head));
+    if (!output->header_queued) {
+        output->header_queued = true;
+        request_frame_put_header(&output->header, header);
+        put_record(link, header, sizeof(header));
         return true;
     }
-    const size_t left = output->head.body_bytes - output->body_sent;
-    const size_t now = MIN(left, REQUEST_FRAME_RECORD_BYTES);
-    if (now > 0)
-        put_record(link, output->body + output->body_sent, now);
-    output->body_sent += now;
-    return now > 0;
+    const size_t left = output->header.body_bytes - output->body_sent;
+    const size_t chunk_bytes = MIN(left, REQUEST_FRAME_RECORD_BYTES);
+    if (chunk_bytes > 0)
+        put_record(link, output->body + output->body_sent, chunk_bytes);
+    output->body_sent += chunk_bytes;
+    return chunk_bytes > 0;
 }
 
 static enum request_link_event send_some(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
 
-    for (int records = 0; records < RECORDS_AT_ONCE; records++) {
+    for (int records = 0; records < RECORDS_PER_CALL; records++) {
         while (output->sent < output->length) {
             const ssize_t sent = send(link->fd, output->bytes + output->sent,
                                       output->length - output->sent, MSG_NOSIGNAL);
             if (sent < 0 && (errno == EAGAIN || errno == EINTR))
-                return REQUEST_LINK_WAITS;
+                return REQUEST_LINK_WOULD_BLOCK;
             if (sent < 0)
                 return fail_errno(link);
             output->sent += (size_t)sent;
         }
-        const bool was_begun = output->is_begun;
-        if (!refill(link) && was_begun && output->has_message) {
+        const bool header_was_queued = output->header_queued;
+        if (!refill_output(link) && header_was_queued && output->has_message) {
             output->has_message = false;
             return REQUEST_LINK_SENT;
         }
         if (output->length == 0)
-            return REQUEST_LINK_WAITS;
+            return REQUEST_LINK_WOULD_BLOCK;
     }
-    return REQUEST_LINK_WAITS;
+    return REQUEST_LINK_WOULD_BLOCK;
 }
 
 /* Receiving. */
 
-static enum request_link_event take_hello(struct request_link *link)
+static enum request_link_event handle_hello(struct request_link *link)
 {
     struct request_frame_hello hello;
-    const enum request_frame_drop drop = request_frame_take_hello(link->input.bytes, &hello);
+    const enum request_frame_drop drop = request_frame_parse_hello(link->input.bytes, &hello);
 
-    if (drop == REQUEST_FRAME_VERSION && !link->is_asker) {
+    if (drop == REQUEST_FRAME_VERSION && !link->is_client) {
         put_hello(link); /* so that both ends know why there is no more */
         (void)send_some(link);
     }
     if (drop != REQUEST_FRAME_ACCEPTED)
-        return fail(link, drop);
-    memcpy(other_hello(link), link->input.bytes, REQUEST_FRAME_HELLO_BYTES);
-    if (request_seal_agree(&link->pair, hello.public, link->shared) < 0)
-        return fail(link, REQUEST_FRAME_GREETING);
-    link->session = request_seal_session(&link->keys.keys[0], link->shared, &link->ends);
+        return fail_link(link, drop);
+    memcpy(peer_hello(link), link->input.bytes, REQUEST_FRAME_HELLO_BYTES);
+    if (request_crypto_shared_secret(&link->keypair, hello.public_key, link->shared_secret) < 0)
+        return fail_link(link, REQUEST_FRAME_BAD_HELLO);
+    link->session =
+        request_crypto_session(&link->keys.keys[0], link->shared_secret, &link->endpoints);
     link->input.has_hello = true;
     link->input.needed = REQUEST_FRAME_LENGTH_BYTES;
-    if (!link->is_asker)
+    if (!link->is_client)
         put_hello(link);
-    return REQUEST_LINK_WAITS;
+    return REQUEST_LINK_WOULD_BLOCK;
 }
 
-static bool open_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
+static bool decrypt_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
 {
-    const struct request_seal_key *key =
-        link->is_asker ? &link->session.to_asker : &link->session.to_asked;
+    const struct request_crypto_key *key =
+        link->is_client ? &link->session.to_client : &link->session.to_server;
 
-    return request_seal_unwrap(key, link->input.number,
-                               link->input.bytes + REQUEST_FRAME_LENGTH_BYTES, plain_bytes, plain);
+    return request_crypto_decrypt(key, link->input.sequence,
+                                  link->input.bytes + REQUEST_FRAME_LENGTH_BYTES, plain_bytes,
+                                  plain);
 }
 
 /* The key that the asker sends with is the one that is answered with. */
-static bool open_first(struct request_link *link, size_t plain_bytes, uint8_t *plain)
+static bool decrypt_first_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
 {
-    if (link->is_asker)
-        return open_record(link, plain_bytes, plain);
-    for (size_t at = 0; at < link->keys.count; at++) {
-        link->session = request_seal_session(&link->keys.keys[at], link->shared, &link->ends);
-        if (open_record(link, plain_bytes, plain))
+    if (link->is_client)
+        return decrypt_record(link, plain_bytes, plain);
+    for (size_t i = 0; i < link->keys.count; i++) {
+        link->session =
+            request_crypto_session(&link->keys.keys[i], link->shared_secret, &link->endpoints);
+        if (decrypt_record(link, plain_bytes, plain))
             return true;
     }
     return false;
 }
 
-static enum request_link_event take_head(struct request_link *link, size_t plain_bytes)
+static enum request_link_event handle_header(struct request_link *link, size_t plain_bytes)
 {
     struct request_link_input *input = &link->input;
-    uint8_t plain[REQUEST_FRAME_HEAD_MOST];
+    uint8_t plain[REQUEST_FRAME_HEADER_MAX];
 
-    if (!open_first(link, plain_bytes, plain))
-        return fail(link, REQUEST_FRAME_SEAL);
+    if (!decrypt_first_record(link, plain_bytes, plain))
+        return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
     const enum request_frame_drop drop =
-        request_frame_take_head(plain, plain_bytes, link->body_most, &input->head);
+        request_frame_parse_header(plain, plain_bytes, link->body_max, &input->header);
     if (drop != REQUEST_FRAME_ACCEPTED)
-        return fail(link, drop);
-    if (input->head.kind != (link->is_asker ? REQUEST_FRAME_ANSWER : REQUEST_FRAME_ASK))
-        return fail(link, REQUEST_FRAME_MALFORMED);
-    input->has_head = true;
-    return REQUEST_LINK_HEAD;
+        return fail_link(link, drop);
+    if (input->header.kind != (link->is_client ? REQUEST_FRAME_REPLY : REQUEST_FRAME_REQUEST))
+        return fail_link(link, REQUEST_FRAME_MALFORMED);
+    input->has_header = true;
+    return REQUEST_LINK_HEADER;
 }
 
-static enum request_link_event take_body(struct request_link *link, size_t plain_bytes)
+static enum request_link_event handle_body(struct request_link *link, size_t plain_bytes)
 {
     struct request_link_input *input = &link->input;
 
     if (!input->body)
-        input->body = malloc(input->head.body_bytes);
+        input->body = malloc(input->header.body_bytes);
     if (!input->body)
-        return fail(link, REQUEST_FRAME_BUSY);
-    if (!open_record(link, plain_bytes, input->body + input->body_used))
-        return fail(link, REQUEST_FRAME_SEAL);
+        return fail_link(link, REQUEST_FRAME_BUSY);
+    if (!decrypt_record(link, plain_bytes, input->body + input->body_used))
+        return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
     input->body_used += plain_bytes;
-    return REQUEST_LINK_WAITS;
+    return REQUEST_LINK_WOULD_BLOCK;
 }
 
-static size_t longest_record(const struct request_link_input *input)
+static size_t max_record_length(const struct request_link_input *input)
 {
-    return input->has_head ? input->head.body_bytes - input->body_used : REQUEST_FRAME_HEAD_MOST;
+    return input->has_header ? input->header.body_bytes - input->body_used
+                             : REQUEST_FRAME_HEADER_MAX;
 }
 
 /* The bytes that were needed are there: a hello, the length of a record, or a whole record. */
-static enum request_link_event take(struct request_link *link)
+static enum request_link_event handle_input(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
 
     if (!input->has_hello)
-        return take_hello(link);
-    const size_t plain_bytes = request_frame_take_length(input->bytes, longest_record(input));
+        return handle_hello(link);
+    const size_t plain_bytes = request_frame_parse_length(input->bytes, max_record_length(input));
     if (plain_bytes == 0)
-        return fail(link, REQUEST_FRAME_LENGTH);
+        return fail_link(link, REQUEST_FRAME_LENGTH);
     if (input->needed == REQUEST_FRAME_LENGTH_BYTES) {
-        input->needed += plain_bytes + REQUEST_SEAL_TAG_BYTES;
-        return REQUEST_LINK_WAITS;
+        input->needed += plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
+        return REQUEST_LINK_WOULD_BLOCK;
     }
     const enum request_link_event event =
-        input->has_head ? take_body(link, plain_bytes) : take_head(link, plain_bytes);
-    input->number++;
+        input->has_header ? handle_body(link, plain_bytes) : handle_header(link, plain_bytes);
+    input->sequence++;
     input->needed = REQUEST_FRAME_LENGTH_BYTES;
     return event;
 }
 
 static bool is_received(const struct request_link_input *input)
 {
-    return input->has_head && input->body_used == input->head.body_bytes;
+    return input->has_header && input->body_used == input->header.body_bytes;
 }
 
 static enum request_link_event receive_some(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
 
-    for (int count = 0; count < 3 * RECORDS_AT_ONCE; count++) {
+    for (int count = 0; count < 3 * RECORDS_PER_CALL; count++) {
         if (is_received(input)) {
             input->is_complete = true;
             return REQUEST_LINK_RECEIVED;
@@ -265,42 +270,42 @@ static enum request_link_event receive_some(struct request_link *link)
         const ssize_t got =
             recv(link->fd, input->bytes + input->used, input->needed - input->used, 0);
         if (got < 0 && (errno == EAGAIN || errno == EINTR))
-            return REQUEST_LINK_WAITS;
+            return REQUEST_LINK_WOULD_BLOCK;
         if (got < 0)
             return fail_errno(link);
         if (got == 0)
-            return fail(link, REQUEST_FRAME_TRUNCATED);
+            return fail_link(link, REQUEST_FRAME_TRUNCATED);
         input->used += (size_t)got;
         if (input->used < input->needed)
             continue;
-        const bool was_whole = input->needed != REQUEST_FRAME_LENGTH_BYTES;
-        const enum request_link_event event = take(link);
-        input->used = was_whole ? 0 : input->used;
-        if (event != REQUEST_LINK_WAITS)
+        const bool is_unit_complete = input->needed != REQUEST_FRAME_LENGTH_BYTES;
+        const enum request_link_event event = handle_input(link);
+        input->used = is_unit_complete ? 0 : input->used;
+        if (event != REQUEST_LINK_WOULD_BLOCK)
             return event;
         if (link->output.sent < link->output.length)
             break; /* our hello */
     }
-    return REQUEST_LINK_WAITS;
+    return REQUEST_LINK_WOULD_BLOCK;
 }
 
 enum request_link_event request_link_run(struct request_link *link)
 {
     enum request_link_event event = send_some(link);
 
-    if (event != REQUEST_LINK_WAITS || link->input.is_complete)
+    if (event != REQUEST_LINK_WOULD_BLOCK || link->input.is_complete)
         return event;
     const bool had_hello = link->input.has_hello;
     event = receive_some(link);
-    if (event == REQUEST_LINK_WAITS && !had_hello && link->input.has_hello)
+    if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
         return send_some(link); /* what the hello makes possible */
     return event;
 }
 
-unsigned request_link_wants(const struct request_link *link)
+unsigned request_link_poll_events(const struct request_link *link)
 {
-    const bool sends =
+    const bool has_output =
         link->output.sent < link->output.length || (may_send(link) && link->output.has_message);
 
-    return (sends ? LOOP_WRITE : 0) | (link->input.is_complete ? 0 : LOOP_READ);
+    return (has_output ? LOOP_WRITE : 0) | (link->input.is_complete ? 0 : LOOP_READ);
 }

@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 #include "base/log.h"
-#include "supervisord/cluster/request_seal.h"
+#include "supervisord/cluster/request_crypto.h"
 
 /*
  * the requests that came in lately, and what was answered.
@@ -19,22 +19,22 @@
  * answers, and may be done again.
  */
 
-static void clear(struct request_cache_entry *entry)
+static void clear_entry(struct request_cache_entry *entry)
 {
-    request_seal_free(entry->body, entry->body_bytes);
+    request_crypto_free(entry->body, entry->body_bytes);
     *entry = (struct request_cache_entry){0};
 }
 
 static void request_cache_fini(struct request_cache *cache)
 {
-    for (size_t at = 0; at < REQUEST_CACHE_ENTRIES; at++)
-        clear(&cache->entries[at]);
+    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
+        clear_entry(&cache->entries[i]);
 }
 
-static bool is_over(const struct request_cache_entry *entry, struct monotime now)
+static bool is_expired(const struct request_cache_entry *entry, struct monotime now)
 {
     if (entry->is_answered)
-        return monotime_since(entry->since, now) > REQUEST_CACHE_LIFE_NS;
+        return monotime_since(entry->since, now) > REQUEST_CACHE_LIFETIME_NS;
     return monotime_reached(entry->deadline, now);
 }
 
@@ -43,76 +43,77 @@ static struct request_cache_entry *request_cache_find(struct request_cache *cach
                                                       const struct address *node, const uint8_t *id,
                                                       struct monotime now)
 {
-    for (size_t at = 0; at < REQUEST_CACHE_ENTRIES; at++) {
-        struct request_cache_entry *entry = &cache->entries[at];
+    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
+        struct request_cache_entry *entry = &cache->entries[i];
 
         if (entry->call != 0 && memcmp(entry->id, id, sizeof(entry->id)) == 0 &&
-            address_is_same(&entry->node, node) && !is_over(entry, now))
+            address_is_same(&entry->node, node) && !is_expired(entry, now))
             return entry;
     }
     return NULL;
 }
 
-static struct request_cache_entry *request_cache_call(struct request_cache *cache, uint64_t call)
+static struct request_cache_entry *request_cache_find_call(struct request_cache *cache,
+                                                           uint64_t call)
 {
-    for (size_t at = 0; at < REQUEST_CACHE_ENTRIES; at++)
-        if (call != 0 && cache->entries[at].call == call)
-            return &cache->entries[at];
+    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
+        if (call != 0 && cache->entries[i].call == call)
+            return &cache->entries[i];
     return NULL;
 }
 
 static bool may_replace(const struct request_cache_entry *entry, struct monotime now)
 {
-    return entry->call == 0 || entry->is_answered || is_over(entry, now);
+    return entry->call == 0 || entry->is_answered || is_expired(entry, now);
 }
 
-static size_t at_work(const struct request_cache *cache, const struct address *node,
-                      struct monotime now)
+static size_t count_in_progress(const struct request_cache *cache, const struct address *node,
+                                struct monotime now)
 {
     size_t count = 0;
 
-    for (size_t at = 0; at < REQUEST_CACHE_ENTRIES; at++)
-        count += !may_replace(&cache->entries[at], now) &&
-                 address_is_same(&cache->entries[at].node, node);
+    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
+        count +=
+            !may_replace(&cache->entries[i], now) && address_is_same(&cache->entries[i].node, node);
     return count;
 }
 
 /* A new one, in the place of the oldest that is answered. NULL: too much is at work. */
 static struct request_cache_entry *request_cache_add(struct request_cache *cache,
                                                      const struct address *node,
-                                                     const struct request_frame_head *head,
+                                                     const struct request_frame_header *header,
                                                      struct monotime now)
 {
     struct request_cache_entry *oldest = NULL;
 
-    for (size_t at = 0; at < REQUEST_CACHE_ENTRIES; at++) {
-        struct request_cache_entry *entry = &cache->entries[at];
+    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
+        struct request_cache_entry *entry = &cache->entries[i];
 
         if (may_replace(entry, now) && (!oldest || entry->since.ns < oldest->since.ns))
             oldest = entry;
     }
-    if (!oldest || at_work(cache, node, now) >= REQUEST_CACHE_OF_NODE)
+    if (!oldest || count_in_progress(cache, node, now) >= REQUEST_CACHE_PER_NODE)
         return NULL;
-    clear(oldest);
+    clear_entry(oldest);
     oldest->call = ++cache->calls;
     oldest->node = *node;
-    memcpy(oldest->id, head->id, sizeof(oldest->id));
-    oldest->type = head->type;
+    memcpy(oldest->id, header->id, sizeof(oldest->id));
+    oldest->type = header->type;
     oldest->since = now;
-    oldest->deadline = monotime_add(now, head->patience_ms * NS_PER_MS);
+    oldest->deadline = monotime_add(now, header->timeout_ms * NS_PER_MS);
     return oldest;
 }
 
 /* Keep the answer; one that cannot be kept is forgotten with its request. */
-static void request_cache_answer(struct request_cache_entry *entry, int32_t result,
-                                 const uint8_t *body, size_t body_bytes, struct monotime now)
+static void request_cache_store_reply(struct request_cache_entry *entry, int32_t result,
+                                      const uint8_t *body, size_t body_bytes, struct monotime now)
 {
     uint8_t *copy = NULL;
 
-    if (body_bytes > 0 && body_bytes <= REQUEST_CACHE_BODY)
+    if (body_bytes > 0 && body_bytes <= REQUEST_CACHE_BODY_BYTES)
         copy = malloc(body_bytes);
     if (body_bytes > 0 && !copy) {
-        clear(entry);
+        clear_entry(entry);
         return;
     }
     if (copy)
@@ -126,51 +127,52 @@ static void request_cache_answer(struct request_cache_entry *entry, int32_t resu
 
 /* The server. */
 
-#define BACKLOG        64
-#define ACCEPT_AT_ONCE 16
-#define REOPEN_NS      (1 * NS_PER_S)
-#define LOG_EVERY_NS   (60 * NS_PER_S)
-#define GRACE_NS       (1 * NS_PER_S) /* the asker ends first, and knows why */
+#define BACKLOG          64
+#define ACCEPTS_PER_CALL 16
+#define REOPEN_NS        (1 * NS_PER_S)
+#define LOG_EVERY_NS     (60 * NS_PER_S)
+#define GRACE_NS         (1 * NS_PER_S) /* the asker ends first, and knows why */
 
 /* One connection. */
-struct request_visit {
+struct request_connection {
     struct request_server *server;
     struct request_link link;
     struct loop_io io;
     struct loop_timer timer;
     struct monotime since;
-    uint64_t call;   /* 0: the request is not complete */
-    uint8_t *answer; /* being sent */
+    uint64_t call;  /* 0: the request is not complete */
+    uint8_t *reply; /* being sent */
 };
 
 static struct loop *loop_of(const struct request_server *server)
 {
-    return server->party->loop;
+    return server->context->loop;
 }
 
 /* Connections. */
 
-static void visit_free(struct request_visit *visit)
+static void connection_free(struct request_connection *connection)
 {
-    struct request_server *server = visit->server;
+    struct request_server *server = connection->server;
 
-    for (size_t at = 0; at < REQUEST_SERVER_VISITS; at++)
-        if (server->visits[at] == visit)
-            server->visits[at] = NULL;
-    loop_timer_cancel(loop_of(server), &visit->timer);
-    loop_io_stop(loop_of(server), &visit->io);
-    request_seal_free(visit->answer, visit->answer ? visit->link.output.head.body_bytes : 0);
-    request_link_fini(&visit->link);
-    free(visit);
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+        if (server->connections[i] == connection)
+            server->connections[i] = NULL;
+    loop_timer_cancel(loop_of(server), &connection->timer);
+    loop_io_stop(loop_of(server), &connection->io);
+    request_crypto_free(connection->reply,
+                        connection->reply ? connection->link.output.header.body_bytes : 0);
+    request_link_fini(&connection->link);
+    free(connection);
 }
 
-static void reject(struct request_server *server, enum request_frame_drop drop,
-                   const struct address *source)
+static void record_rejection(struct request_server *server, enum request_frame_drop drop,
+                             const struct address *source)
 {
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
-    server->party->counters.rejected[drop]++;
+    server->context->counters.rejected[drop]++;
     if (log_limit_pass(&server->rejected[drop], LOG_EVERY_NS, monotime_now(), &suppressed))
         log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
                     request_frame_drop_name(drop), address_format_host(source, text),
@@ -178,146 +180,152 @@ static void reject(struct request_server *server, enum request_frame_drop drop,
 }
 
 /* An answer that nobody took away does not count as rejected: the request was good. */
-static void give_up(struct request_visit *visit, enum request_frame_drop drop)
+static void drop_connection(struct request_connection *connection, enum request_frame_drop drop)
 {
-    struct request_server *server = visit->server;
+    struct request_server *server = connection->server;
 
-    if (visit->call == 0)
-        reject(server, drop, &visit->link.ends.asker);
+    if (connection->call == 0)
+        record_rejection(server, drop, &connection->link.endpoints.client);
     else
-        server->party->counters
-            .served[request_party_type(visit->link.input.head.type)][REQUESTS_FAILED]++;
-    visit_free(visit);
+        server->context->counters.served[request_context_type_index(
+            connection->link.input.header.type)][REQUESTS_FAILED]++;
+    connection_free(connection);
 }
 
 /* Answering. */
 
 /* Returns whether the visit still stands. */
-static bool send_answer(struct request_visit *visit, int32_t result, const uint8_t *body,
-                        size_t body_bytes)
+static bool send_reply(struct request_connection *connection, int32_t result, const uint8_t *body,
+                       size_t body_bytes)
 {
-    struct request_frame_head head = visit->link.input.head;
+    struct request_frame_header header = connection->link.input.header;
 
     if (body_bytes > 0) {
-        visit->answer = malloc(body_bytes);
-        if (!visit->answer) {
-            give_up(visit, REQUEST_FRAME_BUSY);
+        connection->reply = malloc(body_bytes);
+        if (!connection->reply) {
+            drop_connection(connection, REQUEST_FRAME_BUSY);
             return false;
         }
-        memcpy(visit->answer, body, body_bytes);
+        memcpy(connection->reply, body, body_bytes);
     }
-    head.kind = REQUEST_FRAME_ANSWER;
-    head.result = result;
-    head.body_bytes = (uint32_t)body_bytes;
-    head.patience_ms = 0;
-    request_link_send(&visit->link, &head, visit->answer);
-    (void)loop_timer_set(loop_of(visit->server), &visit->timer,
+    header.kind = REQUEST_FRAME_REPLY;
+    header.result = result;
+    header.body_bytes = (uint32_t)body_bytes;
+    header.timeout_ms = 0;
+    request_link_send(&connection->link, &header, connection->reply);
+    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
                          monotime_add(monotime_now(), REQUEST_SERVER_BODY_NS));
-    if (loop_io_start(loop_of(visit->server), &visit->io, request_link_wants(&visit->link)) == 0)
+    if (loop_io_start(loop_of(connection->server), &connection->io,
+                      request_link_poll_events(&connection->link)) == 0)
         return true;
-    give_up(visit, REQUEST_FRAME_BUSY);
+    drop_connection(connection, REQUEST_FRAME_BUSY);
     return false;
 }
 
-static struct request_visit *find_visit(const struct request_server *server, uint64_t call)
+static struct request_connection *find_connection(const struct request_server *server,
+                                                  uint64_t call)
 {
-    for (size_t at = 0; at < REQUEST_SERVER_VISITS; at++)
-        if (server->visits[at] && server->visits[at]->call == call)
-            return server->visits[at];
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+        if (server->connections[i] && server->connections[i]->call == call)
+            return server->connections[i];
     return NULL;
 }
 
-void request_server_answer(struct request_server *server, uint64_t call, int32_t result,
-                           const uint8_t *body, size_t body_bytes)
+void request_server_reply(struct request_server *server, uint64_t call, int32_t result,
+                          const uint8_t *body, size_t body_bytes)
 {
-    struct request_cache_entry *entry = request_cache_call(&server->cache, call);
-    struct request_visit *visit = find_visit(server, call);
+    struct request_cache_entry *entry = request_cache_find_call(&server->cache, call);
+    struct request_connection *connection = find_connection(server, call);
 
     if (!entry || entry->is_answered)
         return;
-    server->party->counters
-        .served[request_party_type(entry->type)][result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE]++;
-    request_cache_answer(entry, result, body, body_bytes, monotime_now());
-    if (visit)
-        (void)send_answer(visit, result, body, body_bytes);
+    server->context->counters.served[request_context_type_index(entry->type)]
+                                    [result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE]++;
+    request_cache_store_reply(entry, result, body, body_bytes, monotime_now());
+    if (connection)
+        (void)send_reply(connection, result, body, body_bytes);
 }
 
 /* Requests. */
 
 /* End the former connection of the same request. */
-static void supersede(struct request_visit *visit, uint64_t call)
+static void supersede(struct request_connection *connection, uint64_t call)
 {
-    struct request_visit *former = find_visit(visit->server, call);
+    struct request_connection *previous = find_connection(connection->server, call);
 
-    if (former)
-        visit_free(former);
-    visit->call = call;
+    if (previous)
+        connection_free(previous);
+    connection->call = call;
 }
 
 /* Returns whether the visit still stands. */
-static bool repeat(struct request_visit *visit, const struct request_cache_entry *entry)
+static bool handle_repeat(struct request_connection *connection,
+                          const struct request_cache_entry *entry)
 {
-    supersede(visit, entry->call);
-    (void)loop_timer_set(loop_of(visit->server), &visit->timer,
+    supersede(connection, entry->call);
+    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
                          monotime_add(entry->deadline, GRACE_NS));
     if (!entry->is_answered)
         return true; /* it comes */
-    visit->server->party->counters.served[request_party_type(entry->type)][REQUESTS_REPEATED]++;
-    return send_answer(visit, entry->result, entry->body, entry->body_bytes);
+    connection->server->context->counters
+        .served[request_context_type_index(entry->type)][REQUESTS_REPEATED]++;
+    return send_reply(connection, entry->result, entry->body, entry->body_bytes);
 }
 
 static void dispatch(struct request_server *server, const struct requests_call *call,
                      struct monotime now)
 {
     if (call->type == REQUESTS_ECHO)
-        request_server_answer(server, call->call, 0, call->body, call->body_bytes);
+        request_server_reply(server, call->call, 0, call->body, call->body_bytes);
     else if (call->type >= REQUESTS_TYPES)
-        request_server_answer(server, call->call, -EOPNOTSUPP, NULL, 0);
+        request_server_reply(server, call->call, -EOPNOTSUPP, NULL, 0);
     else
         server->handle(server->owner, call, now);
 }
 
 /* Hand a new request on. Returns whether the visit still stands. */
-static bool begin(struct request_visit *visit, const struct request_cache_entry *entry, size_t node,
-                  struct monotime now)
+static bool start_call(struct request_connection *connection,
+                       const struct request_cache_entry *entry, size_t node, struct monotime now)
 {
-    struct request_server *server = visit->server;
-    struct request_link_input *input = &visit->link.input;
+    struct request_server *server = connection->server;
+    struct request_link_input *input = &connection->link.input;
     uint8_t *body = input->body; /* an answer may end the visit */
     struct requests_call call = {
         .call = entry->call,
         .node = node,
-        .uid = input->head.uid,
-        .type = (enum requests_type)input->head.type,
+        .uid = input->header.uid,
+        .type = (enum requests_type)input->header.type,
         .body = body,
         .body_bytes = input->body_used,
     };
 
-    memcpy(call.id, input->head.id, sizeof(call.id));
+    memcpy(call.id, input->header.id, sizeof(call.id));
     input->body = NULL;
-    visit->call = entry->call;
-    (void)loop_timer_set(loop_of(server), &visit->timer, monotime_add(entry->deadline, GRACE_NS));
+    connection->call = entry->call;
+    (void)loop_timer_set(loop_of(server), &connection->timer,
+                         monotime_add(entry->deadline, GRACE_NS));
     dispatch(server, &call, now);
-    request_seal_free(body, call.body_bytes);
-    return find_visit(server, call.call) == visit;
+    request_crypto_free(body, call.body_bytes);
+    return find_connection(server, call.call) == connection;
 }
 
 /* The request is complete. Returns whether the visit still stands. */
-static bool take_request(struct request_visit *visit, struct monotime now)
+static bool handle_request(struct request_connection *connection, struct monotime now)
 {
-    struct request_server *server = visit->server;
-    const struct request_frame_head *head = &visit->link.input.head;
-    const struct address *asker = &visit->link.ends.asker;
-    const size_t node = request_party_find(server->party, asker);
-    struct request_cache_entry *entry = request_cache_find(&server->cache, asker, head->id, now);
+    struct request_server *server = connection->server;
+    const struct request_frame_header *header = &connection->link.input.header;
+    const struct address *client = &connection->link.endpoints.client;
+    const size_t node = request_context_find_node(server->context, client);
+    struct request_cache_entry *entry = request_cache_find(&server->cache, client, header->id, now);
 
     if (entry)
-        return repeat(visit, entry);
-    if (node < server->party->node_count) /* it may have gone since */
-        entry = request_cache_add(&server->cache, asker, head, now);
+        return handle_repeat(connection, entry);
+    if (node < server->context->node_count) /* it may have gone since */
+        entry = request_cache_add(&server->cache, client, header, now);
     if (entry)
-        return begin(visit, entry, node, now);
-    give_up(visit, node < server->party->node_count ? REQUEST_FRAME_BUSY : REQUEST_FRAME_STRANGER);
+        return start_call(connection, entry, node, now);
+    drop_connection(connection, node < server->context->node_count ? REQUEST_FRAME_BUSY
+                                                                   : REQUEST_FRAME_UNKNOWN_SENDER);
     return false;
 }
 
@@ -325,62 +333,63 @@ static size_t bodies_bytes(const struct request_server *server)
 {
     size_t bytes = 0;
 
-    for (size_t at = 0; at < REQUEST_SERVER_VISITS; at++)
-        if (server->visits[at] && server->visits[at]->link.input.has_head &&
-            server->visits[at]->call == 0)
-            bytes += server->visits[at]->link.input.head.body_bytes;
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+        if (server->connections[i] && server->connections[i]->link.input.has_header &&
+            server->connections[i]->call == 0)
+            bytes += server->connections[i]->link.input.header.body_bytes;
     return bytes;
 }
 
 /* The asker is authentic. Returns whether the visit still stands. */
-static bool take_head(struct request_visit *visit, struct monotime now)
+static bool handle_header(struct request_connection *connection, struct monotime now)
 {
-    struct request_frame_head *head = &visit->link.input.head;
+    struct request_frame_header *header = &connection->link.input.header;
 
-    if (bodies_bytes(visit->server) > REQUEST_SERVER_BODIES) {
-        give_up(visit, REQUEST_FRAME_BUSY);
+    if (bodies_bytes(connection->server) > REQUEST_SERVER_BODIES_BYTES) {
+        drop_connection(connection, REQUEST_FRAME_BUSY);
         return false;
     }
-    if (head->patience_ms > REQUEST_SERVER_PATIENCE_MS)
-        head->patience_ms = REQUEST_SERVER_PATIENCE_MS;
-    (void)loop_timer_set(loop_of(visit->server), &visit->timer,
+    if (header->timeout_ms > REQUEST_SERVER_TIMEOUT_MS)
+        header->timeout_ms = REQUEST_SERVER_TIMEOUT_MS;
+    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
                          monotime_add(now, REQUEST_SERVER_BODY_NS));
     return true;
 }
 
-static void run(struct request_visit *visit, struct monotime now)
+static void run_connection(struct request_connection *connection, struct monotime now)
 {
     for (;;) {
-        const enum request_link_event event = request_link_run(&visit->link);
+        const enum request_link_event event = request_link_run(&connection->link);
 
         if (event == REQUEST_LINK_FAILED) {
-            give_up(visit, visit->link.drop);
+            drop_connection(connection, connection->link.drop);
             return;
         }
         if (event == REQUEST_LINK_SENT) {
-            visit_free(visit);
+            connection_free(connection);
             return;
         }
-        if ((event == REQUEST_LINK_HEAD && !take_head(visit, now)) ||
-            (event == REQUEST_LINK_RECEIVED && !take_request(visit, now)))
+        if ((event == REQUEST_LINK_HEADER && !handle_header(connection, now)) ||
+            (event == REQUEST_LINK_RECEIVED && !handle_request(connection, now)))
             return;
-        if (event == REQUEST_LINK_WAITS)
+        if (event == REQUEST_LINK_WOULD_BLOCK)
             break;
     }
-    if (loop_io_start(loop_of(visit->server), &visit->io, request_link_wants(&visit->link)) < 0)
-        give_up(visit, REQUEST_FRAME_BUSY);
+    if (loop_io_start(loop_of(connection->server), &connection->io,
+                      request_link_poll_events(&connection->link)) < 0)
+        drop_connection(connection, REQUEST_FRAME_BUSY);
 }
 
-static void handle_visit(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_connection(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
-    run(io->owner, now);
+    run_connection(io->owner, now);
 }
 
-static void handle_late(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    give_up(timer->owner, REQUEST_FRAME_SLOW);
+    drop_connection(timer->owner, REQUEST_FRAME_SLOW);
 }
 
 /* Coming in. */
@@ -388,79 +397,82 @@ static void handle_late(struct loop_timer *timer, struct monotime now)
 /*
  * Make room for one more connection of `source`: the oldest that has not proved its key gives way.
  */
-static bool make_room(struct request_server *server, const struct address *source)
+static bool reserve_slot(struct request_server *server, const struct address *source)
 {
-    struct request_visit *eldest = NULL;
-    size_t of_node = 0, all = 0;
+    struct request_connection *oldest = NULL;
+    size_t node_total = 0, total = 0;
 
-    for (size_t at = 0; at < REQUEST_SERVER_VISITS; at++) {
-        struct request_visit *visit = server->visits[at];
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++) {
+        struct request_connection *connection = server->connections[i];
 
-        if (!visit)
+        if (!connection)
             continue;
-        all++;
-        if (!address_is_same(&visit->link.ends.asker, source))
+        total++;
+        if (!address_is_same(&connection->link.endpoints.client, source))
             continue;
-        of_node++;
-        if (!visit->link.input.has_head && (!eldest || visit->since.ns < eldest->since.ns))
-            eldest = visit;
+        node_total++;
+        if (!connection->link.input.has_header &&
+            (!oldest || connection->since.ns < oldest->since.ns))
+            oldest = connection;
     }
-    if (of_node < REQUEST_SERVER_OF_NODE && all < REQUEST_SERVER_VISITS)
+    if (node_total < REQUEST_SERVER_PER_NODE && total < REQUEST_SERVER_CONNECTIONS)
         return true;
-    if (!eldest)
+    if (!oldest)
         return false;
-    give_up(eldest, REQUEST_FRAME_BUSY);
+    drop_connection(oldest, REQUEST_FRAME_BUSY);
     return true;
 }
 
-static struct request_visit *visit_new(struct request_server *server, int fd,
-                                       const struct address *source, struct monotime now)
+static struct request_connection *connection_new(struct request_server *server, int fd,
+                                                 const struct address *source, struct monotime now)
 {
-    const struct request_party *party = server->party;
-    const struct request_seal_ends ends = {.asker = *source, .asked = party->nodes[party->self]};
-    struct request_visit *visit = calloc(1, sizeof(*visit));
-    size_t at = 0;
+    const struct request_context *context = server->context;
+    const struct request_crypto_endpoints endpoints = {.client = *source,
+                                                       .server = context->nodes[context->self]};
+    struct request_connection *connection = calloc(1, sizeof(*connection));
+    size_t i = 0;
 
-    if (!visit)
+    if (!connection)
         return NULL;
-    while (server->visits[at])
-        at++;
-    visit->server = server;
-    visit->since = now;
-    visit->io = (struct loop_io){
-        .name = "request of a node", .fd = fd, .handle = handle_visit, .owner = visit};
-    loop_timer_init(&visit->timer, "request of a node", handle_late, visit);
-    if (loop_timer_set(party->loop, &visit->timer, monotime_add(now, server->prove_ns)) < 0) {
-        free(visit);
+    while (server->connections[i])
+        i++;
+    connection->server = server;
+    connection->since = now;
+    connection->io = (struct loop_io){
+        .name = "request of a node", .fd = fd, .handle = handle_connection, .owner = connection};
+    loop_timer_init(&connection->timer, "request of a node", handle_timeout, connection);
+    if (loop_timer_set(context->loop, &connection->timer, monotime_add(now, server->handshake_ns)) <
+        0) {
+        free(connection);
         return NULL;
     }
-    request_link_init(&visit->link, fd, false, &party->keys, &ends);
-    visit->link.body_most = REQUESTS_BODY_BYTES;
-    server->visits[at] = visit;
-    return visit;
+    request_link_init(&connection->link, fd, false, &context->keys, &endpoints);
+    connection->link.body_max = REQUESTS_BODY_BYTES;
+    server->connections[i] = connection;
+    return connection;
 }
 
-static void welcome(struct request_server *server, int fd, const struct sockaddr_storage *from,
-                    struct monotime now)
+static void accept_connection(struct request_server *server, int fd,
+                              const struct sockaddr_storage *from, struct monotime now)
 {
     const struct address source = address_from_socket(from);
-    const size_t node = request_party_find(server->party, &source);
-    struct request_visit *visit = NULL;
+    const size_t node = request_context_find_node(server->context, &source);
+    struct request_connection *connection = NULL;
 
-    if (node == server->party->node_count || node == server->party->self) {
-        reject(server, REQUEST_FRAME_STRANGER, &source);
+    if (node == server->context->node_count || node == server->context->self) {
+        record_rejection(server, REQUEST_FRAME_UNKNOWN_SENDER, &source);
         close(fd);
         return;
     }
-    if (make_room(server, &source))
-        visit = visit_new(server, fd, &server->party->nodes[node], now);
-    if (!visit) {
-        reject(server, REQUEST_FRAME_BUSY, &source);
+    if (reserve_slot(server, &source))
+        connection = connection_new(server, fd, &server->context->nodes[node], now);
+    if (!connection) {
+        record_rejection(server, REQUEST_FRAME_BUSY, &source);
         close(fd);
         return;
     }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    run(visit, now);
+    run_connection(connection, now);
 }
 
 static void stop_listening(struct request_server *server)
@@ -477,28 +489,30 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
     struct request_server *server = io->owner;
 
     (void)events;
-    for (int count = 0; count < ACCEPT_AT_ONCE; count++) {
+    for (int count = 0; count < ACCEPTS_PER_CALL; count++) {
         struct sockaddr_storage from;
         socklen_t bytes = sizeof(from);
         const int fd =
             accept4(io->fd, (struct sockaddr *)&from, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
-            welcome(server, fd, &from, now);
+            accept_connection(server, fd, &from, now);
             continue;
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
             loop_io_stop(loop_of(server), io);
-            (void)loop_timer_set(loop_of(server), &server->reopen, monotime_add(now, REOPEN_NS));
+            (void)loop_timer_set(loop_of(server), &server->reopen_timer,
+                                 monotime_add(now, REOPEN_NS));
         }
         return;
     }
 }
 
-static int open_listener(const struct request_party *party, struct err *err)
+static int open_listener(const struct request_context *context, struct err *err)
 {
     static const int on = 1;
     struct sockaddr_storage own;
-    const socklen_t bytes = address_to_socket(&party->nodes[party->self], party->port, 0, &own);
+    const socklen_t bytes =
+        address_to_socket(&context->nodes[context->self], context->port, 0, &own);
 
     CLEANUP(cleanup_close)
     int fd = socket(own.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -509,7 +523,7 @@ static int open_listener(const struct request_party *party, struct err *err)
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
         return err_errno(err, "cannot prepare a socket for requests");
     if (bind(fd, (const struct sockaddr *)&own, bytes) < 0 || listen(fd, BACKLOG) < 0)
-        return err_errno(err, "cannot listen for requests on port %u", party->port);
+        return err_errno(err, "cannot listen for requests on port %u", context->port);
     return cleanup_take_fd(&fd);
 }
 
@@ -518,19 +532,19 @@ void request_server_apply(struct request_server *server, struct monotime now)
     struct err err = {{0}};
 
     stop_listening(server);
-    loop_timer_cancel(loop_of(server), &server->reopen);
-    if (server->party->keys.count == 0)
+    loop_timer_cancel(loop_of(server), &server->reopen_timer);
+    if (server->context->keys.count == 0)
         return;
-    server->io.fd = open_listener(server->party, &err);
+    server->io.fd = open_listener(server->context, &err);
     if (server->io.fd >= 0 && loop_io_start(loop_of(server), &server->io, LOOP_READ) == 0) {
-        server->is_told = false;
+        server->listen_error_logged = false;
         return;
     }
-    if (!server->is_told)
+    if (!server->listen_error_logged)
         log_err("requests of other nodes are not taken", "reason=\"%s\"", err.text);
-    server->is_told = true;
+    server->listen_error_logged = true;
     stop_listening(server);
-    (void)loop_timer_set(loop_of(server), &server->reopen, monotime_add(now, REOPEN_NS));
+    (void)loop_timer_set(loop_of(server), &server->reopen_timer, monotime_add(now, REOPEN_NS));
 }
 
 static void handle_reopen(struct loop_timer *timer, struct monotime now)
@@ -538,22 +552,24 @@ static void handle_reopen(struct loop_timer *timer, struct monotime now)
     request_server_apply(timer->owner, now);
 }
 
-void request_server_init(struct request_server *server, struct request_party *party,
-                         requests_handle *handle, void *owner)
+void request_server_init(struct request_server *server, struct request_context *context,
+                         requests_handler *handle, void *owner)
 {
-    *server = (struct request_server){
-        .party = party, .handle = handle, .owner = owner, .prove_ns = REQUEST_SERVER_PROVE_NS};
+    *server = (struct request_server){.context = context,
+                                      .handle = handle,
+                                      .owner = owner,
+                                      .handshake_ns = REQUEST_SERVER_HANDSHAKE_NS};
     server->io =
         (struct loop_io){.name = "requests", .fd = -1, .handle = handle_accept, .owner = server};
-    loop_timer_init(&server->reopen, "requests", handle_reopen, server);
+    loop_timer_init(&server->reopen_timer, "requests", handle_reopen, server);
 }
 
 void request_server_fini(struct request_server *server)
 {
-    for (size_t at = 0; at < REQUEST_SERVER_VISITS; at++)
-        if (server->visits[at])
-            visit_free(server->visits[at]);
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+        if (server->connections[i])
+            connection_free(server->connections[i]);
     stop_listening(server);
-    loop_timer_cancel(loop_of(server), &server->reopen);
+    loop_timer_cancel(loop_of(server), &server->reopen_timer);
     request_cache_fini(&server->cache);
 }

@@ -12,13 +12,13 @@
 #include "base/log.h"
 #include "base/monotime.h"
 #include "base/net/address.h"
+#include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/request_frame.h"
-#include "supervisord/cluster/request_party.h"
 
-#define REQUEST_CACHE_ENTRIES 64
-#define REQUEST_CACHE_OF_NODE 16 /* at work at once */
-#define REQUEST_CACHE_BODY    (64 * 1024)
-#define REQUEST_CACHE_LIFE_NS (600 * NS_PER_S)
+#define REQUEST_CACHE_ENTRIES     64
+#define REQUEST_CACHE_PER_NODE    16 /* at work at once */
+#define REQUEST_CACHE_BODY_BYTES  (64 * 1024)
+#define REQUEST_CACHE_LIFETIME_NS (600 * NS_PER_S)
 
 struct request_cache_entry {
     uint64_t call; /* 0: free */
@@ -38,36 +38,36 @@ struct request_cache {
     struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
 };
 
-#define REQUEST_SERVER_VISITS      32
-#define REQUEST_SERVER_OF_NODE     8
-#define REQUEST_SERVER_BODIES      (4 * REQUESTS_BODY_BYTES) /* being received, all together */
-#define REQUEST_SERVER_PROVE_NS    (2 * NS_PER_S)            /* hello and head */
-#define REQUEST_SERVER_BODY_NS     (30 * NS_PER_S)           /* each way */
-#define REQUEST_SERVER_PATIENCE_MS 300000
+#define REQUEST_SERVER_CONNECTIONS  32
+#define REQUEST_SERVER_PER_NODE     8
+#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES) /* being received, all together */
+#define REQUEST_SERVER_HANDSHAKE_NS (2 * NS_PER_S)            /* hello and head */
+#define REQUEST_SERVER_BODY_NS      (30 * NS_PER_S)           /* each way */
+#define REQUEST_SERVER_TIMEOUT_MS   300000
 
-struct request_visit;
+struct request_connection;
 
 struct request_server {
-    struct request_party *party;
-    requests_handle *handle;
+    struct request_context *context;
+    requests_handler *handle;
     void *owner;
-    struct loop_io io;        /* fd -1: closed */
-    struct loop_timer reopen; /* when listening or accepting did not work */
-    struct request_visit *visits[REQUEST_SERVER_VISITS];
+    struct loop_io io;              /* fd -1: closed */
+    struct loop_timer reopen_timer; /* when listening or accepting did not work */
+    struct request_connection *connections[REQUEST_SERVER_CONNECTIONS];
     struct request_cache cache;
     struct log_limit rejected[REQUEST_FRAME_DROPS];
-    int64_t prove_ns;
-    bool is_told; /* that it cannot listen */
+    int64_t handshake_ns;
+    bool listen_error_logged; /* that it cannot listen */
 };
 
-void request_server_init(struct request_server *server, struct request_party *party,
-                         requests_handle *handle, void *owner);
+void request_server_init(struct request_server *server, struct request_context *context,
+                         requests_handler *handle, void *owner);
 void request_server_fini(struct request_server *server);
 
 /* Listen as the party says now. Connections that stand go on. */
 void request_server_apply(struct request_server *server, struct monotime now);
 
-void request_server_answer(struct request_server *server, uint64_t call, int32_t result,
-                           const uint8_t *body, size_t body_bytes);
+void request_server_reply(struct request_server *server, uint64_t call, int32_t result,
+                          const uint8_t *body, size_t body_bytes);
 
 #endif

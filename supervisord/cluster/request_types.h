@@ -15,8 +15,8 @@
 #define REQUESTS_KEYS       2
 
 enum requests_type {
-    REQUESTS_ECHO, /* answered by requests itself */
-    REQUESTS_VERB, /* a command's line; answered with its text */
+    REQUESTS_ECHO,    /* answered by requests itself */
+    REQUESTS_COMMAND, /* a command's line; answered with its text */
     REQUESTS_BUNDLE_STATE,
     REQUESTS_BUNDLE_OFFER,
     REQUESTS_BUNDLE_FETCH,
@@ -37,7 +37,7 @@ struct requests_call {
 };
 
 /* Must lead to one requests_answer() for call->call, at once or later. */
-typedef void requests_handle(void *owner, const struct requests_call *call, struct monotime now);
+typedef void requests_handler(void *owner, const struct requests_call *call, struct monotime now);
 
 /*
  * How a request of ours ended. `result`: 0 or more is the other node's word (enum world_result of a
@@ -53,18 +53,18 @@ struct requests_reply {
     size_t body_bytes;
 };
 
-typedef void requests_answered(void *owner, const struct requests_reply *reply,
-                               struct monotime now);
+typedef void requests_reply_handler(void *owner, const struct requests_reply *reply,
+                                    struct monotime now);
 
 /* One of ours. */
-struct requests_question {
+struct requests_outgoing {
     size_t node; /* who is asked */
     enum requests_type type;
     uid_t uid;           /* of the person who wants it */
     const uint8_t *body; /* is copied */
     size_t body_bytes;
     struct monotime deadline;
-    requests_answered *answered;
+    requests_reply_handler *on_reply;
     void *owner; /* of answered() */
 };
 
@@ -80,7 +80,7 @@ enum requests_outcome {
 struct requests_counters {
     uint64_t rejected[REQUEST_FRAME_DROPS];
     uint64_t served[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES];
-    uint64_t asked[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES];
+    uint64_t sent[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES];
 };
 
 #endif

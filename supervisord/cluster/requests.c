@@ -5,28 +5,28 @@
 #include <stdlib.h>
 
 #include "base/macro.h"
-#include "supervisord/cluster/request_asker.h"
+#include "supervisord/cluster/request_client.h"
 #include "supervisord/cluster/request_server.h"
 
 struct requests {
-    struct request_party party;
+    struct request_context context;
     struct request_server server;
-    struct request_asker asker;
+    struct request_client client;
 };
 
-int requests_new(struct loop *loop, requests_handle *handle, void *owner,
+int requests_new(struct loop *loop, requests_handler *handle, void *owner,
                  struct requests **ret_requests, struct err *err)
 {
     struct requests *requests;
 
-    if (request_seal_init() < 0)
+    if (request_crypto_init() < 0)
         return err_set(err, EIO, "there is no randomness to be had");
     requests = calloc(1, sizeof(*requests));
     if (!requests)
         return err_set(err, ENOMEM, "no memory for requests");
-    requests->party.loop = loop;
-    request_server_init(&requests->server, &requests->party, handle, owner);
-    request_asker_init(&requests->asker, &requests->party);
+    requests->context.loop = loop;
+    request_server_init(&requests->server, &requests->context, handle, owner);
+    request_client_init(&requests->client, &requests->context);
     *ret_requests = requests;
     return 0;
 }
@@ -35,28 +35,29 @@ void requests_free(struct requests *requests)
 {
     if (!requests)
         return;
-    request_asker_fini(&requests->asker);
+    request_client_fini(&requests->client);
     request_server_fini(&requests->server);
-    request_seal_forget(&requests->party.keys, sizeof(requests->party.keys));
+    request_crypto_wipe(&requests->context.keys, sizeof(requests->context.keys));
     free(requests);
 }
 
-static void describe(const struct settings *settings, const uint8_t (*keys)[32], size_t key_count,
-                     struct request_party *party)
+static void fill_context(const struct settings *settings, const uint8_t (*keys)[32],
+                         size_t key_count, struct request_context *context)
 {
-    party->port = (uint16_t)settings->cluster.port;
-    party->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
-    for (size_t at = 0; at < party->node_count; at++)
-        party->nodes[at] = settings->nodes[at].address;
-    request_seal_forget(&party->keys, sizeof(party->keys)); /* also of one that is out of use now */
+    context->port = (uint16_t)settings->cluster.port;
+    context->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
+    for (size_t i = 0; i < context->node_count; i++)
+        context->nodes[i] = settings->nodes[i].address;
+    request_crypto_wipe(&context->keys,
+                        sizeof(context->keys)); /* also of one that is out of use now */
     if (settings->self == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
-    party->self = (size_t)settings->self;
-    for (size_t at = 0; at < key_count && at < REQUEST_LINK_KEYS; at++)
-        party->keys.keys[party->keys.count++] = request_seal_subkey(keys[at]);
+    context->self = (size_t)settings->self;
+    for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS; i++)
+        context->keys.keys[context->keys.count++] = request_crypto_subkey(keys[i]);
 }
 
-static bool listens_the_same(const struct request_party *a, const struct request_party *b)
+static bool has_same_listener(const struct request_context *a, const struct request_context *b)
 {
     return (a->keys.count > 0) == (b->keys.count > 0) && a->port == b->port &&
            address_is_same(&a->nodes[a->self], &b->nodes[b->self]);
@@ -65,47 +66,48 @@ static bool listens_the_same(const struct request_party *a, const struct request
 void requests_apply(struct requests *requests, const struct settings *settings,
                     const uint8_t (*keys)[32], size_t key_count)
 {
-    struct request_party next = requests->party;
+    struct request_context next = requests->context;
 
-    describe(settings, keys, key_count, &next);
-    const bool stays = listens_the_same(&requests->party, &next) && requests->server.io.fd >= 0;
-    request_asker_keep(&requests->asker, &next);
-    requests->party = next;
-    request_seal_forget(&next.keys, sizeof(next.keys));
-    if (!stays)
+    fill_context(settings, keys, key_count, &next);
+    const bool keep_listener =
+        has_same_listener(&requests->context, &next) && requests->server.io.fd >= 0;
+    request_client_reconfigure(&requests->client, &next);
+    requests->context = next;
+    request_crypto_wipe(&next.keys, sizeof(next.keys));
+    if (!keep_listener)
         request_server_apply(&requests->server, monotime_now());
 }
 
-int requests_send(struct requests *requests, const struct requests_question *question)
+int requests_send(struct requests *requests, const struct requests_outgoing *request)
 {
-    const struct request_party *party = &requests->party;
+    const struct request_context *context = &requests->context;
 
-    if (party->keys.count == 0)
+    if (context->keys.count == 0)
         return -ENOKEY;
-    if (question->node >= party->node_count || question->node == party->self)
+    if (request->node >= context->node_count || request->node == context->self)
         return -EINVAL;
-    if (question->body_bytes > REQUESTS_BODY_BYTES)
+    if (request->body_bytes > REQUESTS_BODY_BYTES)
         return -EMSGSIZE;
-    return request_asker_ask(&requests->asker, question);
+    return request_client_send(&requests->client, request);
 }
 
-void requests_answer(struct requests *requests, uint64_t call, int32_t result, const uint8_t *body,
-                     size_t body_bytes)
+void requests_send_reply(struct requests *requests, uint64_t call, int32_t result,
+                         const uint8_t *body, size_t body_bytes)
 {
     if (body_bytes > REQUESTS_BODY_BYTES)
-        request_server_answer(&requests->server, call, -EMSGSIZE, NULL, 0);
+        request_server_reply(&requests->server, call, -EMSGSIZE, NULL, 0);
     else
-        request_server_answer(&requests->server, call, result, body, body_bytes);
+        request_server_reply(&requests->server, call, result, body, body_bytes);
 }
 
-void requests_set_limit(struct requests *requests, int64_t prove_ns)
+void requests_set_handshake_timeout(struct requests *requests, int64_t handshake_ns)
 {
-    requests->server.prove_ns = prove_ns;
+    requests->server.handshake_ns = handshake_ns;
 }
 
 const struct requests_counters *requests_counters(const struct requests *requests)
 {
-    return &requests->party.counters;
+    return &requests->context.counters;
 }
 
 const char *requests_outcome_name(enum requests_outcome outcome)

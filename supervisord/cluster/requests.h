@@ -22,7 +22,7 @@
 
 struct requests;
 
-int requests_new(struct loop *loop, requests_handle *handle, void *owner,
+int requests_new(struct loop *loop, requests_handler *handle, void *owner,
                  struct requests **ret_requests, struct err *err);
 void requests_free(struct requests *requests); /* NULL is fine */
 
@@ -34,14 +34,14 @@ void requests_apply(struct requests *requests, const struct settings *settings,
                     const uint8_t (*keys)[32], size_t key_count);
 
 /* Ask. Returns 0, and answered() is called once, never from in here; or a negative errno. */
-int requests_send(struct requests *requests, const struct requests_question *question);
+int requests_send(struct requests *requests, const struct requests_outgoing *request);
 
 /* The answer to a call; one that is no longer waited for is dropped. */
-void requests_answer(struct requests *requests, uint64_t call, int32_t result, const uint8_t *body,
-                     size_t body_bytes);
+void requests_send_reply(struct requests *requests, uint64_t call, int32_t result,
+                         const uint8_t *body, size_t body_bytes);
 
 /* How long a connection may take to prove who it is. For tests. */
-void requests_set_limit(struct requests *requests, int64_t prove_ns);
+void requests_set_handshake_timeout(struct requests *requests, int64_t handshake_ns);
 
 const struct requests_counters *requests_counters(const struct requests *requests);
 

@@ -122,14 +122,14 @@ static int send_line(struct command_errand *errand, int node)
     if (call->desk->errand_count == COMMAND_REMOTE_ERRANDS)
         return -EBUSY;
     write_line(call, line);
-    const struct requests_question question = {
+    const struct requests_outgoing question = {
         .node = (size_t)node,
-        .type = REQUESTS_VERB,
+        .type = REQUESTS_COMMAND,
         .uid = call->uid,
         .body = (const uint8_t *)line,
         .body_bytes = strlen(line),
         .deadline = monotime_add(call->now, COMMAND_REMOTE_PATIENCE_NS),
-        .answered = take_answer,
+        .on_reply = take_answer,
         .owner = errand,
     };
     return requests_send(call->desk->core->requests, &question);

@@ -23,8 +23,8 @@ struct remote {
 
 static void answer(struct remote *remote, uint64_t number, int result, const char *text)
 {
-    requests_answer(remote->desk->core->requests, number, result, (const uint8_t *)text,
-                    strlen(text));
+    requests_send_reply(remote->desk->core->requests, number, result, (const uint8_t *)text,
+                        strlen(text));
 }
 
 /* Returns whether the command waits. */
@@ -110,7 +110,7 @@ int remote_new(struct command_desk *desk, struct remote **ret_remote, struct err
         return err_set(err, ENOMEM, "no memory for commands of other nodes");
     remote->desk = desk;
     loop_timer_init(&remote->poll, "commands of other nodes", handle_poll, remote);
-    desk->core->request_handlers[REQUESTS_VERB] =
+    desk->core->request_handlers[REQUESTS_COMMAND] =
         (struct core_request_handler){handle_verb, remote};
     *ret_remote = remote;
     return 0;
@@ -120,7 +120,8 @@ void remote_free(struct remote *remote)
 {
     if (!remote)
         return;
-    remote->desk->core->request_handlers[REQUESTS_VERB] = (struct core_request_handler){NULL, NULL};
+    remote->desk->core->request_handlers[REQUESTS_COMMAND] =
+        (struct core_request_handler){NULL, NULL};
     loop_timer_cancel(remote->desk->core->loop, &remote->poll);
     for (size_t at = 0; at < VISITS; at++)
         command_drop(&remote->visits[at].call);

@@ -110,7 +110,7 @@ static void measure_requests(const struct metric *metric, struct metric_labels *
                              const struct field_of *of)
 {
     (void)labels; /* there are none yet */
-    measure_side(metric, "asked", of->world->requests->asked);
+    measure_side(metric, "asked", of->world->requests->sent);
     measure_side(metric, "served", of->world->requests->served);
 }
 

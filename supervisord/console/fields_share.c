@@ -71,7 +71,7 @@ static const struct field fields[] = {
     {"received_kib", "RECEIVED KIB",
      TOLD(KIBIBYTES, received_bytes, "regha_share_received_bytes_total"),
      .help = "Data that the node has received from other hosts at a shared port."},
-    {"ended", NULL, TOLD(NUMBER, ended, "regha_share_ended_connections_total"),
+    {"ended", NULL, TOLD(NUMBER, orphans_reset, "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
     {"lost_seconds", "LOST, AGO", FIELD_IS(AGO, world_share_node, lost), .part = its_part,
      .help = "Time since the node last ceased to take part."},

@@ -17,8 +17,8 @@ static bool fails_everywhere(struct trouble_report *report, const char *probe)
 
     for (size_t at = 0; at < report->world->node_count; at++) {
         const struct world_node *node = report->world->nodes[at];
-        const struct peers_news_probe *theirs =
-            world_node_is_fresh(node, report->now) ? peers_news_probe(&node->news, probe) : NULL;
+        const struct peer_status_probe *theirs =
+            world_node_is_fresh(node, report->now) ? peer_status_probe(&node->news, probe) : NULL;
 
         if (node->self || (!node->reachable && node->seen.ns != 0) ||
             (node->settings.witness && !theirs))

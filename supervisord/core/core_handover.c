@@ -253,20 +253,20 @@ static enum role_handover asked_of_us(const struct world *world, const struct wo
 
     for (size_t at = 0; at < world->node_count; at++) {
         const struct world_node *node = world->nodes[at];
-        const struct peers_news_router *theirs = &node->news.routers[world_lead_number(router)];
+        const struct peer_status_router *theirs = &node->news.routers[world_lead_number(router)];
 
         if (node->self || theirs->successor_hash == 0 || !world_node_is_fresh(node, now))
             continue;
-        *ret_forced = theirs->flags & PEERS_NEWS_FORCED;
+        *ret_forced = theirs->flags & PEER_STATUS_FORCED;
         /*
          * That node handed it to this one, finds no read through the address answered, and can take
          * it back.
          */
         if (router->status.state == VRRP_ACTIVE &&
-            theirs->successor_hash == peers_news_hash(node->settings.name))
+            theirs->successor_hash == peer_status_hash(node->settings.name))
             return ROLE_HANDOVER_GIVE;
         return self != SETTINGS_NO_NODE &&
-                       theirs->successor_hash == peers_news_hash(world->settings->nodes[self].name)
+                       theirs->successor_hash == peer_status_hash(world->settings->nodes[self].name)
                    ? ROLE_HANDOVER_TAKE
                    : ROLE_HANDOVER_ELSEWHERE;
     }

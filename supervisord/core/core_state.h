@@ -35,7 +35,7 @@ struct holds {
 
 /* The handler of a type of requests; without one they are answered with -EOPNOTSUPP. */
 struct core_request_handler {
-    requests_handle *handle;
+    requests_handler *handle;
     void *owner;
 };
 
@@ -64,10 +64,10 @@ struct core {
     struct operator_save operator_save;
     struct monotime store_failed; /* when a probe of the store last failed; 0: never */
     struct maint_ask maint_ask;
-    struct holds holds;     /* new connections that wait for a hand-over */
-    bool are_shares_sent;   /* the goals of shared ports, as they are now */
-    bool has_shared;        /* any have been sent since the start */
-    struct peers_news news; /* as told to the other nodes last */
+    struct holds holds;      /* new connections that wait for a hand-over */
+    bool are_shares_sent;    /* the goals of shared ports, as they are now */
+    bool has_shared;         /* any have been sent since the start */
+    struct peer_status news; /* as told to the other nodes last */
     struct monotime news_at;
     int64_t wall_ahead_ns;        /* of the monotonic clock, at the last tick */
     struct monotime asked;        /* when evidence was first asked for */

@@ -35,11 +35,11 @@ static void add_proofs(struct role_shared *shared, const struct world *world, co
 {
     for (size_t at = 0; at < world->node_count; at++) {
         const struct world_node *node = world->nodes[at];
-        const struct peers_news_probe *theirs = NULL;
+        const struct peer_status_probe *theirs = NULL;
 
         if (!node->self && world_node_is_fresh(node, now))
-            theirs = peers_news_probe(&node->news, probe);
-        if (!theirs || !peers_news_probe_succeeds(theirs))
+            theirs = peer_status_probe(&node->news, probe);
+        if (!theirs || !peer_status_probe_succeeds(theirs))
             continue;
         const struct monotime started = monotime_add(node->news_at, -theirs->success_age_ns);
         const struct monotime since = node->proves_since[theirs - node->news.probes];
@@ -262,15 +262,15 @@ static void gather_news(const struct core *core, const struct gather *gather,
 
     for (size_t at = 0; at < gather->evidence.service_count; at++) {
         const struct world_registry *registry = gather->registries[at];
-        const struct peers_news_registry *theirs =
-            peers_news_registry(&node->news, registry->settings.params.name);
+        const struct peer_status_registry *theirs =
+            peer_status_registry(&node->news, registry->settings.params.name);
 
         if (theirs && theirs->failed_age_ns >= 0 &&
             theirs->failed_age_ns + heard_ns < core->world.settings->policy.forget_ns)
             peer->failed |= UINT32_C(1) << at;
-        if (theirs && theirs->flags & PEERS_NEWS_STOPPED)
+        if (theirs && theirs->flags & PEER_STATUS_STOPPED)
             peer->stopped |= UINT32_C(1) << at;
-        if (theirs && theirs->flags & PEERS_NEWS_READY)
+        if (theirs && theirs->flags & PEER_STATUS_READY)
             peer->ready |= UINT32_C(1) << at;
     }
 }

@@ -251,8 +251,8 @@ static void answer_node(void *owner, uint64_t call, const char *refusal)
 {
     const struct core *core = owner;
 
-    requests_answer(core->requests, call, refusal[0] ? WORLD_FAILED : WORLD_DONE,
-                    (const uint8_t *)refusal, strlen(refusal));
+    requests_send_reply(core->requests, call, refusal[0] ? WORLD_FAILED : WORLD_DONE,
+                        (const uint8_t *)refusal, strlen(refusal));
 }
 
 static void handle_call(void *owner, const struct requests_call *call, struct monotime now)

@@ -60,14 +60,14 @@ static void ask_node(struct gc_round *round, struct requests *requests, size_t n
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&gc_message_order, order, bytes, sizeof(bytes));
-    const struct requests_question question = {
+    const struct requests_outgoing question = {
         .node = node,
         .type = REQUESTS_GC,
         .body = bytes,
         .body_bytes = (size_t)length,
         .deadline = monotime_add(now, order->kind == GC_ORDER_CLOSE ? order->span_ns + REASON_NS
                                                                     : GC_MESSAGE_ANSWER_NS),
-        .answered = handle_reply,
+        .on_reply = handle_reply,
         .owner = round,
     };
     const int failed = length < 0 ? length : requests_send(requests, &question);

@@ -21,9 +21,9 @@
 #define RETELL_NS      NS_PER_S
 #define SETTLE_NS      (3 * NS_PER_S) /* a node that starts knows its digest, and ours, a little later */
 
-_Static_assert(PEERS_NEWS_REGISTRIES == SETTINGS_REGISTRIES_MAX, "each is told of");
-_Static_assert(PEERS_NEWS_PROBES == SETTINGS_SHARED_MAX, "who has more is warned");
-_Static_assert(PEERS_NEWS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
+_Static_assert(PEER_STATUS_REGISTRIES == SETTINGS_REGISTRIES_MAX, "each is told of");
+_Static_assert(PEER_STATUS_PROBES == SETTINGS_SHARED_MAX, "who has more is warned");
+_Static_assert(PEER_STATUS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
 /* The cluster's keys themselves, as long as subkeys are made of them. */
 struct cluster_keys {
@@ -77,47 +77,47 @@ void peers_read_key(struct core *core)
 
 static int64_t age_ns(struct monotime at, struct monotime now)
 {
-    return at.ns == 0 ? PEERS_NEWS_NEVER : monotime_since(at, now);
+    return at.ns == 0 ? PEER_STATUS_NEVER : monotime_since(at, now);
 }
 
-static void collect_registries(const struct core *core, struct peers_news *news,
+static void collect_registries(const struct core *core, struct peer_status *news,
                                struct monotime now)
 {
     const struct world *world = &core->world;
 
     for (size_t at = 0; at < world->registry_count; at++) {
         const struct registry_status *status = &world->registries[at]->status;
-        struct peers_news_registry *registry = &news->registries[news->registry_count++];
+        struct peer_status_registry *registry = &news->registries[news->registry_count++];
 
-        registry->name_hash = peers_news_hash(world->registries[at]->settings.params.name);
+        registry->name_hash = peer_status_hash(world->registries[at]->settings.params.name);
         memcpy(registry->digest, status->captured_digest, sizeof(registry->digest) - 1);
         registry->state = status->state;
         registry->failed_age_ns = age_ns(core->world.registries[at]->failed, now);
         if (world->registries[at]->settings.ready[0] != '\0'
                 ? status->pid != 0 && core->world.registries[at]->ready_pid == status->pid
                 : status->state == REGISTRY_RUNNING)
-            registry->flags |= PEERS_NEWS_READY;
+            registry->flags |= PEER_STATUS_READY;
         if (status->readonly)
-            registry->flags |= PEERS_NEWS_READONLY;
+            registry->flags |= PEER_STATUS_READONLY;
         if (operator_stops(&world->operator, world->registries[at]->settings.params.name))
-            registry->flags |= PEERS_NEWS_STOPPED;
+            registry->flags |= PEER_STATUS_STOPPED;
     }
 }
 
-static void collect_probes(const struct probe_set *probes, struct peers_news *news,
+static void collect_probes(const struct probe_set *probes, struct peer_status *news,
                            struct monotime now)
 {
     for (size_t at = 0; probes && at < probe_set_count(probes); at++) {
         const struct probe_state *state = probe_set_state(probes, at);
 
-        if (state->params.scope != PROBE_SCOPE_SHARED || news->probe_count == PEERS_NEWS_PROBES)
+        if (state->params.scope != PROBE_SCOPE_SHARED || news->probe_count == PEER_STATUS_PROBES)
             continue;
-        news->probes[news->probe_count++] = (struct peers_news_probe){
-            .name_hash = peers_news_hash(state->params.name),
+        news->probes[news->probe_count++] = (struct peer_status_probe){
+            .name_hash = peer_status_hash(state->params.name),
             .health = (uint8_t)state->health,
             .success_age_ns = age_ns(state->success_started, now),
             .failure_age_ns = age_ns(state->failure_started, now),
-            .obstacle = (uint8_t)state->blocker,
+            .blocker = (uint8_t)state->blocker,
         };
     }
 }
@@ -125,7 +125,7 @@ static void collect_probes(const struct probe_set *probes, struct peers_news *ne
 static uint32_t hash_of(const struct world *world, int node)
 {
     return node >= 0 && (size_t)node < world->node_count
-               ? peers_news_hash(world->nodes[node]->settings.name)
+               ? peer_status_hash(world->nodes[node]->settings.name)
                : 0;
 }
 
@@ -136,41 +136,41 @@ static bool can_hold(const struct world_router *router)
 }
 
 /* Both families of a virtual router share one entry, and the first one has the hand-over. */
-static void collect_routers(const struct world *world, struct peers_news *news)
+static void collect_routers(const struct world *world, struct peer_status *news)
 {
     for (size_t at = 0; at < world->router_count; at++) {
         const struct world_router *router = world->routers[at];
         const struct handover *handover = &router->handover;
-        struct peers_news_router *told = &news->routers[world_lead_number(router)];
+        struct peer_status_router *told = &news->routers[world_lead_number(router)];
 
         if (router->eligible && can_hold(router))
-            told->flags |= PEERS_NEWS_ELIGIBLE;
+            told->flags |= PEER_STATUS_ELIGIBLE;
         if (handover->phase >= HANDOVER_PREPARES && handover->phase <= HANDOVER_GIVES)
             told->successor_hash = hash_of(world, handover->successor);
         if (handover->is_forced && told->successor_hash != 0)
-            told->flags |= PEERS_NEWS_FORCED;
+            told->flags |= PEER_STATUS_FORCED;
         if (handover->phase == HANDOVER_RETURNS && handover->asks_back)
             told->successor_hash = hash_of(world, world->settings->self);
     }
 }
 
-static void collect_shares(const struct core *core, struct peers_news *news)
+static void collect_shares(const struct core *core, struct peer_status *news)
 {
     const struct world *world = &core->world;
 
-    news->awaits_shares = !core->has_shared;
+    news->shares_pending = !core->has_shared;
     for (size_t at = 0; at < world->share_count; at++) {
-        const struct peers_news_share *told = &world->shares[at].nodes[world->settings->self].told;
+        const struct peer_status_share *told = &world->shares[at].nodes[world->settings->self].told;
 
         if (told->address.family != 0)
             news->shares[news->share_count++] = *told;
         else if (world->shares[at].status.state == KERNEL_SHARE_WAITS)
-            news->awaits_shares = true;
+            news->shares_pending = true;
     }
 }
 
 /* This node's news, without the serial. */
-static void collect_news(const struct core *core, struct peers_news *news, struct monotime now)
+static void collect_news(const struct core *core, struct peer_status *news, struct monotime now)
 {
     memset(news, 0, sizeof(*news)); /* it is compared as bytes */
     snprintf(news->version, sizeof(news->version), "%s", REGHA_VERSION);
@@ -193,11 +193,11 @@ static struct monotime failure_here(const struct probe_set *probes, uint32_t nam
     for (size_t at = 0; probes && at < probe_set_count(probes); at++) {
         const struct probe_state *state = probe_set_state(probes, at);
 
-        if (peers_news_hash(state->params.name) == name_hash &&
+        if (peer_status_hash(state->params.name) == name_hash &&
             state->health != PROBE_NOT_APPLICABLE)
             return state->failure_started;
         if (state->failure_started.ns > behind.ns &&
-            peers_news_hash(state->params.depends) == name_hash)
+            peer_status_hash(state->params.depends) == name_hash)
             behind = state->failure_started;
     }
     return behind;
@@ -213,15 +213,15 @@ static struct monotime proved_before(const struct world_node *node, uint32_t nam
 
 /* Since when its probes have succeeded, without a gap, while ours of that name fail. */
 static void follow_proofs(const struct probe_set *ours, struct world_node *node,
-                          const struct peers_news *news, bool gap, struct monotime now)
+                          const struct peer_status *news, bool gap, struct monotime now)
 {
-    struct monotime since[PEERS_NEWS_PROBES] = {{0}};
+    struct monotime since[PEER_STATUS_PROBES] = {{0}};
 
     for (size_t at = 0; at < news->probe_count; at++) {
-        const struct peers_news_probe *theirs = &news->probes[at];
+        const struct peer_status_probe *theirs = &news->probes[at];
         const struct monotime started = monotime_add(node->news_at, -theirs->success_age_ns);
 
-        if (!peers_news_probe_succeeds(theirs) ||
+        if (!peer_status_probe_succeeds(theirs) ||
             !role_store_contradicts(started, failure_here(ours, theirs->name_hash)))
             continue;
         if (!gap)
@@ -232,7 +232,7 @@ static void follow_proofs(const struct probe_set *ours, struct world_node *node,
     memcpy(node->proves_since, since, sizeof(since));
 }
 
-static void keep_news(struct world_node *node, const struct peers_news *news)
+static void keep_news(struct world_node *node, const struct peer_status *news)
 {
     node->news = *news;
     if (node->news.mode >= OPERATOR_MODES)
@@ -247,16 +247,16 @@ static void keep_news(struct world_node *node, const struct peers_news *news)
  * A change is sent at once. Ages grow by themselves, and readers date them by the serial, so they
  * are sent again only each second, and when a failure begins or ends.
  */
-static bool is_news(const struct peers_news *news, const struct peers_news *told,
+static bool is_news(const struct peer_status *news, const struct peer_status *told,
                     struct monotime told_at, struct monotime now)
 {
-    struct peers_news a = *news, b = *told;
+    struct peer_status a = *news, b = *told;
 
     if (told_at.ns == 0 || monotime_since(told_at, now) >= RETELL_NS)
         return true;
-    for (size_t at = 0; at < PEERS_NEWS_REGISTRIES; at++)
+    for (size_t at = 0; at < PEER_STATUS_REGISTRIES; at++)
         a.registries[at].failed_age_ns = b.registries[at].failed_age_ns = 0;
-    for (size_t at = 0; at < PEERS_NEWS_PROBES; at++) {
+    for (size_t at = 0; at < PEER_STATUS_PROBES; at++) {
         a.probes[at].success_age_ns = b.probes[at].success_age_ns = 0;
         a.probes[at].failure_age_ns = a.probes[at].failure_age_ns < 0 ? -1 : 0;
         b.probes[at].failure_age_ns = b.probes[at].failure_age_ns < 0 ? -1 : 0;
@@ -268,7 +268,7 @@ static bool is_news(const struct peers_news *news, const struct peers_news *told
 
 static void refresh_news(struct core *core, struct monotime now)
 {
-    struct peers_news news;
+    struct peer_status news;
 
     collect_news(core, &news, now);
     if (!is_news(&news, &core->news, core->news_at, now))
@@ -298,7 +298,7 @@ bool peers_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct mo
     }
     refresh_news(core, now);
     ret_goal->blob_bytes =
-        (uint16_t)peers_news_encode(&core->news, ret_goal->blob, sizeof(ret_goal->blob));
+        (uint16_t)peer_status_encode(&core->news, ret_goal->blob, sizeof(ret_goal->blob));
     return true;
 }
 
@@ -328,7 +328,7 @@ static void tell_reached(struct core *core, const struct world_node *node, bool 
 }
 
 /* Whether the news may change a judgement here. */
-static bool matters(const struct peers_news *a, const struct peers_news *b)
+static bool matters(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
            memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 || a->mode != b->mode ||
@@ -340,7 +340,7 @@ static bool matters(const struct peers_news *a, const struct peers_news *b)
 void peers_take(struct core *core, const struct vrrp_peer_state *state, struct monotime now)
 {
     struct world_node *node = world_find_node(&core->world, state->name);
-    struct peers_news news;
+    struct peer_status news;
 
     if (!node)
         return;
@@ -360,7 +360,7 @@ void peers_take(struct core *core, const struct vrrp_peer_state *state, struct m
     core->is_dirty |= changed || node->is_missed != (state->missed_ns != 0);
     node->is_missed = state->missed_ns != 0;
     /* While its reghad is away, frames come without news. */
-    if (!peers_news_decode(state->blob, state->blob_bytes, &news))
+    if (!peer_status_decode(state->blob, state->blob_bytes, &news))
         return;
     if (node->news_at.ns == 0 || news.serial != node->news.serial) {
         node->news_at = now;
@@ -376,7 +376,7 @@ void peers_take(struct core *core, const struct vrrp_peer_state *state, struct m
 static void fill_self(struct core *core, struct world_node *node, struct monotime now)
 {
     const struct world *world = &core->world;
-    struct peers_news news;
+    struct peer_status news;
 
     collect_news(core, &news, now);
     keep_news(node, &news);
@@ -411,11 +411,11 @@ static void find_drift(const struct world *world, size_t at, char *words, size_t
     }
     for (size_t peer = 0; peer < world->node_count; peer++) {
         const struct world_node *node = world->nodes[peer];
-        const struct peers_news_registry *theirs =
-            peers_news_registry(&node->news, world->registries[at]->settings.params.name);
+        const struct peer_status_registry *theirs =
+            peer_status_registry(&node->news, world->registries[at]->settings.params.name);
 
         if (node->self || !node->reachable || !theirs ||
-            !peers_news_differs(theirs, status->captured_digest))
+            !peer_status_digest_differs(theirs, status->captured_digest))
             continue;
         snprintf(words, size_bytes, "%s has %s, here is %.*s", node->settings.name, theirs->digest,
                  SHORT_DIGEST, status->captured_digest);

@@ -48,12 +48,12 @@ static bool writes_as_holder(const struct world_share *share, struct monotime no
     for (size_t at = 0; at < share->node_count && share->router->status.state != VRRP_ACTIVE;
          at++) {
         const struct world_node *node = share->nodes[at].node;
-        const struct peers_news_registry *told =
-            peers_news_registry(&node->news, share->settings.registry);
+        const struct peer_status_registry *told =
+            peer_status_registry(&node->news, share->settings.registry);
 
         if (told && !node->self && world_node_is_fresh(node, now) &&
             world_node_sends_from(node, &share->router->status.active))
-            return share->registry->status.readonly == ((told->flags & PEERS_NEWS_READONLY) != 0);
+            return share->registry->status.readonly == ((told->flags & PEER_STATUS_READONLY) != 0);
     }
     return true;
 }
@@ -78,16 +78,16 @@ static uint32_t hash_addresses(const struct vrrp_params *params)
     uint32_t hash = 0;
 
     for (size_t at = 0; at < params->address_count; at++)
-        hash += peers_news_hash(address_format_host(&params->addresses[at], text));
+        hash += peer_status_hash(address_format_host(&params->addresses[at], text));
     return hash;
 }
 
-static struct peers_news_share describe_self(const struct world *world,
-                                             const struct world_share *share, struct monotime now)
+static struct peer_status_share describe_self(const struct world *world,
+                                              const struct world_share *share, struct monotime now)
 {
     const struct world_process *net = &world->processes[WORLD_NET];
 
-    return (struct peers_news_share){
+    return (struct peer_status_share){
         .id = share->id,
         .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
                   (net->connected || monotime_since(net->changed, now) < NET_AWAY_NS) &&
@@ -97,7 +97,7 @@ static struct peers_news_share describe_self(const struct world *world,
                                                                 : (struct address){0},
         .is_reserve = is_reserve(share, now),
         .addresses_hash = hash_addresses(&share->router->settings.params),
-        .ended = share->ended,
+        .orphans_reset = share->ended,
         .connections = share->status.counters.connections,
         .sent_bytes = share->status.counters.sent_bytes,
         .received_bytes = share->status.counters.received_bytes,
@@ -119,11 +119,11 @@ static void count_ended(struct world_share *share, uint32_t count, struct monoti
 }
 
 static void take_told(struct world_share *share, struct world_share_node *node,
-                      const struct peers_news_share *told, struct monotime now)
+                      const struct peer_status_share *told, struct monotime now)
 {
     if (told && told->address.family == share->settings.family) {
-        if (told->ended > node->told.ended && node->told_at.ns != 0)
-            count_ended(share, told->ended - node->told.ended, now);
+        if (told->orphans_reset > node->told.orphans_reset && node->told_at.ns != 0)
+            count_ended(share, told->orphans_reset - node->told.orphans_reset, now);
         node->told = *told;
         node->told_at = now;
         return;
@@ -212,7 +212,7 @@ static bool may_begin(const struct world *world, const struct world_share *share
 
         if (share->nodes[at].told_at.ns == 0 && !node->settings.witness &&
             (age_ns < BEGIN_NS ? node->reachable || !are_heard
-                               : node->reachable && node->news.awaits_shares))
+                               : node->reachable && node->news.shares_pending))
             return false;
     }
     return true;
@@ -236,13 +236,13 @@ static void count_failovers(struct world_share *share)
 /* Sets what this node tells, the state of each node, and `begun`. */
 static void share_nodes_judge(struct world *world, struct world_share *share, struct monotime now)
 {
-    const struct peers_news_share own = describe_self(world, share, now);
+    const struct peer_status_share own = describe_self(world, share, now);
 
     for (size_t at = 0; at < share->node_count; at++) {
         struct world_share_node *node = &share->nodes[at];
 
         take_told(share, node,
-                  node->node->self ? &own : peers_news_share(&node->node->news, share->id), now);
+                  node->node->self ? &own : peer_status_share(&node->node->news, share->id), now);
         if (!node->told.is_reserve)
             set_state(world, share, node, judge_node(world, share, node, now), now);
     }
@@ -259,7 +259,7 @@ static void share_nodes_judge(struct world *world, struct world_share *share, st
 
 #define BUNDLE_NS (2 * NS_PER_S) /* from a bundle in force to settings with its port */
 
-_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEERS_NEWS_SHARES == KERNEL_SHARES,
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES == KERNEL_SHARES,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
 _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
@@ -306,7 +306,7 @@ static void make_share(struct core *core, const struct settings_share *settings,
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t at = 0; at < world->node_count; at++) {
-        const uint32_t id = peers_news_hash(world->nodes[at]->settings.name);
+        const uint32_t id = peer_status_hash(world->nodes[at]->settings.name);
         const struct world_share_node *known = find_node(former, id);
 
         share->nodes[at] = known ? *known : (struct world_share_node){.id = id, .since = now};

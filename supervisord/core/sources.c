@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/sources.h"
 
-static bool has_source(const struct peers_news *news, const struct address *source)
+static bool has_source(const struct peer_status *news, const struct address *source)
 {
     for (size_t at = 0; at < news->source_count; at++)
         if (address_is_same(&news->sources[at], source))
@@ -9,7 +9,7 @@ static bool has_source(const struct peers_news *news, const struct address *sour
     return false;
 }
 
-void sources_collect(const struct world *world, struct peers_news *news)
+void sources_collect(const struct world *world, struct peer_status *news)
 {
     bool has_all = true;
 
@@ -19,7 +19,7 @@ void sources_collect(const struct world *world, struct peers_news *news)
         has_all &= world->routers[at]->known;
         if (source->family == 0 || has_source(news, source))
             continue;
-        has_all &= news->source_count < PEERS_NEWS_SOURCES;
+        has_all &= news->source_count < PEER_STATUS_SOURCES;
         if (has_all)
             news->sources[news->source_count++] = *source;
     }
@@ -36,7 +36,7 @@ static bool has_peer(const struct vrrp_params *params, const struct address *add
 }
 
 /* Returns whether it told where its adverts of this family come from, and there was room for all. */
-static bool add_sources(struct vrrp_params *params, const struct peers_news *news)
+static bool add_sources(struct vrrp_params *params, const struct peer_status *news)
 {
     bool is_told = false, has_room = true;
 

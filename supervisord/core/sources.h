@@ -13,7 +13,7 @@
  * Add all sources of this node, or none: a node that knows all sources of all others hears adverts
  * from nowhere else.
  */
-void sources_collect(const struct world *world, struct peers_news *news);
+void sources_collect(const struct world *world, struct peer_status *news);
 
 /*
  * If `params` hears anybody: now only those that the other nodes name, if each of them is heard and

@@ -48,11 +48,11 @@ void store_watch_ready(struct core *core, const struct world_registry *registry,
         probe_set_run_now(core->world.probes, bucket->params.name, now);
 }
 
-void store_watch_news(struct core *core, const struct peers_news *before,
-                      const struct peers_news *news, struct monotime now)
+void store_watch_news(struct core *core, const struct peer_status *before,
+                      const struct peer_status *news, struct monotime now)
 {
     for (size_t at = 0; at < news->probe_count; at++) {
-        const struct peers_news_probe *a = &before->probes[at], *b = &news->probes[at];
+        const struct peer_status_probe *a = &before->probes[at], *b = &news->probes[at];
 
         if (at >= before->probe_count || a->name_hash != b->name_hash ||
             (a->health == b->health && (a->failure_age_ns < 0) == (b->failure_age_ns < 0)))
@@ -87,10 +87,10 @@ bool store_watch_owes(const struct world *world, const struct probe_state *state
 
     for (size_t at = 0; at < world->node_count && state->health == PROBE_UP; at++) {
         const struct world_node *node = world->nodes[at];
-        const struct peers_news_probe *theirs =
+        const struct peer_status_probe *theirs =
             node->self || !world_node_is_fresh(node, now)
                 ? NULL
-                : peers_news_probe(&node->news, state->params.name);
+                : peer_status_probe(&node->news, state->params.name);
 
         if (!theirs || theirs->failure_age_ns < 0)
             continue;

@@ -24,8 +24,8 @@ void store_watch_ready(struct core *core, const struct world_registry *registry,
                        struct monotime now);
 
 /* Another node told how these are there. */
-void store_watch_news(struct core *core, const struct peers_news *before,
-                      const struct peers_news *news, struct monotime now);
+void store_watch_news(struct core *core, const struct peer_status *before,
+                      const struct peer_status *news, struct monotime now);
 
 /* A probe of ours has ended an attempt. */
 void store_watch_probe(struct core *core, const struct probe_state *state, struct monotime now);

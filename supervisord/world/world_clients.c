@@ -22,13 +22,13 @@ enum world_clients world_clients_judge(const struct world *world,
 
     for (size_t at = 0; at < world->node_count && registry->settings.clients[0] != '\0'; at++) {
         const struct world_node *node = world->nodes[at];
-        const struct peers_news_probe *asked =
+        const struct peer_status_probe *asked =
             world_node_is_fresh(node, now)
-                ? peers_news_probe(&node->news, registry->settings.clients)
+                ? peer_status_probe(&node->news, registry->settings.clients)
                 : NULL;
 
         served += asked && asked->health == PROBE_UP;
-        obstructed += asked && asked->obstacle != PROBE_BLOCKER_NONE;
+        obstructed += asked && asked->blocker != PROBE_BLOCKER_NONE;
         refused += asked && asked->health == PROBE_DOWN;
         if (asked && asked->health == PROBE_DOWN)
             add_name(names, node->settings.name);
@@ -54,13 +54,12 @@ const struct world_node *world_clients_obstacle(const struct world *world,
 
     for (size_t at = 0; at < world->node_count; at++) {
         const struct world_node *node = world->nodes[at];
-        const struct peers_news_probe *asked =
-            peers_news_probe(&node->news, registry->settings.clients);
+        const struct peer_status_probe *asked =
+            peer_status_probe(&node->news, registry->settings.clients);
 
-        if (!asked || asked->obstacle == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
+        if (!asked || asked->blocker == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
             continue;
-        *ret_words =
-            asked->obstacle < PROBE_BLOCKER_COUNT ? words[asked->obstacle] : "see its probe";
+        *ret_words = asked->blocker < PROBE_BLOCKER_COUNT ? words[asked->blocker] : "see its probe";
         return node;
     }
     return NULL;

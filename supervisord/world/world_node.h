@@ -7,7 +7,7 @@
 
 #include "base/monotime.h"
 #include "registry-launcher/message.h"
-#include "supervisord/cluster/peers_news.h"
+#include "supervisord/cluster/peer_status.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/message.h"
 
@@ -27,14 +27,15 @@ struct world_node {
     struct monotime since; /* of the last change of reachable; 0: never */
     struct monotime seen;  /* 0: never */
     char version[32];
-    uint8_t role;                         /* enum vrrp_state of the first router */
-    char digest[PEERS_NEWS_DIGEST_BYTES]; /* of its first registry */
+    uint8_t role;                          /* enum vrrp_state of the first router */
+    char digest[PEER_STATUS_DIGEST_BYTES]; /* of its first registry */
     uint8_t registry_state;
-    struct peers_news news;                          /* all of it */
-    struct monotime news_at;                         /* when its serial was first seen; 0: never */
-    int64_t clock_ahead_ns;                          /* of ours, then */
-    struct monotime proves_since[PEERS_NEWS_PROBES]; /* each probe of news: that ours fails alone */
-    uint64_t rejected[VRRP_FRAME_DROPS]; /* its frames that did not count; self: strangers' */
+    struct peer_status news; /* all of it */
+    struct monotime news_at; /* when its serial was first seen; 0: never */
+    int64_t clock_ahead_ns;  /* of ours, then */
+    struct monotime
+        proves_since[PEER_STATUS_PROBES]; /* each probe of news: that ours fails alone */
+    uint64_t rejected[VRRP_FRAME_DROPS];  /* its frames that did not count; self: strangers' */
     struct monotime other_key; /* when a frame of it that has another key came last; 0: never */
     struct address outsider;   /* self: has our key, and is no node; the last one that was heard */
     struct monotime outsider_at; /* 0: never */

@@ -15,8 +15,8 @@ struct world_registry;
 struct world_share_node {
     uint32_t id; /* the hash of its name */
     const struct world_node *node;
-    struct peers_news_share told; /* last; of this node: what it tells */
-    struct monotime told_at;      /* 0: never */
+    struct peer_status_share told; /* last; of this node: what it tells */
+    struct monotime told_at;       /* 0: never */
     enum vrrp_ring_path path;
     enum share_state state;
     struct monotime since;     /* of that state */

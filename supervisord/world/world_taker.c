@@ -4,14 +4,14 @@
 #include "supervisord/world/world_lead.h"
 
 /* The node's news on a registry; NULL: there are none, or it does not follow. */
-static const struct peers_news_registry *follower(const struct world *world,
-                                                  const struct world_router *lead, size_t at,
-                                                  const struct world_node *node)
+static const struct peer_status_registry *follower(const struct world *world,
+                                                   const struct world_router *lead, size_t at,
+                                                   const struct world_node *node)
 {
     const struct world_registry *registry = world->registries[at];
 
     return world_lead_follows(lead, registry)
-               ? peers_news_registry(&node->news, registry->settings.params.name)
+               ? peer_status_registry(&node->news, registry->settings.params.name)
                : NULL;
 }
 
@@ -20,10 +20,10 @@ static bool has_failed(const struct world *world, const struct world_router *lea
                        const struct world_node *node)
 {
     for (size_t at = 0; at < world->registry_count; at++) {
-        const struct peers_news_registry *theirs = follower(world, lead, at, node);
+        const struct peer_status_registry *theirs = follower(world, lead, at, node);
 
         if (theirs &&
-            (theirs->failed_age_ns != PEERS_NEWS_NEVER || theirs->state == REGISTRY_FAILED))
+            (theirs->failed_age_ns != PEER_STATUS_NEVER || theirs->state == REGISTRY_FAILED))
             return true;
     }
     return false;
@@ -43,7 +43,7 @@ const char *world_taker_objection(const struct world *world, const struct world_
         return "its last news are too old";
     if (node->news.mode != OPERATOR_READY)
         return node->news.mode == OPERATOR_DRAINED ? "it is drained" : "it is in maintenance";
-    if (is_forced || node->news.routers[number].flags & PEERS_NEWS_ELIGIBLE)
+    if (is_forced || node->news.routers[number].flags & PEER_STATUS_ELIGIBLE)
         return NULL;
     return has_failed(world, lead, node) ? "its registry failed there"
                                          : "it does not say that it is eligible";
@@ -53,10 +53,10 @@ bool world_taker_is_ready(const struct world *world, const struct world_router *
                           const struct world_node *node)
 {
     for (size_t at = 0; at < world->registry_count; at++) {
-        const struct peers_news_registry *theirs = follower(world, lead, at, node);
+        const struct peer_status_registry *theirs = follower(world, lead, at, node);
 
         if (world_lead_follows(lead, world->registries[at]) &&
-            (!theirs || !(theirs->flags & (PEERS_NEWS_READY | PEERS_NEWS_STOPPED))))
+            (!theirs || !(theirs->flags & (PEER_STATUS_READY | PEER_STATUS_STOPPED))))
             return false;
     }
     return true;
@@ -67,10 +67,10 @@ bool world_taker_differs(const struct world *world, const struct world_router *l
 {
     for (size_t at = 0; at < world->registry_count; at++) {
         const struct world_registry *ours = world->registries[at];
-        const struct peers_news_registry *theirs = follower(world, lead, at, node);
+        const struct peer_status_registry *theirs = follower(world, lead, at, node);
 
         if (ours->bundle.generation == 0 && theirs &&
-            peers_news_differs(theirs, ours->status.captured_digest))
+            peer_status_digest_differs(theirs, ours->status.captured_digest))
             return true;
     }
     return false;

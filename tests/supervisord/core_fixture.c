@@ -35,7 +35,7 @@ void core_fixture_agree(void)
     for (size_t at = 0; at < core_fixture.core.world.node_count; at++) {
         struct world_node *node = &core_fixture.world.peers[at];
 
-        node->news.routers[vrid].flags = PEERS_NEWS_ELIGIBLE;
+        node->news.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
         node->news_at = core_fixture.world.now;
     }
 }
@@ -120,7 +120,7 @@ int __wrap_bundle_publish_diff(const struct world_registry *registry, FILE *out,
     return 0;
 }
 
-int __wrap_requests_send(struct requests *requests, const struct requests_question *question)
+int __wrap_requests_send(struct requests *requests, const struct requests_outgoing *question)
 {
     (void)requests;
     core_fixture.asked++;
@@ -137,5 +137,5 @@ void core_fixture_reply(int32_t result, const char *text)
                                          .body = (const uint8_t *)text,
                                          .body_bytes = strlen(text)};
 
-    core_fixture.last.answered(core_fixture.last.owner, &reply, core_fixture.world.now);
+    core_fixture.last.on_reply(core_fixture.last.owner, &reply, core_fixture.world.now);
 }

@@ -18,7 +18,7 @@ struct core_fixture {
     int reloads, checks, handovers, published, diffs, asked;
     uint32_t read_serial;
     char question[128]; /* to another node */
-    struct requests_question last;
+    struct requests_outgoing last;
 };
 
 /* There is one, for functions that are replaced have no owner. */

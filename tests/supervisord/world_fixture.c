@@ -294,7 +294,7 @@ static void init_share(struct world_fixture *fixture)
             .told = {.connections = 400 + at,
                      .sent_bytes = (9 + at) << 28,
                      .received_bytes = 1 << 24,
-                     .ended = 4},
+                     .orphans_reset = 4},
             .told_at = AGO(1),
             .state = SHARE_SERVES,
             .since = AGO(890),
@@ -404,9 +404,9 @@ void world_fixture_init(struct world_fixture *fixture)
     init_share(fixture);
     init_breakers(fixture);
     init_events(fixture);
-    fixture->requests.rejected[REQUEST_FRAME_SEAL] = 4;
-    fixture->requests.asked[REQUESTS_VERB][REQUESTS_DONE] = 3;
-    fixture->requests.served[REQUESTS_VERB][REQUESTS_REPEATED] = 1;
+    fixture->requests.rejected[REQUEST_FRAME_AUTH_FAILED] = 4;
+    fixture->requests.sent[REQUESTS_COMMAND][REQUESTS_DONE] = 3;
+    fixture->requests.served[REQUESTS_COMMAND][REQUESTS_REPEATED] = 1;
     world->requests = &fixture->requests;
     world->stray_count = 1;
     NAME(world->strays[0].interface, "eth0");
@@ -480,7 +480,7 @@ void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_heal
     node->news_at = fixture->now;
     node->news.probe_count = 1;
     node->news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
+        (struct peer_status_probe){peer_status_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
 }
 
 /* Every `from` in `text` becomes `to`; heap. */

@@ -589,13 +589,13 @@ static void tell(struct stage *stage, enum requests_type type, size_t cut_bytes,
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
     body[head_bytes] ^= type == REQUESTS_BUNDLE_OFFER && cut_bytes == 0; /* damaged instead */
-    const struct requests_question question = {
+    const struct requests_outgoing question = {
         .node = 1,
         .type = type,
         .body = body,
         .body_bytes = (size_t)head_bytes + blob->length_bytes - cut_bytes,
         .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
-        .answered = handle_answer,
+        .on_reply = handle_answer,
         .owner = stage};
     stage->result = INT32_MAX;
     assert_int_equal(requests_send(stage->nodes[0].requests, &question), 0);

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/cluster/request_party.h"
+#include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/requests.h"
 
 #define NODES    3
@@ -79,7 +79,7 @@ static void handle_call(void *owner, const struct requests_call *call, struct mo
     node->calls++;
     node->last = *call;
     if (!node->holds)
-        requests_answer(node->requests, call->call, 3, call->body, call->body_bytes);
+        requests_send_reply(node->requests, call->call, 3, call->body, call->body_bytes);
 }
 
 static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
@@ -160,21 +160,21 @@ static void run_until(struct stage *stage, const uint64_t *counter, uint64_t val
     stage->awaited = NULL;
 }
 
-static int ask_for(struct stage *stage, size_t from, const struct requests_question *question,
+static int ask_for(struct stage *stage, size_t from, const struct requests_outgoing *question,
                    int64_t patience_ns)
 {
-    struct requests_question whole = *question;
+    struct requests_outgoing whole = *question;
 
     whole.uid = 1000;
     whole.deadline = monotime_add(monotime_now(), patience_ns);
-    whole.answered = handle_answer;
+    whole.on_reply = handle_answer;
     whole.owner = stage;
     return requests_send(stage->nodes[from].requests, &whole);
 }
 
 static int ask(struct stage *stage, size_t from, size_t to, int type, const char *body)
 {
-    const struct requests_question question = {.node = to,
+    const struct requests_outgoing question = {.node = to,
                                                .type = (enum requests_type)type,
                                                .body = (const uint8_t *)body,
                                                .body_bytes = strlen(body)};
@@ -208,15 +208,15 @@ static void nodes_ask_each_other(void **unused)
     assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "hallo"), 0);
     assert_string_equal(stage->body, "hallo");
     assert_int_equal(stage->nodes[1].calls, 0); /* answered by requests itself */
-    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_VERB, "drain"), 3);
+    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_COMMAND, "drain"), 3);
     assert_string_equal(stage->body, "drain");
     assert_int_equal(stage->nodes[1].calls, 1);
     assert_int_equal(stage->nodes[1].last.node, 0);
     assert_int_equal(stage->nodes[1].last.uid, 1000);
-    assert_int_equal(stage->nodes[1].last.type, REQUESTS_VERB);
-    assert_int_equal(ask_and_wait(stage, 1, 0, REQUESTS_VERB, ""), 3);
-    assert_int_equal(asked->asked[REQUESTS_VERB][REQUESTS_DONE], 1);
-    assert_int_equal(served->served[REQUESTS_VERB][REQUESTS_DONE], 1);
+    assert_int_equal(stage->nodes[1].last.type, REQUESTS_COMMAND);
+    assert_int_equal(ask_and_wait(stage, 1, 0, REQUESTS_COMMAND, ""), 3);
+    assert_int_equal(asked->sent[REQUESTS_COMMAND][REQUESTS_DONE], 1);
+    assert_int_equal(served->served[REQUESTS_COMMAND][REQUESTS_DONE], 1);
     stage_free(stage);
 }
 
@@ -240,12 +240,13 @@ static void why_there_is_no_answer(void **unused)
     assert_int_equal(ask(stage, 0, NODES, REQUESTS_ECHO, ""), -EINVAL);
     assert_int_equal(ask_and_wait(stage, 0, 2, REQUESTS_ECHO, ""), -ECONNREFUSED);
     stage->nodes[1].holds = true;
-    const struct requests_question unanswered = {.node = 1, .type = REQUESTS_VERB};
+    const struct requests_outgoing unanswered = {.node = 1, .type = REQUESTS_COMMAND};
     assert_int_equal(ask_for(stage, 0, &unanswered, 50 * NS_PER_MS), 0);
     run(stage);
     assert_int_equal(stage->result, -ETIMEDOUT);
-    requests_answer(stage->nodes[1].requests, stage->nodes[1].last.call, 0, NULL, 0); /* too late */
-    assert_int_equal(ask(stage, 0, 1, REQUESTS_VERB, ""), 0);
+    requests_send_reply(stage->nodes[1].requests, stage->nodes[1].last.call, 0, NULL,
+                        0); /* too late */
+    assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, ""), 0);
     stage->nodes[0].settings.node_count = 1; /* it is gone from the settings */
     requests_apply(stage->nodes[0].requests, &stage->nodes[0].settings, key, 1);
     run(stage);
@@ -289,7 +290,7 @@ static void keys(void **unused)
     (void)unused;
     requests_apply(stage->nodes[2].requests, &stage->nodes[2].settings, other_key, 1);
     assert_int_equal(ask_and_wait(stage, 2, 1, REQUESTS_ECHO, "x"), -EPROTO);
-    assert_true(*rejected(stage, 1, REQUEST_FRAME_SEAL) > 0);
+    assert_true(*rejected(stage, 1, REQUEST_FRAME_AUTH_FAILED) > 0);
     requests_apply(stage->nodes[1].requests, &stage->nodes[1].settings, both_keys, 2);
     assert_int_equal(ask_and_wait(stage, 2, 1, REQUESTS_ECHO, "x"), 0);
     assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "x"), 0);
@@ -315,7 +316,7 @@ static void strangers_are_cut(void **unused)
     const int fd = connect_from(stage, STRANGER);
 
     (void)unused;
-    run_until(stage, rejected(stage, 1, REQUEST_FRAME_STRANGER), 1);
+    run_until(stage, rejected(stage, 1, REQUEST_FRAME_UNKNOWN_SENDER), 1);
     close(fd);
     stage_free(stage);
 }
@@ -332,7 +333,7 @@ static void the_slow_and_the_many_keep_nobody_out(void **unused)
     for (int at = 0; at < 5; at++)
         assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "x"), 0);
     assert_true(*rejected(stage, 1, REQUEST_FRAME_BUSY) > 0);
-    requests_set_limit(stage->nodes[1].requests, 20 * NS_PER_MS);
+    requests_set_handshake_timeout(stage->nodes[1].requests, 20 * NS_PER_MS);
     const int slow = connect_from(stage, 1);
     assert_int_equal(send(slow, "RGRQ", 4, 0), 4);
     run_until(stage, rejected(stage, 1, REQUEST_FRAME_SLOW), 1);
@@ -345,17 +346,17 @@ static void the_slow_and_the_many_keep_nobody_out(void **unused)
 /* A question by hand, with an id of our choice; -1 while there is no answer. */
 static int say(struct stage *stage, const char *id, uint32_t patience_ms)
 {
-    const struct request_link_keys keys_of_link = {1, {request_seal_subkey(key[0])}};
-    const struct request_seal_ends ends = {
+    const struct request_link_keys keys_of_link = {1, {request_crypto_subkey(key[0])}};
+    const struct request_crypto_endpoints ends = {
         stage->places[0].address, stage->places[1].address, {0}, {0}};
-    struct request_frame_head head = {
-        .kind = REQUEST_FRAME_ASK, .type = REQUESTS_VERB, .patience_ms = patience_ms};
+    struct request_frame_header head = {
+        .kind = REQUEST_FRAME_REQUEST, .type = REQUESTS_COMMAND, .timeout_ms = patience_ms};
     struct request_link *link = calloc(1, sizeof(*link));
     const size_t before = stage->nodes[1].calls;
     const uint64_t *repeated =
-        &requests_counters(stage->nodes[1].requests)->served[REQUESTS_VERB][REQUESTS_REPEATED];
+        &requests_counters(stage->nodes[1].requests)->served[REQUESTS_COMMAND][REQUESTS_REPEATED];
     const uint64_t repeated_before = *repeated;
-    enum request_link_event event = REQUEST_LINK_WAITS;
+    enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;
     int result;
 
     snprintf((char *)head.id, sizeof(head.id), "%s", id);
@@ -371,7 +372,7 @@ static int say(struct stage *stage, const char *id, uint32_t patience_ms)
             break;
         assert_int_not_equal(event, REQUEST_LINK_FAILED);
     }
-    result = event == REQUEST_LINK_RECEIVED ? link->input.head.result : -1;
+    result = event == REQUEST_LINK_RECEIVED ? link->input.header.result : -1;
     if (event == REQUEST_LINK_RECEIVED)
         assert_int_equal(stage->nodes[1].calls - before + *repeated - repeated_before, 1);
     request_link_fini(link);
@@ -393,7 +394,7 @@ static void what_is_asked_again_is_not_done_again(void **unused)
     stage->nodes[1].holds = true;
     assert_int_equal(say(stage, "three", 5000), -1);
     assert_int_equal(stage->nodes[1].calls, 3);
-    requests_answer(stage->nodes[1].requests, stage->nodes[1].last.call, 4, NULL, 0);
+    requests_send_reply(stage->nodes[1].requests, stage->nodes[1].last.call, 4, NULL, 0);
     assert_int_equal(say(stage, "three", 5000), 4);
     assert_int_equal(stage->nodes[1].calls, 3);
     stage_free(stage);
@@ -424,8 +425,8 @@ static void who_stops_tells_whoever_waits(void **unused)
     (void)unused;
     stage->nodes[1].holds = true;
     for (int at = 0; at < 64; at++)
-        assert_int_equal(ask(stage, 0, 1, REQUESTS_VERB, "x"), 0);
-    assert_int_equal(ask(stage, 0, 1, REQUESTS_VERB, "x"), -EBUSY);
+        assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, "x"), 0);
+    assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, "x"), -EBUSY);
     requests_free(stage->nodes[0].requests);
     stage->nodes[0].requests = NULL;
     assert_int_equal(stage->answers, 64);

@@ -78,16 +78,16 @@ static void who_cannot_take_it(void **unused)
     n1->news.mode = OPERATOR_READY;
     n1->news.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "it does not say that it is eligible");
-    n1->news.routers[vrid].flags = PEERS_NEWS_ELIGIBLE;
+    n1->news.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
     n1->settings.witness = true;
     expect("switchover registry to n1", WORLD_PRECONDITION, "it is a witness");
     n1->settings.witness = false;
     n1->news.registry_count = 1;
-    n1->news.registries[0].name_hash = peers_news_hash("registry");
+    n1->news.registries[0].name_hash = peer_status_hash("registry");
     n1->news.routers[51].flags = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "its registry failed there");
-    n1->news.routers[51].flags = PEERS_NEWS_ELIGIBLE;
-    snprintf(n1->news.registries[0].digest, PEERS_NEWS_DIGEST_BYTES, "another");
+    n1->news.routers[51].flags = PEER_STATUS_ELIGIBLE;
+    snprintf(n1->news.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
     snprintf(fixture->registries[0].status.captured_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "with another configuration");
@@ -130,9 +130,9 @@ static void one_that_goes_well(void **unused)
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
     n4->news.registry_count = 1;
-    n4->news.registries[0].name_hash = peers_news_hash("registry");
+    n4->news.registries[0].name_hash = peer_status_hash("registry");
     expect(NULL, COMMAND_WAITS, "");
-    n4->news.registries[0].flags = PEERS_NEWS_READY;
+    n4->news.registries[0].flags = PEER_STATUS_READY;
     expect(NULL, WORLD_DONE, "virtual router registry is held by n4 after 0 s");
     assert_null(call.wait.is_done);
 }

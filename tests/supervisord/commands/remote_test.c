@@ -52,7 +52,7 @@ static void dispatch(void *owner, const struct requests_call *call, struct monot
     if (handler->handle)
         handler->handle(handler->owner, call, now);
     else
-        requests_answer(core->requests, call->call, -EOPNOTSUPP, NULL, 0);
+        requests_send_reply(core->requests, call->call, -EOPNOTSUPP, NULL, 0);
 }
 
 static int free_port(const struct address *address)
@@ -211,12 +211,12 @@ static void take_reply(void *owner, const struct requests_reply *reply, struct m
 /* A node of another version may send any line. */
 static void expect_refusal(struct stage *stage, const char *line, const char *text)
 {
-    const struct requests_question question = {.node = 1,
-                                               .type = REQUESTS_VERB,
+    const struct requests_outgoing question = {.node = 1,
+                                               .type = REQUESTS_COMMAND,
                                                .body = (const uint8_t *)line,
                                                .body_bytes = strlen(line),
                                                .deadline = monotime_add(monotime_now(), LIMIT_NS),
-                                               .answered = take_reply,
+                                               .on_reply = take_reply,
                                                .owner = stage};
 
     assert_int_equal(requests_send(stage->nodes[0].core.requests, &question), 0);
@@ -247,7 +247,7 @@ static void why_there_is_no_answer(void **unused)
     struct stage *stage = stage_new();
 
     (void)unused;
-    stage->nodes[1].core.request_handlers[REQUESTS_VERB].handle = NULL;
+    stage->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
     expect(stage, "ready n2", WORLD_FAILED, "n2 cannot do that");
     requests_apply(stage->nodes[1].core.requests, &stage->nodes[1].settings, key, 0);
     expect(stage, "ready n2", WORLD_PRECONDITION, "n2 cannot be asked: Connection refused");

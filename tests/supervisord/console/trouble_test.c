@@ -352,7 +352,7 @@ static void test_storage_is_unreadable(void **state)
     other->news_at = fixture.now;
     other->news.probe_count = 1;
     other->news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("minio-read"), PROBE_UP, 0, -1, 0};
+        (struct peer_status_probe){peer_status_hash("minio-read"), PROBE_UP, 0, -1, 0};
     expect_trouble(1, "probe minio-read (minio, shared) is down");
     other->news.probes[0].health = PROBE_DOWN;
     expect_trouble(
@@ -405,8 +405,8 @@ static void test_clients_are_not_served(void **state)
             struct world_node *peer = &fixture.peers[2 * node];
             peer->news_at = fixture.now;
             peer->news.probe_count = 1;
-            peer->news.probes[0] = (struct peers_news_probe){peers_news_hash("registry-vip"),
-                                                             (uint8_t)rows[at].seen[node], 0, 0, 0};
+            peer->news.probes[0] = (struct peer_status_probe){
+                peer_status_hash("registry-vip"), (uint8_t)rows[at].seen[node], 0, 0, 0};
         }
         expect_trouble(rows[at].want, rows[at].line);
     }
@@ -429,11 +429,11 @@ static void test_obstacle_of_pulls(void **state)
     own->blocker = PROBE_BLOCKER_NONE;
     fixture.peers[0].news_at = fixture.now;
     fixture.peers[0].news.probe_count = 1;
-    fixture.peers[0].news.probes[0] = (struct peers_news_probe){
-        peers_news_hash(own->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
+    fixture.peers[0].news.probes[0] = (struct peer_status_probe){
+        peer_status_hash(own->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
     expect_trouble(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].news.probes[0].health = PROBE_DOWN;
-    fixture.peers[0].news.probes[0].obstacle = UINT8_MAX;
+    fixture.peers[0].news.probes[0].blocker = UINT8_MAX;
     expect_trouble(2, "registry fail at its virtual address: see its probe");
 }
 

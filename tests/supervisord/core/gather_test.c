@@ -202,11 +202,11 @@ static void test_words(void **unused)
     fixture.peers[0].reachable = true;
     fixture.peers[0].news_at = fixture.now;
     fixture.peers[0].news.registry_count = 1;
-    fixture.peers[0].news.registries[0] = (struct peers_news_registry){
-        .name_hash = peers_news_hash(word->name), .failed_age_ns = PEERS_NEWS_NEVER};
+    fixture.peers[0].news.registries[0] = (struct peer_status_registry){
+        .name_hash = peer_status_hash(word->name), .failed_age_ns = PEER_STATUS_NEVER};
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.peers[0].stopped, 0);
-    fixture.peers[0].news.registries[0].flags = PEERS_NEWS_STOPPED;
+    fixture.peers[0].news.registries[0].flags = PEER_STATUS_STOPPED;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.peers[0].stopped, 1);
 }
@@ -261,8 +261,8 @@ static void test_disabled(void **unused)
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* nobody knows */
     other->news_at = fixture.now;
     other->news.probe_count = 1;
-    other->news.probes[0] = (struct peers_news_probe){peers_news_hash(behind->params.name),
-                                                      PROBE_UP, 0, PEERS_NEWS_NEVER, 0};
+    other->news.probes[0] = (struct peer_status_probe){peer_status_hash(behind->params.name),
+                                                       PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     other->proves_since[0] = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* what failed with it recovers */

@@ -248,14 +248,14 @@ static void what_people_said_of_a_node_arrives(void **unused)
     operator_add_registry(&n1->core.world.operator, "registry")->run = OPERATOR_RUN_STOP;
     exchange(n1, n2, true);
     assert_true(world_taker_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
-    const struct peers_news *news = &n2->nodes[0].news;
+    const struct peer_status *news = &n2->nodes[0].news;
     assert_int_equal(news->mode, OPERATOR_DRAINED);
     assert_int_equal(news->routers[51].flags, 0); /* it has no link */
     n1->router.known = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
     exchange(n1, n2, true);
-    assert_int_equal(news->routers[51].flags, PEERS_NEWS_ELIGIBLE);
-    assert_int_equal(peers_news_registry(news, "registry")->failed_age_ns, 7 * NS_PER_S);
+    assert_int_equal(news->routers[51].flags, PEER_STATUS_ELIGIBLE);
+    assert_int_equal(peer_status_registry(news, "registry")->failed_age_ns, 7 * NS_PER_S);
     assert_int_equal(n2->nodes[0].news_at.ns, now.ns);
     assert_int_equal(n2->nodes[1].news.mode, OPERATOR_READY); /* itself, in the same words */
     free(n1);
@@ -308,7 +308,7 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
 {
     struct stage *n1 = stage_new(0, 'a'), *n2 = stage_new(1, 'a');
     struct crowd *one = crowd_new(n1), *two = crowd_new(n2);
-    const struct peers_news *news = &n1->nodes[1].news;
+    const struct peer_status *news = &n1->nodes[1].news;
     struct loop *loop;
     struct err err;
 
@@ -320,13 +320,14 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
         assert_int_equal(
             core_handover_choose(&n1->core, n1->core.world.routers[at], HANDOVER_ANYBODY, now), 1);
     for (size_t at = 0; at < SETTINGS_REGISTRIES_MAX; at++)
-        assert_int_equal(peers_news_registry(news, one->registries[at].settings.params.name)->flags,
-                         PEERS_NEWS_READY);
+        assert_int_equal(
+            peer_status_registry(news, one->registries[at].settings.params.name)->flags,
+            PEER_STATUS_READY);
     for (size_t at = 0; at < n1->core.world.router_count; at += 2)
         one->routers[at].handover = (struct handover){.phase = HANDOVER_GIVES, .successor = 1};
     exchange(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
-        assert_int_equal(n2->nodes[0].news.routers[vrid].successor_hash, peers_news_hash("n2"));
+        assert_int_equal(n2->nodes[0].news.routers[vrid].successor_hash, peer_status_hash("n2"));
     probe_set_free(n1->core.world.probes);
     loop_free(loop);
     free(one);
@@ -397,7 +398,7 @@ static void who_reads_contradicts_what_depends_on_it(void **unused)
 {
     struct stage *n2 = stage_new(1, 'a');
     struct core *core = &n2->core;
-    struct peers_news news = {.serial = 1, .probe_count = 1};
+    struct peer_status news = {.serial = 1, .probe_count = 1};
     struct vrrp_peer_state state = {.name = "n1", .reachable = true, .seen_ns = 1};
     struct probe_params params[2] = {{.type = PROBE_TYPE_MINIO, .name = "store"},
                                      {.type = PROBE_TYPE_TCP, .depends = "store", .name = "read"}};
@@ -417,8 +418,8 @@ static void who_reads_contradicts_what_depends_on_it(void **unused)
     probe_set_applicable(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
     news.probes[0] =
-        (struct peers_news_probe){peers_news_hash("store"), PROBE_UP, 0, PEERS_NEWS_NEVER, 0};
-    state.blob_bytes = (uint16_t)peers_news_encode(&news, state.blob, sizeof(state.blob));
+        (struct peer_status_probe){peer_status_hash("store"), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
+    state.blob_bytes = (uint16_t)peer_status_encode(&news, state.blob, sizeof(state.blob));
     peers_take(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].proves_since[0].ns, 0);
     probe_set_free(core->world.probes);

@@ -432,7 +432,7 @@ static void who_steps_aside_for_others_is_eligible(void **slot)
     const struct monotime now = monotime_now();
     struct world_node other = {.reachable = true, .news_at = now}, *pointer = &other;
 
-    other.news.routers[stage->router.settings.params.vrid].successor_hash = peers_news_hash("n3");
+    other.news.routers[stage->router.settings.params.vrid].successor_hash = peer_status_hash("n3");
     stage->core.world.nodes = &pointer;
     stage->core.world.node_count = 1;
     stage->router.status.state = VRRP_BACKUP;

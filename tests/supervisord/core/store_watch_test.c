@@ -46,9 +46,9 @@ static void test_owes(void **unused)
 
         snprintf(state.params.name, sizeof(state.params.name), "store");
         node.news.probe_count = 1;
-        node.news.probes[0] = (struct peers_news_probe){.name_hash = peers_news_hash("store"),
-                                                        .health = PROBE_UP,
-                                                        .failure_age_ns = row->failure_age_ns};
+        node.news.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
+                                                         .health = PROBE_UP,
+                                                         .failure_age_ns = row->failure_age_ns};
         if (store_watch_owes(&world, &state, now) != row->owes)
             fail_msg("%s", row->rule);
     }

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/cluster/request_client.h"
+
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* One request of ours. */
+struct request_pending {
+    struct request_client *client;
+    struct requests_outgoing request;
+    struct address destination;
+    uint8_t id[REQUEST_FRAME_ID_BYTES];
+    uint8_t *body;
+    int tries;
+    bool is_connected;
+    struct request_link link; /* if so */
+    struct loop_io io;
+    struct loop_timer timer;
+    int result; /* to be told with the timer; 0: none yet */
+};
+
+static struct loop *loop_of(const struct request_pending *pending)
+{
+    return pending->client->context->loop;
+}
+
+static void disconnect(struct request_pending *pending)
+{
+    if (!pending->is_connected)
+        return;
+    loop_io_stop(loop_of(pending), &pending->io);
+    request_link_fini(&pending->link);
+    pending->is_connected = false;
+}
+
+static void pending_free(struct request_pending *pending)
+{
+    struct request_client *client = pending->client;
+
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++)
+        if (client->pending[i] == pending)
+            client->pending[i] = NULL;
+    disconnect(pending);
+    loop_timer_cancel(loop_of(pending), &pending->timer);
+    request_crypto_free(pending->body, pending->request.body_bytes);
+    free(pending);
+}
+
+static void count_outcome(const struct request_pending *pending, enum requests_outcome outcome)
+{
+    pending->client->context->counters
+        .sent[request_context_type_index((uint8_t)pending->request.type)][outcome]++;
+}
+
+static void complete_with_error(struct request_pending *pending, int result, struct monotime now)
+{
+    const struct requests_outgoing request = pending->request;
+    const struct requests_reply reply = {.node = request.node, .result = result};
+
+    count_outcome(pending, REQUESTS_FAILED);
+    pending_free(pending);
+    request.on_reply(request.owner, &reply, now);
+}
+
+static void complete_with_reply(struct request_pending *pending, struct monotime now)
+{
+    const struct requests_outgoing request = pending->request;
+    const struct request_link_input *input = &pending->link.input;
+    uint8_t *body = input->body;
+    const struct requests_reply reply = {
+        .node = request.node,
+        .result = input->header.result,
+        .body = body,
+        .body_bytes = input->body_used,
+    };
+
+    count_outcome(pending, reply.result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE);
+    pending->link.input.body = NULL;
+    pending_free(pending);
+    request.on_reply(request.owner, &reply, now);
+    request_crypto_free(body, reply.body_bytes);
+}
+
+/* Connecting. */
+
+static int open_socket(const struct request_pending *pending)
+{
+    const struct request_context *context = pending->client->context;
+    struct sockaddr_storage own, other;
+    const socklen_t own_bytes = address_to_socket(&context->nodes[context->self], 0, 0, &own);
+    const socklen_t other_bytes =
+        address_to_socket(&pending->destination, context->port, 0, &other);
+    const int fd = socket(other.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd < 0)
+        return -errno;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
+    /* The other node knows this one by its address. */
+    if (bind(fd, (const struct sockaddr *)&own, own_bytes) == 0 &&
+        (connect(fd, (const struct sockaddr *)&other, other_bytes) == 0 || errno == EINPROGRESS))
+        return fd;
+    const int r = -errno;
+    close(fd);
+    return r;
+}
+
+static struct request_frame_header build_header(const struct request_pending *pending,
+                                                struct monotime now)
+{
+    const int64_t left_ns = monotime_since(now, pending->request.deadline);
+    struct request_frame_header header = {
+        .kind = REQUEST_FRAME_REQUEST,
+        .type = (uint8_t)pending->request.type,
+        .uid = pending->request.uid,
+        .body_bytes = (uint32_t)pending->request.body_bytes,
+        .timeout_ms =
+            left_ns / NS_PER_MS < UINT32_MAX ? (uint32_t)(left_ns / NS_PER_MS) : UINT32_MAX,
+    };
+
+    memcpy(header.id, pending->id, sizeof(header.id));
+    return header;
+}
+
+static void handle_io(struct loop_io *io, unsigned events, struct monotime now);
+
+/* Returns 0, or why it cannot be. */
+static int start_connect(struct request_pending *pending, struct monotime now)
+{
+    const struct request_context *context = pending->client->context;
+    const struct request_crypto_endpoints endpoints = {.client = context->nodes[context->self],
+                                                       .server = pending->destination};
+    const struct monotime handshake_deadline = monotime_add(now, REQUEST_CLIENT_HANDSHAKE_NS);
+    const int fd = open_socket(pending);
+
+    if (fd < 0)
+        return fd;
+    request_link_init(&pending->link, fd, true, &context->keys, &endpoints);
+    pending->is_connected = true;
+    pending->tries++;
+    pending->link.body_max = REQUESTS_BODY_BYTES;
+    const struct request_frame_header header = build_header(pending, now);
+    request_link_send(&pending->link, &header, pending->body);
+    pending->io = (struct loop_io){
+        .name = "request to a node", .fd = fd, .handle = handle_io, .owner = pending};
+    const int r = loop_io_start(loop_of(pending), &pending->io, LOOP_READ | LOOP_WRITE);
+    if (r < 0)
+        return r;
+    return loop_timer_set(loop_of(pending), &pending->timer,
+                          monotime_earlier(handshake_deadline, pending->request.deadline));
+}
+
+static int link_error(const struct request_link *link)
+{
+    if (link->drop == REQUEST_FRAME_VERSION)
+        return -EPROTONOSUPPORT;
+    switch (link->error) {
+    case 0:
+    case ECONNRESET:
+    case EPIPE:
+        return -EPROTO;
+    case ENETUNREACH:
+    case EADDRNOTAVAIL:
+        return -EHOSTUNREACH;
+    default:
+        return -link->error;
+    }
+}
+
+/* An end without a reason may be a restart there: the request may have been done, or not. */
+static void handle_failure(struct request_pending *pending, struct monotime now)
+{
+    const enum request_frame_drop drop = pending->link.drop;
+    const int reason = link_error(&pending->link);
+    const bool is_retryable = drop == REQUEST_FRAME_TRUNCATED && reason == -EPROTO;
+    const struct monotime retry_at = monotime_add(now, REQUEST_CLIENT_RETRY_NS);
+
+    if (drop != REQUEST_FRAME_TRUNCATED)
+        pending->client->context->counters.rejected[drop]++;
+    disconnect(pending);
+    if (is_retryable && pending->tries < REQUEST_CLIENT_TRIES &&
+        !monotime_reached(pending->request.deadline, retry_at) &&
+        loop_timer_set(loop_of(pending), &pending->timer, retry_at) == 0)
+        return;
+    complete_with_error(pending, reason, now);
+}
+
+static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct request_pending *pending = io->owner;
+    enum request_link_event event;
+
+    (void)events;
+    do
+        event = request_link_run(&pending->link);
+    while (event == REQUEST_LINK_HEADER || event == REQUEST_LINK_SENT);
+    if (event == REQUEST_LINK_RECEIVED) {
+        complete_with_reply(pending, now);
+        return;
+    }
+    if (event == REQUEST_LINK_FAILED) {
+        handle_failure(pending, now);
+        return;
+    }
+    (void)loop_io_start(loop_of(pending), io,
+                        request_link_poll_events(&pending->link)); /* watched already */
+    if (pending->link.input.has_hello)
+        (void)loop_timer_set(loop_of(pending), &pending->timer, pending->request.deadline);
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct request_pending *pending = timer->owner;
+
+    if (pending->result == 0 && !pending->is_connected &&
+        !monotime_reached(pending->request.deadline, now)) {
+        pending->result = start_connect(pending, now);
+        if (pending->result == 0)
+            return;
+    }
+    complete_with_error(pending, pending->result != 0 ? pending->result : -ETIMEDOUT, now);
+}
+
+int request_client_send(struct request_client *client, const struct requests_outgoing *request)
+{
+    const struct monotime now = monotime_now();
+    struct request_pending *pending;
+    size_t i = 0;
+
+    while (i < REQUEST_CLIENT_PENDING_MAX && client->pending[i])
+        i++;
+    if (i == REQUEST_CLIENT_PENDING_MAX)
+        return -EBUSY;
+    pending = calloc(1, sizeof(*pending));
+    if (!pending)
+        return -ENOMEM;
+    pending->client = client;
+    pending->request = *request;
+    pending->destination = client->context->nodes[request->node];
+    request_crypto_random(pending->id, sizeof(pending->id));
+    loop_timer_init(&pending->timer, "request to a node", handle_timer, pending);
+    if (request->body_bytes > 0) {
+        pending->body = malloc(request->body_bytes);
+        if (!pending->body) {
+            free(pending);
+            return -ENOMEM;
+        }
+        memcpy(pending->body, request->body, request->body_bytes);
+    }
+    /* It begins from the loop, for the answer must not come from in here. */
+    if (loop_timer_set(client->context->loop, &pending->timer, now) < 0) {
+        request_crypto_free(pending->body, request->body_bytes);
+        free(pending);
+        return -ENOMEM;
+    }
+    client->pending[i] = pending;
+    return 0;
+}
+
+void request_client_init(struct request_client *client, struct request_context *context)
+{
+    *client = (struct request_client){.context = context};
+}
+
+void request_client_fini(struct request_client *client)
+{
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++)
+        if (client->pending[i])
+            complete_with_error(client->pending[i], -ECANCELED, monotime_now());
+}
+
+void request_client_reconfigure(struct request_client *client, const struct request_context *next)
+{
+    for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++) {
+        struct request_pending *pending = client->pending[i];
+        const size_t node = pending ? request_context_find_node(next, &pending->destination) : 0;
+
+        if (!pending)
+            continue;
+        pending->request.node = node;
+        if (node < next->node_count && next->keys.count > 0)
+            continue;
+        pending->result = -ECANCELED;
+        disconnect(pending);
+        (void)loop_timer_set(loop_of(pending), &pending->timer, monotime_now());
+    }
+}

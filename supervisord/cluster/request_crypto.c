@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/cluster/request_crypto.h"
+
+#include <errno.h>
+
+#include <sodium.h>
+
+#include "base/integer.h"
+
+/*
+ * crypto_kdf derives subkeys of the cluster's key by number; 1 is the registries' secret, 2 that of
+ * peer frames.
+ */
+#define SUBKEY_ID   3
+#define KDF_CONTEXT "requests"
+#define PURPOSE     "regha request"
+#define NONCE_BYTES crypto_aead_chacha20poly1305_ietf_NPUBBYTES
+
+_Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_TAG_BYTES &&
+                   crypto_aead_chacha20poly1305_ietf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                   crypto_kdf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                   crypto_scalarmult_BYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                   crypto_scalarmult_SCALARBYTES == REQUEST_CRYPTO_KEY_BYTES,
+               "what the header promises");
+_Static_assert(sizeof(struct request_crypto_session) <= crypto_generichash_BYTES_MAX &&
+                   sizeof(struct request_crypto_session) == 2 * REQUEST_CRYPTO_KEY_BYTES,
+               "one hash is both keys");
+
+int request_crypto_init(void)
+{
+    return sodium_init() < 0 ? -EIO : 0;
+}
+
+struct request_crypto_key request_crypto_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES])
+{
+    struct request_crypto_key subkey;
+
+    (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), SUBKEY_ID, KDF_CONTEXT,
+                                     cluster_key); /* fails for lengths only */
+    return subkey;
+}
+
+void request_crypto_random(uint8_t *bytes, size_t length_bytes)
+{
+    randombytes_buf(bytes, length_bytes);
+}
+
+struct request_crypto_keypair request_crypto_keypair(void)
+{
+    struct request_crypto_keypair keypair;
+
+    randombytes_buf(keypair.secret, sizeof(keypair.secret));
+    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret); /* cannot fail */
+    return keypair;
+}
+
+int request_crypto_shared_secret(const struct request_crypto_keypair *keypair,
+                                 const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
+                                 uint8_t ret_shared[REQUEST_CRYPTO_KEY_BYTES])
+{
+    /* It refuses a point of small order, whose product anybody could guess. */
+    return crypto_scalarmult(ret_shared, keypair->secret, public_key) == 0 ? 0 : -EBADMSG;
+}
+
+static void hash_address(crypto_generichash_state *state, const struct address *address)
+{
+    (void)crypto_generichash_update(state, &address->family, sizeof(address->family));
+    (void)crypto_generichash_update(state, address->bytes, address_bytes(address));
+}
+
+struct request_crypto_session
+request_crypto_session(const struct request_crypto_key *subkey,
+                       const uint8_t shared[REQUEST_CRYPTO_KEY_BYTES],
+                       const struct request_crypto_endpoints *endpoints)
+{
+    uint8_t hash[sizeof(struct request_crypto_session)];
+    struct request_crypto_session session;
+    crypto_generichash_state state;
+
+    (void)crypto_generichash_init(&state, subkey->bytes, sizeof(subkey->bytes), sizeof(hash));
+    (void)crypto_generichash_update(&state, (const uint8_t *)PURPOSE, sizeof(PURPOSE));
+    (void)crypto_generichash_update(&state, shared, REQUEST_CRYPTO_KEY_BYTES);
+    (void)crypto_generichash_update(&state, endpoints->client_hello,
+                                    sizeof(endpoints->client_hello));
+    (void)crypto_generichash_update(&state, endpoints->server_hello,
+                                    sizeof(endpoints->server_hello));
+    hash_address(&state, &endpoints->client);
+    hash_address(&state, &endpoints->server);
+    (void)crypto_generichash_final(&state, hash, sizeof(hash));
+    memcpy(session.to_server.bytes, hash, REQUEST_CRYPTO_KEY_BYTES);
+    memcpy(session.to_client.bytes, hash + REQUEST_CRYPTO_KEY_BYTES, REQUEST_CRYPTO_KEY_BYTES);
+    sodium_memzero(hash, sizeof(hash));
+    sodium_memzero(&state, sizeof(state));
+    return session;
+}
+
+static void put_nonce(uint64_t sequence, uint8_t nonce[NONCE_BYTES])
+{
+    memset(nonce, 0, NONCE_BYTES);
+    integer_put_le(nonce, sizeof(sequence), sequence);
+}
+
+void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,
+                            const uint8_t *plain, size_t plain_bytes, uint8_t *ciphertext)
+{
+    uint8_t nonce[NONCE_BYTES];
+
+    put_nonce(sequence, nonce);
+    (void)crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, plain, plain_bytes, NULL, 0,
+                                                    NULL, nonce, key->bytes); /* cannot fail */
+}
+
+bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
+                            const uint8_t *ciphertext, size_t plain_bytes, uint8_t *plain)
+{
+    uint8_t nonce[NONCE_BYTES];
+
+    put_nonce(sequence, nonce);
+    return crypto_aead_chacha20poly1305_ietf_decrypt(plain, NULL, NULL, ciphertext,
+                                                     plain_bytes + REQUEST_CRYPTO_TAG_BYTES, NULL,
+                                                     0, nonce, key->bytes) == 0;
+}
+
+void request_crypto_wipe(void *secret, size_t length_bytes)
+{
+    sodium_memzero(secret, length_bytes);
+}
+
+void request_crypto_free(void *secret, size_t length_bytes)
+{
+    if (secret)
+        sodium_memzero(secret, length_bytes);
+    free(secret);
+}
