@@ -156,7 +156,7 @@ static int parse_options(int argc, char **argv, struct options *options)
 struct daemon {
     struct loop *loop;
     struct core core;
-    struct command_desk context;
+    struct command_context context;
     struct control *control;
     struct http_server *http;
     struct remote *remote;
@@ -215,7 +215,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
         return err_set(err, -r, "cannot take signals");
     daemon->context.core = &daemon->core;
     const struct control_params params = {
-        .desk = &daemon->context,
+        .context = &daemon->context,
         .path = daemon->core.world.settings->control.socket,
     };
     r = remote_new(&daemon->context, &daemon->remote, err);

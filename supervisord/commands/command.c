@@ -9,12 +9,12 @@
 #include "base/edit.h"
 #include "base/macro.h"
 #include "supervisord/commands/command_remote.h"
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 
 /* Which row is meant. */
 
 /* How many words `row` has, if the command begins with them; `whole`: none of them cut short. */
-static size_t match(const char *row, const struct line_command *command, bool whole)
+static size_t match_row(const char *row, const struct line_command *command, bool exact)
 {
     size_t count = 0;
 
@@ -23,7 +23,7 @@ static size_t match(const char *row, const struct line_command *command, bool wh
         const size_t given = count < command->count ? strlen(command->words[count]) : 0;
 
         /* A word of two letters has no short form, so "show g" is "show guard". */
-        if (given == 0 || given > length || ((whole || length <= 2) && given < length) ||
+        if (given == 0 || given > length || ((exact || length <= 2) && given < length) ||
             strncmp(row, command->words[count], given) != 0)
             return 0;
         count++;
@@ -34,30 +34,30 @@ static size_t match(const char *row, const struct line_command *command, bool wh
 }
 
 /* The row with the most words that the command begins with; NULL: none. */
-static const struct command_row *find_whole(const struct line_command *command)
+static const struct command_row *find_exact(const struct line_command *command)
 {
     const struct command_row *found = NULL;
-    size_t most = 0;
+    size_t longest = 0;
 
-    for (size_t at = 0; at < command_table_count; at++) {
-        const size_t count = match(command_table_rows[at].words, command, true);
+    for (size_t i = 0; i < command_table_count; i++) {
+        const size_t count = match_row(command_table_rows[i].name, command, true);
 
-        found = count > most ? &command_table_rows[at] : found;
-        most = MAX(count, most);
+        found = count > longest ? &command_table_rows[i] : found;
+        longest = MAX(count, longest);
     }
     return found;
 }
 
 /* The first words, joined, to be compared and shown. */
-static const char *join(const struct line_command *command, size_t most,
-                        char text[COMMAND_WORDS_BYTES])
+static const char *join_words(const struct line_command *command, size_t max_words,
+                              char text[COMMAND_LINE_TEXT_BYTES])
 {
     size_t used = 0;
 
     text[0] = '\0';
-    for (size_t at = 0; at < command->count && at < most && used < COMMAND_WORDS_BYTES; at++)
-        used += (size_t)snprintf(text + used, COMMAND_WORDS_BYTES - used, "%s%.40s", at ? " " : "",
-                                 command->words[at]);
+    for (size_t i = 0; i < command->count && i < max_words && used < COMMAND_LINE_TEXT_BYTES; i++)
+        used += (size_t)snprintf(text + used, COMMAND_LINE_TEXT_BYTES - used, "%s%.40s",
+                                 i ? " " : "", command->words[i]);
     return text;
 }
 
@@ -70,37 +70,37 @@ static size_t word_count(const char *words)
     return count;
 }
 
-static int say_unknown(struct command_call *call)
+static int report_unknown(struct command_call *call)
 {
     const char *best = NULL;
-    char given[COMMAND_WORDS_BYTES];
-    size_t least = SIZE_MAX;
+    char given[COMMAND_LINE_TEXT_BYTES];
+    size_t best_distance = SIZE_MAX;
 
-    for (size_t at = 0; at < command_table_count; at++) {
-        const char *words = command_table_rows[at].words;
+    for (size_t i = 0; i < command_table_count; i++) {
+        const char *words = command_table_rows[i].name;
         const size_t distance =
-            edit_distance(join(&call->command, word_count(words), given), words);
+            edit_distance(join_words(&call->command, word_count(words), given), words);
 
         /* More than every third character wrong is another word. */
-        if (distance < least && distance * 3 <= strlen(words)) {
-            least = distance;
+        if (distance < best_distance && distance * 3 <= strlen(words)) {
+            best_distance = distance;
             best = words;
         }
     }
-    return command_call_end(call, WORLD_USAGE, "unknown command \"%s\"%s%s", call->words,
+    return command_call_end(call, WORLD_USAGE, "unknown command \"%s\"%s%s", call->line_text,
                             best ? ", the nearest one is: " : "; try: help", best ? best : "");
 }
 
 /* Rows that begin with the one word given: "show" alone. Returns whether there are any. */
-static bool list_following(struct command_call *call)
+static bool list_continuations(struct command_call *call)
 {
-    const size_t given = strlen(call->words);
+    const size_t given = strlen(call->line_text);
     int count = 0;
 
-    for (size_t at = 0; call->command.count == 1 && at < command_table_count; at++) {
-        const char *words = command_table_rows[at].words;
+    for (size_t i = 0; call->command.count == 1 && i < command_table_count; i++) {
+        const char *words = command_table_rows[i].name;
 
-        if (given > 0 && strncmp(words, call->words, given) == 0 && words[given] == ' ')
+        if (given > 0 && strncmp(words, call->line_text, given) == 0 && words[given] == ' ')
             fprintf(call->out, "%s%s", count++ == 0 ? "incomplete; it goes on with: " : ", ",
                     words + given + 1);
     }
@@ -113,55 +113,55 @@ static bool list_following(struct command_call *call)
  * Words that were cut short. A command that only looks may be shortened as long as that is unique; one
  * that changes something must be written out, for a later version may give the short form to another.
  */
-static const struct command_row *find_short(struct command_call *call)
+static const struct command_row *find_abbreviated(struct command_call *call)
 {
     const struct command_row *found = NULL;
     char names[512];
     size_t used = 0, count = 0;
 
-    for (size_t at = 0; at < command_table_count; at++) {
-        if (match(command_table_rows[at].words, &call->command, false) == 0)
+    for (size_t i = 0; i < command_table_count; i++) {
+        if (match_row(command_table_rows[i].name, &call->command, false) == 0)
             continue;
-        found = &command_table_rows[at];
+        found = &command_table_rows[i];
         if (used < sizeof(names))
             used += (size_t)snprintf(names + used, sizeof(names) - used, "%s %s",
-                                     count > 0 ? "," : "", found->words);
+                                     count > 0 ? "," : "", found->name);
         count++;
     }
-    if (count == 1 && !found->changes)
+    if (count == 1 && !found->is_mutating)
         return found;
     if (count == 1)
         fprintf(call->out, "write it out, for it changes something:%s\n", names);
     else if (count > 1)
         fprintf(call->out, "ambiguous, may be:%s\n", names);
-    else if (!list_following(call))
-        (void)say_unknown(call);
+    else if (!list_continuations(call))
+        (void)report_unknown(call);
     return NULL;
 }
 
 /* Running it. */
 
-static void count_result(struct command_desk *desk, size_t row, int result)
+static void count_result(struct command_context *context, size_t row, int result)
 {
-    struct world *world = &desk->core->world;
+    struct world *world = &context->core->world;
 
     assert(result >= 0 && result < WORLD_RESULTS && row < WORLD_COMMANDS_MAX);
     world->commands[result != WORLD_DONE]++;
     world->command_results[row][result]++;
 }
 
-void command_name_results(struct world *world)
+void command_register_names(struct world *world)
 {
-    for (size_t at = 0; at < command_table_count; at++)
-        world->command_words[at] = command_table_rows[at].words;
+    for (size_t i = 0; i < command_table_count; i++)
+        world->command_words[i] = command_table_rows[i].name;
 }
 
-void command_count_mistake(struct command_desk *desk)
+void command_count_error(struct command_context *context)
 {
-    count_result(desk, WORLD_COMMANDS_MAX - 1, WORLD_USAGE);
+    count_result(context, WORLD_COMMANDS_MAX - 1, WORLD_USAGE);
 }
 
-static int deny(struct command_call *call)
+static int deny_permission(struct command_call *call)
 {
     static const char *const levels[] = {"none of them", "at level user", "at level operator",
                                          "at level admin"};
@@ -169,23 +169,23 @@ static int deny(struct command_call *call)
                                           "members of group " COMMAND_GROUP_OPERATOR, "root"};
 
     return command_call_end(call, WORLD_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
-                            call->row->words, allowed[call->row->level], (unsigned)call->uid,
+                            call->row->name, allowed[call->row->level], (unsigned)call->uid,
                             levels[call->level]);
 }
 
 /* Takes out the argument that names a node, if there is one. Returns its index, or -1. */
-static int take_node(struct command_call *call)
+static int extract_node_argument(struct command_call *call)
 {
-    const struct world *world = &call->desk->core->world;
+    const struct world *world = &call->context->core->world;
 
-    for (size_t at = 0; at < call->count; at++) {
-        const int node = command_remote_find(world, call->arguments[at]);
+    for (size_t i = 0; i < call->argument_count; i++) {
+        const int node = command_remote_find_node(world, call->arguments[i]);
 
         if (node < 0)
             continue;
-        call->count--;
-        memmove(&call->arguments[at], &call->arguments[at + 1],
-                (call->count - at) * sizeof(call->arguments[0]));
+        call->argument_count--;
+        memmove(&call->arguments[i], &call->arguments[i + 1],
+                (call->argument_count - i) * sizeof(call->arguments[0]));
         return node;
     }
     return -1;
@@ -194,21 +194,21 @@ static int take_node(struct command_call *call)
 static int run_row(struct command_call *call)
 {
     const struct command_row *row = call->row;
-    const struct world *world = &call->desk->core->world;
+    const struct world *world = &call->context->core->world;
 
-    if (call->is_remote && row->place == COMMAND_HERE)
+    if (call->is_remote && row->location == COMMAND_HERE)
         return command_call_end(call, WORLD_USAGE, "that is not done for other nodes");
     if (call->level < row->level)
-        return deny(call);
-    const int node = row->place == COMMAND_AT_NODE ? take_node(call) : -1;
+        return deny_permission(call);
+    const int node = row->location == COMMAND_AT_NODE ? extract_node_argument(call) : -1;
     if (node >= 0 && !world->nodes[node]->self && !call->is_remote)
         return command_remote_forward(call, node);
-    if (row->place == COMMAND_AT_NODE && node < 0 && call->count > row->most &&
+    if (row->location == COMMAND_AT_NODE && node < 0 && call->argument_count > row->max_args &&
         call->arguments[0][0] != '-')
         return command_call_end(call, WORLD_USAGE, "there is no node \"%.40s\"; see show nodes",
                                 call->arguments[0]);
-    if (call->count < row->least || call->count > row->most)
-        return command_call_end(call, WORLD_USAGE, "usage: %s%s%s", row->words,
+    if (call->argument_count < row->min_args || call->argument_count > row->max_args)
+        return command_call_end(call, WORLD_USAGE, "usage: %s%s%s", row->name,
                                 row->arguments[0] ? " " : "", row->arguments);
     if (call->json && row->run && row->run != command_gc_run)
         return command_call_end(call, WORLD_USAGE, "-j goes with show and gc only");
@@ -216,82 +216,82 @@ static int run_row(struct command_call *call)
 }
 
 /* Each command that changes something stands in the journal, and each that was denied. */
-static void journal(struct command_call *call, int result)
+static void log_command(struct command_call *call, int result)
 {
     uint64_t suppressed = 0;
-    char quoted[2 * COMMAND_WORDS_BYTES];
+    char quoted[2 * COMMAND_LINE_TEXT_BYTES];
 
-    log_quote(call->words, quoted, sizeof(quoted));
+    log_quote(call->line_text, quoted, sizeof(quoted));
     if (result == WORLD_DENIED &&
-        log_limit_pass(&call->desk->denials, NS_PER_S, call->now, &suppressed))
+        log_limit_pass(&call->context->denials, NS_PER_S, call->now, &suppressed))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted, (unsigned long long)suppressed);
-    if (result != WORLD_DENIED && call->row->changes)
+    if (result != WORLD_DENIED && call->row->is_mutating)
         log_info("a command was given", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
                  quoted, world_result_name((enum world_result)result));
 }
 
 /* The command is over, unless it waits and has time left. */
-static int conclude(struct command_call *call, int result)
+static int finish_command(struct command_call *call, int result)
 {
-    char span[WORDS_SPAN_BYTES];
+    char duration[WORDS_SPAN_BYTES];
 
-    if (result == COMMAND_WAITS && !monotime_reached(call->wait.deadline, call->now))
+    if (result == COMMAND_PENDING && !monotime_reached(call->wait.deadline, call->now))
         return result;
-    if (result == COMMAND_WAITS)
+    if (result == COMMAND_PENDING)
         result = command_call_end(call, WORLD_TIMEOUT, "not done after %s: %s; see show history",
-                                  command_call_span(call, span), call->wait.sentence);
-    const int counted = result == COMMAND_MUTE ? WORLD_DONE : result;
+                                  command_call_elapsed(call, duration), call->wait.description);
+    const int counted = result == COMMAND_NO_REPLY ? WORLD_DONE : result;
     call->wait.is_done = NULL;
     if (fclose(call->out) != 0)
         call->text_bytes = 0; /* without memory */
     call->out = NULL;
     if (!call->row) {
-        command_count_mistake(call->desk);
+        command_count_error(call->context);
         return result;
     }
-    count_result(call->desk, (size_t)(call->row - command_table_rows), counted);
-    journal(call, counted);
+    count_result(call->context, (size_t)(call->row - command_table_rows), counted);
+    log_command(call, counted);
     return result;
 }
 
 /* Words come back in answers, and those reach terminals: they are cleaned. */
-static void take_words(struct command_call *call, const struct line_command *command)
+static void set_words(struct command_call *call, const struct line_command *command)
 {
     call->command.count = 0;
     call->json = false;
-    for (size_t at = 0; at < command->count; at++) {
-        if (strcmp(command->words[at], "-j") == 0)
+    for (size_t i = 0; i < command->count; i++) {
+        if (strcmp(command->words[i], "-j") == 0)
             call->json = true;
         else
-            call->command.words[call->command.count++] = words_clean(command->words[at]);
+            call->command.words[call->command.count++] = words_clean(command->words[i]);
     }
-    join(&call->command, LINE_WORDS, call->words);
+    join_words(&call->command, LINE_WORDS, call->line_text);
 }
 
 int command_run(struct command_call *call, const struct line_command *command, struct monotime now)
 {
     command_drop(call);
-    call->begun = call->now = now;
+    call->started_at = call->now = now;
     call->out = open_memstream(&call->text, &call->text_bytes);
     if (!call->out)
         return WORLD_FAILED;
-    take_words(call, command);
-    call->row = find_whole(&call->command);
+    set_words(call, command);
+    call->row = find_exact(&call->command);
     if (!call->row)
-        call->row = find_short(call);
+        call->row = find_abbreviated(call);
     if (!call->row)
-        return conclude(call, WORLD_USAGE);
-    const size_t words = word_count(call->row->words);
-    call->count = call->command.count - words;
+        return finish_command(call, WORLD_USAGE);
+    const size_t words = word_count(call->row->name);
+    call->argument_count = call->command.count - words;
     call->arguments = call->command.words + words;
-    return conclude(call, run_row(call));
+    return finish_command(call, run_row(call));
 }
 
 int command_poll(struct command_call *call, struct monotime now)
 {
     call->now = now;
-    return conclude(call, call->wait.is_done(call));
+    return finish_command(call, call->wait.is_done(call));
 }
 
 void command_drop(struct command_call *call)

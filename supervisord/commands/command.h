@@ -10,7 +10,7 @@
 #ifndef SUPERVISORD_COMMAND_H
 #define SUPERVISORD_COMMAND_H
 
-#include "supervisord/commands/command_call.h"
+#include "supervisord/commands/call.h"
 
 /*
  * Run one command; its words stay until it is over. Returns enum world_result, COMMAND_WAITS or
@@ -25,9 +25,9 @@ int command_poll(struct command_call *call, struct monotime now);
 void command_drop(struct command_call *call);
 
 /* For a line that is no command at all. */
-void command_count_mistake(struct command_desk *desk);
+void command_count_error(struct command_context *context);
 
 /* The metrics count by verb: tell `world` how they are called. */
-void command_name_results(struct world *world);
+void command_register_names(struct world *world);
 
 #endif

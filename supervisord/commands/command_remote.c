@@ -5,30 +5,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct command_errand {
-    struct command_desk *desk;
+struct command_forward {
+    struct command_context *context;
     struct command_call *call; /* NULL: its connection has ended */
     char node[SETTINGS_NAME_BYTES];
     bool is_answered;
     int result; /* enum world_result; negative: why there is no answer */
 };
 
-int command_remote_find(const struct world *world, const char *name)
+int command_remote_find_node(const struct world *world, const char *name)
 {
-    for (size_t at = 0; at < world->node_count; at++)
-        if (strcmp(world->nodes[at]->settings.name, name) == 0)
-            return (int)at;
+    for (size_t i = 0; i < world->node_count; i++)
+        if (strcmp(world->nodes[i]->settings.name, name) == 0)
+            return (int)i;
     return -1;
 }
 
 /* Quoted, so that it is read there as it was here. */
-static void put_word(FILE *line, const char *word)
+static void write_argument(FILE *line, const char *argument)
 {
     fputs(" \"", line);
-    for (; *word != '\0'; word++) {
-        if (*word == '"' || *word == '\\')
+    for (; *argument != '\0'; argument++) {
+        if (*argument == '"' || *argument == '\\')
             fputc('\\', line);
-        fputc(*word, line);
+        fputc(*argument, line);
     }
     fputc('"', line);
 }
@@ -40,9 +40,9 @@ static void write_line(const struct command_call *call, char text[LINE_BYTES])
     text[0] = '\0';
     if (!line)
         return;
-    fputs(call->row->words, line);
-    for (size_t at = 0; at < call->count; at++)
-        put_word(line, call->arguments[at]);
+    fputs(call->row->name, line);
+    for (size_t i = 0; i < call->argument_count; i++)
+        write_argument(line, call->arguments[i]);
     fclose(line);
     text[LINE_BYTES - 1] = '\0';
 }
@@ -50,8 +50,8 @@ static void write_line(const struct command_call *call, char text[LINE_BYTES])
 /* It reaches terminals: no control characters. */
 static void copy_text(const struct requests_reply *reply, FILE *out)
 {
-    for (size_t at = 0; at < reply->body_bytes; at++) {
-        const uint8_t byte = reply->body[at];
+    for (size_t i = 0; i < reply->body_bytes; i++) {
+        const uint8_t byte = reply->body[i];
 
         fputc(byte == '\n' || (byte >= ' ' && byte < 0x7f) ? byte : '?', out);
     }
@@ -59,23 +59,23 @@ static void copy_text(const struct requests_reply *reply, FILE *out)
         fputc('\n', out);
 }
 
-static void take_answer(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
 {
-    struct command_errand *errand = owner;
+    struct command_forward *forward = owner;
 
     (void)now;
-    errand->desk->errand_count--;
-    if (!errand->call) {
-        free(errand);
+    forward->context->forwarded_count--;
+    if (!forward->call) {
+        free(forward);
         return;
     }
-    errand->is_answered = true;
-    errand->result = reply->result < WORLD_RESULTS ? reply->result : WORLD_FAILED;
+    forward->is_answered = true;
+    forward->result = reply->result < WORLD_RESULTS ? reply->result : WORLD_FAILED;
     if (reply->result >= 0)
-        copy_text(reply, errand->call->out);
+        copy_text(reply, forward->call->out);
 }
 
-static int say_failure(struct command_call *call, const char *name, int reason)
+static int report_failure(struct command_call *call, const char *name, int reason)
 {
     switch (reason) {
     case ETIMEDOUT:
@@ -101,65 +101,65 @@ static int say_failure(struct command_call *call, const char *name, int reason)
     }
 }
 
-static int is_answered(struct command_call *call)
+static int poll_reply(struct command_call *call)
 {
-    struct command_errand *errand = call->errand;
+    struct command_forward *forward = call->forward;
 
-    if (!errand->is_answered)
-        return COMMAND_WAITS;
-    const int result =
-        errand->result < 0 ? say_failure(call, errand->node, -errand->result) : errand->result;
-    free(errand);
-    call->errand = NULL;
+    if (!forward->is_answered)
+        return COMMAND_PENDING;
+    const int result = forward->result < 0 ? report_failure(call, forward->node, -forward->result)
+                                           : forward->result;
+    free(forward);
+    call->forward = NULL;
     return result;
 }
 
-static int send_line(struct command_errand *errand, int node)
+static int send_line(struct command_forward *forward, int node)
 {
-    struct command_call *call = errand->call;
+    struct command_call *call = forward->call;
     char line[LINE_BYTES];
 
-    if (call->desk->errand_count == COMMAND_REMOTE_ERRANDS)
+    if (call->context->forwarded_count == COMMAND_REMOTE_PENDING_MAX)
         return -EBUSY;
     write_line(call, line);
-    const struct requests_outgoing question = {
+    const struct requests_outgoing request = {
         .node = (size_t)node,
         .type = REQUESTS_COMMAND,
         .uid = call->uid,
         .body = (const uint8_t *)line,
         .body_bytes = strlen(line),
-        .deadline = monotime_add(call->now, COMMAND_REMOTE_PATIENCE_NS),
-        .on_reply = take_answer,
-        .owner = errand,
+        .deadline = monotime_add(call->now, COMMAND_REMOTE_TIMEOUT_NS),
+        .on_reply = handle_reply,
+        .owner = forward,
     };
-    return requests_send(call->desk->core->requests, &question);
+    return requests_send(call->context->core->requests, &request);
 }
 
 int command_remote_forward(struct command_call *call, int node)
 {
-    const char *name = call->desk->core->world.nodes[node]->settings.name;
-    struct command_errand *errand = calloc(1, sizeof(*errand));
+    const char *name = call->context->core->world.nodes[node]->settings.name;
+    struct command_forward *forward = calloc(1, sizeof(*forward));
 
-    if (!errand)
-        return say_failure(call, name, ENOMEM);
-    errand->desk = call->desk;
-    errand->call = call;
-    snprintf(errand->node, sizeof(errand->node), "%s", name);
-    const int failed = send_line(errand, node);
-    if (failed < 0) {
-        free(errand);
-        return say_failure(call, name, -failed);
+    if (!forward)
+        return report_failure(call, name, ENOMEM);
+    forward->context = call->context;
+    forward->call = call;
+    snprintf(forward->node, sizeof(forward->node), "%s", name);
+    const int r = send_line(forward, node);
+    if (r < 0) {
+        free(forward);
+        return report_failure(call, name, -r);
     }
-    call->desk->errand_count++;
-    call->errand = errand;
-    return command_call_wait(call, is_answered, INT64_MAX, "%s does it", name);
+    call->context->forwarded_count++;
+    call->forward = forward;
+    return command_call_wait(call, poll_reply, INT64_MAX, "%s does it", name);
 }
 
 void command_remote_abandon(struct command_call *call)
 {
-    if (call->errand && call->errand->is_answered)
-        free(call->errand);
-    else if (call->errand)
-        call->errand->call = NULL;
-    call->errand = NULL;
+    if (call->forward && call->forward->is_answered)
+        free(call->forward);
+    else if (call->forward)
+        call->forward->call = NULL;
+    call->forward = NULL;
 }

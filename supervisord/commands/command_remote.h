@@ -9,11 +9,11 @@
 #ifndef SUPERVISORD_COMMAND_REMOTE_H
 #define SUPERVISORD_COMMAND_REMOTE_H
 
-#include "supervisord/commands/command_call.h"
+#include "supervisord/commands/call.h"
 
 /* Longer than any command waits, draining included; the other node ends first. */
-#define COMMAND_REMOTE_PATIENCE_NS (280 * NS_PER_S)
-#define COMMAND_REMOTE_ERRANDS     16 /* at once */
+#define COMMAND_REMOTE_TIMEOUT_NS  (280 * NS_PER_S)
+#define COMMAND_REMOTE_PENDING_MAX 16 /* at once */
 
 /* Have the command done at `node`, an index; to be returned by a verb. */
 int command_remote_forward(struct command_call *call, int node);
@@ -22,6 +22,6 @@ int command_remote_forward(struct command_call *call, int node);
 void command_remote_abandon(struct command_call *call);
 
 /* The index of the node of this name; -1: none. */
-int command_remote_find(const struct world *world, const char *name);
+int command_remote_find_node(const struct world *world, const char *name);
 
 #endif

@@ -15,9 +15,9 @@
 
 /* the listening socket of control: its place, its group, and the level of a peer. */
 
-#define NO_GROUP    ((gid_t)-1)
-#define GROUPS_MOST 512 /* of a peer; NGROUPS_MAX is 65536, and nobody has that many */
-#define BACKLOG     64
+#define NO_GROUP   ((gid_t)-1)
+#define GROUPS_MAX 512 /* of a peer; NGROUPS_MAX is 65536, and nobody has that many */
+#define BACKLOG    64
 
 static gid_t find_group(const char *name)
 {
@@ -35,8 +35,8 @@ struct control_socket_groups control_socket_groups(void)
 }
 
 /* `path`, or the place behind it if it is a symlink, for bind(2) does not follow one; one step. */
-static int control_socket_place(const char *path, char place[CONTROL_SOCKET_PATH_BYTES],
-                                struct err *err)
+static int control_socket_resolve(const char *path, char resolved[CONTROL_SOCKET_PATH_BYTES],
+                                  struct err *err)
 {
     char target[CONTROL_SOCKET_PATH_BYTES];
     const ssize_t length = readlink(path, target, sizeof(target) - 1);
@@ -44,10 +44,10 @@ static int control_socket_place(const char *path, char place[CONTROL_SOCKET_PATH
     int bytes;
 
     if (length < 0) {
-        bytes = snprintf(place, CONTROL_SOCKET_PATH_BYTES, "%s", path);
+        bytes = snprintf(resolved, CONTROL_SOCKET_PATH_BYTES, "%s", path);
     } else {
         target[length] = '\0';
-        bytes = snprintf(place, CONTROL_SOCKET_PATH_BYTES, "%.*s%s",
+        bytes = snprintf(resolved, CONTROL_SOCKET_PATH_BYTES, "%.*s%s",
                          target[0] == '/' || !slash ? 0 : (int)(slash - path + 1), path, target);
     }
     if (bytes <= 0 || bytes >= CONTROL_SOCKET_PATH_BYTES)
@@ -58,16 +58,16 @@ static int control_socket_place(const char *path, char place[CONTROL_SOCKET_PATH
     return 0;
 }
 
-static struct sockaddr_un address_of(const char *place)
+static struct sockaddr_un address_of(const char *resolved)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-    memcpy(address.sun_path, place, strlen(place) + 1);
+    memcpy(address.sun_path, resolved, strlen(resolved) + 1);
     return address;
 }
 
 /* Is anybody listening there? A full backlog is somebody, too. */
-static bool is_answered(const struct sockaddr_un *address)
+static bool is_listening(const struct sockaddr_un *address)
 {
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -77,29 +77,30 @@ static bool is_answered(const struct sockaddr_un *address)
     return connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 || errno == EAGAIN;
 }
 
-static int make_place(const char *place, const struct sockaddr_un *address, struct err *err)
+static int remove_stale_socket(const char *resolved, const struct sockaddr_un *address,
+                               struct err *err)
 {
     struct stat found;
 
-    if (lstat(place, &found) < 0)
+    if (lstat(resolved, &found) < 0)
         return 0; /* bind() says what is wrong, if anything is */
     if (!S_ISSOCK(found.st_mode))
-        return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", place);
-    if (is_answered(address))
-        return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?", place);
-    if (unlink(place) < 0)
-        return err_errno(err, "cannot remove the stale control socket %s", place);
+        return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved);
+    if (is_listening(address))
+        return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?", resolved);
+    if (unlink(resolved) < 0)
+        return err_errno(err, "cannot remove the stale control socket %s", resolved);
     return 0;
 }
 
-static int give_to_group(const char *place, gid_t group, struct err *err)
+static int set_permissions(const char *resolved, gid_t group, struct err *err)
 {
     /* Owner and group can read and write; without the group only root and ourselves get in. */
-    if (group != NO_GROUP && chown(place, (uid_t)-1, group) < 0)
+    if (group != NO_GROUP && chown(resolved, (uid_t)-1, group) < 0)
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
                     COMMAND_GROUP_USER, strerror(errno));
-    if (chmod(place, 0660) < 0)
-        return err_errno(err, "cannot set the mode of the control socket %s", place);
+    if (chmod(resolved, 0660) < 0)
+        return err_errno(err, "cannot set the mode of the control socket %s", resolved);
     return 0;
 }
 
@@ -107,15 +108,15 @@ static int give_to_group(const char *place, gid_t group, struct err *err)
 static int control_socket_open(const char *path, gid_t group, struct control_socket *ret_socket,
                                struct err *err)
 {
-    struct control_socket made = {.fd = -1};
+    struct control_socket created = {.fd = -1};
     struct sockaddr_un address;
     struct stat status = {0};
-    int result = control_socket_place(path, made.path, err);
+    int result = control_socket_resolve(path, created.path, err);
 
     if (result < 0)
         return result;
-    address = address_of(made.path);
-    result = make_place(made.path, &address, err);
+    address = address_of(created.path);
+    result = remove_stale_socket(created.path, &address, err);
     if (result < 0)
         return result;
 
@@ -124,21 +125,21 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     if (fd < 0)
         return err_errno(err, "cannot open a control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-        return err_errno(err, "cannot bind the control socket to %s", made.path);
+        return err_errno(err, "cannot bind the control socket to %s", created.path);
     /* Nobody can connect before listen(), so the mode is right for the first caller. */
-    result = give_to_group(made.path, group, err);
+    result = set_permissions(created.path, group, err);
     if (result == 0 && listen(fd, BACKLOG) < 0)
-        result = err_errno(err, "cannot listen on %s", made.path);
-    if (result == 0 && lstat(made.path, &status) < 0)
-        result = err_errno(err, "the control socket %s has vanished", made.path);
+        result = err_errno(err, "cannot listen on %s", created.path);
+    if (result == 0 && lstat(created.path, &status) < 0)
+        result = err_errno(err, "the control socket %s has vanished", created.path);
     if (result < 0) {
-        (void)unlink(made.path); /* best effort: the next start replaces it */
+        (void)unlink(created.path); /* best effort: the next start replaces it */
         return result;
     }
-    made.device = status.st_dev;
-    made.inode = status.st_ino;
-    made.fd = cleanup_take_fd(&fd);
-    *ret_socket = made;
+    created.device = status.st_dev;
+    created.inode = status.st_ino;
+    created.fd = cleanup_take_fd(&fd);
+    *ret_socket = created;
     return 0;
 }
 
@@ -155,8 +156,8 @@ static void control_socket_close(struct control_socket *socket)
     socket->fd = -1;
 }
 
-enum command_level control_socket_judge(uid_t uid, const gid_t *groups, size_t count,
-                                        const struct control_socket_groups *wanted)
+enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
+                                                 const struct control_socket_groups *privileged)
 {
     enum command_level level = COMMAND_NOBODY;
 
@@ -165,9 +166,9 @@ enum command_level control_socket_judge(uid_t uid, const gid_t *groups, size_t c
     for (size_t i = 0; i < count; i++) {
         if (groups[i] == NO_GROUP)
             continue;
-        if (groups[i] == wanted->operator)
+        if (groups[i] == privileged->operator)
             return COMMAND_OPERATOR;
-        if (groups[i] == wanted->user)
+        if (groups[i] == privileged->user)
             level = COMMAND_USER;
     }
     return level;
@@ -179,7 +180,7 @@ static enum command_level control_socket_level(int fd, const struct control_sock
 {
     struct ucred peer = {.uid = (uid_t)-1};
     socklen_t bytes = sizeof(peer);
-    gid_t ids[GROUPS_MOST];
+    gid_t ids[GROUPS_MAX];
     size_t count = 0;
 
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) < 0) {
@@ -191,47 +192,47 @@ static enum command_level control_socket_level(int fd, const struct control_sock
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, ids, &bytes) == 0)
         count = bytes / sizeof(ids[0]);
     ids[count++] = peer.gid; /* the primary one is not always among them */
-    return control_socket_judge(peer.uid, ids, count, groups);
+    return control_socket_level_for_user(peer.uid, ids, count, groups);
 }
 
 /* Accepting and limiting sessions. */
 
 /* As long as a full table of descriptors keeps accept() from taking anybody. */
-#define ACCEPT_PAUSE_NS (100 * NS_PER_MS)
-#define ACCEPT_MOST     8
+#define ACCEPT_PAUSE_NS  (100 * NS_PER_MS)
+#define ACCEPTS_PER_CALL 8
 
 struct control {
     struct loop *loop;
-    struct command_desk *desk;
+    struct command_context *context;
     struct control_socket_groups groups;
     struct control_socket socket;
     struct loop_io listener;
-    struct loop_timer pause;
+    struct loop_timer retry_timer;
     const struct session_limits *limits;
     struct log_limit refusals;
-    struct session_crowd crowd;
+    struct session_pool pool;
     struct session *clients[CONTROL_CLIENTS];
 };
 
-static void forget(void *owner, struct session *session)
+static void remove_session(void *owner, struct session *session)
 {
     struct control *control = owner;
 
-    for (size_t i = 0; i < control->crowd.count; i++) {
+    for (size_t i = 0; i < control->pool.count; i++) {
         if (control->clients[i] != session)
             continue;
-        control->clients[i] = control->clients[--control->crowd.count];
+        control->clients[i] = control->clients[--control->pool.count];
         return;
     }
 }
 
 /* One short line fits into the fresh socket's buffer; a client that misses it sees the end at least. */
-static void refuse(struct control *control, int fd, struct monotime now)
+static void refuse_client(struct control *control, int fd, struct monotime now)
 {
-    static const char sentence[] = "too many connections, try again\n# rc=1\n\n";
+    static const char message[] = "too many connections, try again\n# rc=1\n\n";
     uint64_t suppressed = 0;
 
-    (void)send(fd, sentence, sizeof(sentence) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+    (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
     if (log_limit_pass(&control->refusals, NS_PER_S, now, &suppressed))
         log_warning("the control socket has too many connections", "most=%d suppressed=%llu",
@@ -239,39 +240,39 @@ static void refuse(struct control *control, int fd, struct monotime now)
 }
 
 /* The last places are for those who may do more: a crowd of one group must not keep root out. */
-static size_t places_for(enum command_level level)
+static size_t max_clients_for(enum command_level level)
 {
-    static const size_t kept[] = {[COMMAND_NOBODY] = 2 * CONTROL_KEPT,
-                                  [COMMAND_USER] = 2 * CONTROL_KEPT,
-                                  [COMMAND_OPERATOR] = CONTROL_KEPT,
-                                  [COMMAND_ADMIN] = 0};
+    static const size_t reserved[] = {[COMMAND_NOBODY] = 2 * CONTROL_RESERVED,
+                                      [COMMAND_USER] = 2 * CONTROL_RESERVED,
+                                      [COMMAND_OPERATOR] = CONTROL_RESERVED,
+                                      [COMMAND_ADMIN] = 0};
 
-    return CONTROL_CLIENTS - kept[level];
+    return CONTROL_CLIENTS - reserved[level];
 }
 
-static void take(struct control *control, int fd, struct monotime now)
+static void accept_client(struct control *control, int fd, struct monotime now)
 {
     uid_t uid = (uid_t)-1;
     const enum command_level level = control_socket_level(fd, &control->groups, &uid);
 
-    if (control->crowd.count >= places_for(level)) {
-        refuse(control, fd, now);
+    if (control->pool.count >= max_clients_for(level)) {
+        refuse_client(control, fd, now);
         return;
     }
     const struct session_params params = {
-        .desk = control->desk,
+        .context = control->context,
         .fd = fd,
         .uid = uid,
         .level = level,
         .limits = control->limits,
-        .crowd = &control->crowd,
-        .ended = forget,
+        .pool = &control->pool,
+        .ended = remove_session,
         .owner = control,
     };
     struct session *session = session_new(control->loop, &params, now);
 
     if (session)
-        control->clients[control->crowd.count++] = session;
+        control->clients[control->pool.count++] = session;
     else
         close(fd);
 }
@@ -282,18 +283,18 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
 
     (void)events;
     /* A few at a time, so that in a rush clients that have left make room for the next. */
-    for (int i = 0; i < ACCEPT_MOST; i++) {
+    for (int i = 0; i < ACCEPTS_PER_CALL; i++) {
         const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
         if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
             loop_io_stop(control->loop, io);
-            (void)loop_timer_set(control->loop, &control->pause,
+            (void)loop_timer_set(control->loop, &control->retry_timer,
                                  monotime_add(now, ACCEPT_PAUSE_NS));
             return;
         }
         if (fd < 0)
             return;
-        take(control, fd, now);
+        accept_client(control, fd, now);
     }
 }
 
@@ -308,7 +309,7 @@ static int listen_on(struct control *control)
     return loop_io_start(control->loop, &control->listener, LOOP_READ);
 }
 
-static void end_pause(struct loop_timer *timer, struct monotime now)
+static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
 {
     struct control *control = timer->owner;
 
@@ -325,11 +326,11 @@ int control_open(struct loop *loop, const struct control_params *params,
     if (!control)
         return err_set(err, ENOMEM, "no memory for the control socket");
     control->loop = loop;
-    control->desk = params->desk;
-    command_name_results(&params->desk->core->world);
+    control->context = params->context;
+    command_register_names(&params->context->core->world);
     control->limits = params->limits ? params->limits : &session_limits_default;
     control->socket.fd = -1;
-    loop_timer_init(&control->pause, "control pause", end_pause, control);
+    loop_timer_init(&control->retry_timer, "control pause", handle_retry_timer, control);
     control->groups = control_socket_groups();
     result = control_socket_open(params->path, control->groups.user, &control->socket, err);
     if (result == 0) {
@@ -349,9 +350,9 @@ void control_close(struct control *control)
 {
     if (!control)
         return;
-    while (control->crowd.count > 0)
-        session_free(control->clients[--control->crowd.count]);
-    loop_timer_cancel(control->loop, &control->pause);
+    while (control->pool.count > 0)
+        session_free(control->clients[--control->pool.count]);
+    loop_timer_cancel(control->loop, &control->retry_timer);
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
     free(control);
@@ -359,24 +360,24 @@ void control_close(struct control *control)
 
 int control_apply(struct control *control, const char *path, struct err *err)
 {
-    struct control_socket fresh = {.fd = -1};
-    char place[CONTROL_SOCKET_PATH_BYTES];
-    int result = control_socket_place(path, place, err);
+    struct control_socket new_socket = {.fd = -1};
+    char resolved[CONTROL_SOCKET_PATH_BYTES];
+    int result = control_socket_resolve(path, resolved, err);
 
-    if (result < 0 || strcmp(place, control->socket.path) == 0)
+    if (result < 0 || strcmp(resolved, control->socket.path) == 0)
         return result;
-    result = control_socket_open(path, control->groups.user, &fresh, err);
+    result = control_socket_open(path, control->groups.user, &new_socket, err);
     if (result < 0)
         return result;
-    loop_timer_cancel(control->loop, &control->pause);
+    loop_timer_cancel(control->loop, &control->retry_timer);
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
-    control->socket = fresh;
+    control->socket = new_socket;
     result = listen_on(control);
     return result < 0 ? err_set(err, -result, "cannot watch the control socket") : 0;
 }
 
-size_t control_clients(const struct control *control)
+size_t control_client_count(const struct control *control)
 {
-    return control->crowd.count;
+    return control->pool.count;
 }

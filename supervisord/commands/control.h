@@ -38,17 +38,17 @@ struct control_socket_groups {
 struct control_socket_groups control_socket_groups(void);
 
 /* The rule behind it. */
-enum command_level control_socket_judge(uid_t uid, const gid_t *groups, size_t count,
-                                        const struct control_socket_groups *wanted);
+enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
+                                                 const struct control_socket_groups *privileged);
 
-#define CONTROL_CLIENTS 32
-#define CONTROL_KEPT    4 /* the last ones for root, and as many before for operators */
+#define CONTROL_CLIENTS  32
+#define CONTROL_RESERVED 4 /* the last ones for root, and as many before for operators */
 
 struct control;
 struct session_limits;
 
 struct control_params {
-    struct command_desk *desk;           /* outlives the control */
+    struct command_context *context;     /* outlives the control */
     const char *path;                    /* of the socket, or of a symlink to where it goes */
     const struct session_limits *limits; /* NULL: the usual ones */
 };
@@ -69,6 +69,6 @@ void control_close(struct control *control);
  */
 int control_apply(struct control *control, const char *path, struct err *err);
 
-size_t control_clients(const struct control *control);
+size_t control_client_count(const struct control *control);
 
 #endif

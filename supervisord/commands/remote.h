@@ -14,7 +14,7 @@
 struct remote;
 
 /* Takes requests of REQUESTS_VERB. `desk` outlives it. */
-int remote_new(struct command_desk *desk, struct remote **ret_remote, struct err *err);
+int remote_new(struct command_context *context, struct remote **ret_remote, struct err *err);
 void remote_free(struct remote *remote); /* NULL is fine */
 
 #endif

@@ -12,7 +12,7 @@ enum phase {
     PHASE_READ,
     PHASE_WRITE,
     PHASE_POLL,
-    PHASE_REST,
+    PHASE_THROTTLED,
 };
 
 struct session {
@@ -23,20 +23,20 @@ struct session {
     struct loop_timer timer;
     char input[LINE_BYTES + 1]; /* and the NUL that line_next() may need */
     size_t input_bytes;
-    size_t line_bytes; /* 0: no line is being run */
-    size_t line_at;    /* so much of it has been run */
+    size_t line_bytes;  /* 0: no line is being run */
+    size_t line_offset; /* so much of it has been run */
     char *output;
     size_t output_bytes, output_sent;
-    bool end;                 /* close when the output is written */
-    bool input_over;          /* the client sends no more */
-    struct monotime progress; /* when to say again that a command is at work */
-    struct monotime rest;     /* until then others have their turn */
+    bool should_close;               /* close when the output is written */
+    bool input_closed;               /* the client sends no more */
+    struct monotime next_progress;   /* when to say again that a command is at work */
+    struct monotime throttled_until; /* until then others have their turn */
     enum phase phase;
     struct monotime deadline; /* of the phase; a byte now and then does not move it */
 };
 
-#define SESSION_PROGRESS_NS NS_PER_S
-#define SESSION_REST        2 /* times what the command took, for each client there is */
+#define SESSION_PROGRESS_NS     NS_PER_S
+#define SESSION_THROTTLE_FACTOR 2 /* times what the command took, for each client there is */
 
 const struct session_limits session_limits_default = {
     .line_ns = 10 * NS_PER_S,
@@ -62,14 +62,14 @@ void session_free(struct session *session)
     free(session);
 }
 
-static void finish(struct session *session)
+static void end_session(struct session *session)
 {
     session->params.ended(session->params.owner, session);
     session_free(session);
 }
 
 /* An empty line ends an answer, so there is none inside of it. */
-static size_t squeeze(char *text, size_t bytes)
+static size_t remove_empty_lines(char *text, size_t bytes)
 {
     size_t kept = 0;
 
@@ -82,12 +82,12 @@ static size_t squeeze(char *text, size_t bytes)
 }
 
 /* Append to what is to be written; without memory the connection ends. */
-static void put(struct session *session, const char *text, size_t bytes)
+static void append_output(struct session *session, const char *text, size_t bytes)
 {
     char *grown = realloc(session->output, session->output_bytes + bytes);
 
     if (!grown) {
-        session->end = true;
+        session->should_close = true;
         return;
     }
     memcpy(grown + session->output_bytes, text, bytes);
@@ -95,98 +95,101 @@ static void put(struct session *session, const char *text, size_t bytes)
     session->output_bytes += bytes;
 }
 
-static void put_text(struct session *session, const char *text)
+static void append_text(struct session *session, const char *text)
 {
-    put(session, text, strlen(text));
+    append_output(session, text, strlen(text));
 }
 
 /* The answer, its number, and the empty line. */
-static void answer(struct session *session, char *text, size_t bytes, int result)
+static void queue_reply(struct session *session, char *text, size_t bytes, int result)
 {
     char status[32];
 
-    put(session, text, squeeze(text, bytes));
+    append_output(session, text, remove_empty_lines(text, bytes));
     if (session->call.exit_status) {
         snprintf(status, sizeof(status), "# rc=%d\n", result);
-        put_text(session, status);
+        append_text(session, status);
     }
-    put_text(session, "\n");
+    append_text(session, "\n");
 }
 
-static void answer_mistake(struct session *session, const char *sentence)
+static void queue_error(struct session *session, const char *message)
 {
     char text[128];
-    const int bytes = snprintf(text, sizeof(text), "%s\n", sentence);
+    const int bytes = snprintf(text, sizeof(text), "%s\n", message);
 
-    command_count_mistake(session->call.desk);
-    answer(session, text, (size_t)bytes, WORLD_USAGE);
+    command_count_error(session->call.context);
+    queue_reply(session, text, (size_t)bytes, WORLD_USAGE);
 }
 
 /* Answers, unless the command waits or has nothing to say. */
-static void conclude(struct session *session, int result)
+static void reply_if_done(struct session *session, int result)
 {
     if (result >= 0)
-        answer(session, session->call.text, session->call.text_bytes, result);
+        queue_reply(session, session->call.text, session->call.text_bytes, result);
 }
 
-static void line_is_done(struct session *session)
+static void finish_line(struct session *session)
 {
     memmove(session->input, session->input + session->line_bytes,
             session->input_bytes - session->line_bytes);
     session->input_bytes -= session->line_bytes;
-    session->line_bytes = session->line_at = 0;
+    session->line_bytes = session->line_offset = 0;
     session->phase = PHASE_NONE;
     if (session->call.quit || !session->call.prompt)
-        session->end = true;
+        session->should_close = true;
     else
-        put_text(session, "> ");
+        append_text(session, "> ");
 }
 
-static bool waits(const struct session *session)
+static bool is_pending(const struct session *session)
 {
     return session->call.wait.is_done;
 }
 
 /* After the last command of the line the next one can be read. */
-static void command_is_done(struct session *session)
+static void finish_command(struct session *session)
 {
     session->phase = PHASE_NONE; /* the next one has its own time */
-    if (session->line_at >= session->line_bytes - 1 || session->call.quit || session->end)
-        line_is_done(session);
+    if (session->line_offset >= session->line_bytes - 1 || session->call.quit ||
+        session->should_close)
+        finish_line(session);
 }
 
 /* All others may take as long as this one did, and then it is this client's turn again. */
-static void rest(struct session *session, struct monotime begun)
+static void throttle(struct session *session, struct monotime started_at)
 {
-    struct session_crowd *crowd = session->params.crowd;
+    struct session_pool *pool = session->params.pool;
     const struct monotime now = monotime_now();
-    const int64_t took_ns = monotime_since(begun, now);
+    const int64_t took_ns = monotime_since(started_at, now);
 
-    crowd->free = monotime_add(now, took_ns);
-    session->rest = monotime_add(now, SESSION_REST * (int64_t)crowd->count * took_ns);
+    pool->next_run = monotime_add(now, took_ns);
+    session->throttled_until =
+        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->count * took_ns);
 }
 
 /* Half of reghad's time is left to what is no command. */
-static struct monotime turn_of(const struct session *session)
+static struct monotime next_turn(const struct session *session)
 {
-    const struct monotime free = session->params.crowd->free;
+    const struct monotime pool_next_run = session->params.pool->next_run;
 
-    return monotime_reached(session->rest, free) ? free : session->rest;
+    return monotime_reached(session->throttled_until, pool_next_run) ? pool_next_run
+                                                                     : session->throttled_until;
 }
 
 static void run_next(struct session *session, struct monotime now)
 {
     struct line_command command;
-    const enum line_mistake mistake =
-        line_next(session->input, session->line_bytes - 1, &session->line_at, &command);
+    const enum line_mistake error =
+        line_next(session->input, session->line_bytes - 1, &session->line_offset, &command);
 
-    if (mistake != LINE_GOOD)
-        answer_mistake(session, line_mistake_text(mistake));
+    if (error != LINE_GOOD)
+        queue_error(session, line_mistake_text(error));
     if (command.count > 0)
-        conclude(session, command_run(&session->call, &command, now));
-    if (!waits(session))
-        command_is_done(session);
-    rest(session, now);
+        reply_if_done(session, command_run(&session->call, &command, now));
+    if (!is_pending(session))
+        finish_command(session);
+    throttle(session, now);
 }
 
 static bool find_line(struct session *session)
@@ -196,7 +199,7 @@ static bool find_line(struct session *session)
     if (!newline)
         return false;
     session->line_bytes = (size_t)(newline - session->input) + 1;
-    session->line_at = 0;
+    session->line_offset = 0;
     if (session->line_bytes > 1 && newline[-1] == '\r') /* telnet's habit */
         session->input[session->line_bytes - 2] = ' ';
     return true;
@@ -233,9 +236,9 @@ static enum phase phase_of(const struct session *session)
 {
     if (has_output(session))
         return PHASE_WRITE;
-    if (waits(session))
+    if (is_pending(session))
         return PHASE_POLL;
-    return has_work(session) ? PHASE_REST : PHASE_READ;
+    return has_work(session) ? PHASE_THROTTLED : PHASE_READ;
 }
 
 static struct monotime end_of_phase(const struct session *session, struct monotime now)
@@ -247,8 +250,8 @@ static struct monotime end_of_phase(const struct session *session, struct monoti
         return monotime_add(now, limits->write_ns);
     case PHASE_POLL:
         return monotime_add(now, limits->poll_ns);
-    case PHASE_REST:
-        return turn_of(session);
+    case PHASE_THROTTLED:
+        return next_turn(session);
     case PHASE_NONE:
     case PHASE_READ:
         break;
@@ -261,40 +264,40 @@ static void wait_for_more(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {
         [PHASE_NONE] = 0, [PHASE_READ] = LOOP_READ, [PHASE_WRITE] = LOOP_WRITE,
-        [PHASE_POLL] = 0, [PHASE_REST] = 0,
+        [PHASE_POLL] = 0, [PHASE_THROTTLED] = 0,
     };
     const enum phase phase = phase_of(session);
 
-    if (phase != session->phase || phase == PHASE_POLL || phase == PHASE_REST) {
+    if (phase != session->phase || phase == PHASE_POLL || phase == PHASE_THROTTLED) {
         session->phase = phase;
         session->deadline = end_of_phase(session, now);
     }
     if (loop_io_start(session->loop, &session->io, events[phase]) < 0 ||
         loop_timer_set(session->loop, &session->timer, session->deadline) < 0)
-        finish(session);
+        end_session(session);
 }
 
 /*
  * One command, once the answers before it are written and it is this client's turn: a line may hold
  * hundreds, and 30 clients may send one at once.
  */
-static void step(struct session *session, struct monotime now)
+static void advance_session(struct session *session, struct monotime now)
 {
-    bool stands = write_some(session);
+    bool is_open = write_some(session);
 
-    if (stands && !has_output(session) && !waits(session) && !session->end &&
-        monotime_reached(turn_of(session), now) &&
+    if (is_open && !has_output(session) && !is_pending(session) && !session->should_close &&
+        monotime_reached(next_turn(session), now) &&
         (session->line_bytes > 0 || find_line(session))) {
         run_next(session, now);
-        stands = write_some(session);
+        is_open = write_some(session);
     }
-    if (!stands) {
-        finish(session);
+    if (!is_open) {
+        end_session(session);
         return;
     }
-    if (!has_output(session) && !waits(session) &&
-        (session->end || (session->input_over && !has_work(session)))) {
-        finish(session);
+    if (!has_output(session) && !is_pending(session) &&
+        (session->should_close || (session->input_closed && !has_work(session)))) {
+        end_session(session);
         return;
     }
     wait_for_more(session, now);
@@ -302,8 +305,8 @@ static void step(struct session *session, struct monotime now)
 
 static void refuse_long_line(struct session *session)
 {
-    answer_mistake(session, "the line is longer than 4095 characters");
-    session->end = true;
+    queue_error(session, "the line is longer than 4095 characters");
+    session->should_close = true;
 }
 
 /* Returns whether the connection still stands. */
@@ -315,7 +318,7 @@ static bool read_some(struct session *session)
     if (got < 0)
         return errno == EAGAIN || errno == EINTR;
     if (got == 0)
-        session->input_over = true; /* half a line is no command */
+        session->input_closed = true; /* half a line is no command */
     session->input_bytes += (size_t)got;
     if (session->input_bytes == LINE_BYTES && !memchr(session->input, '\n', LINE_BYTES))
         refuse_long_line(session);
@@ -327,45 +330,45 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     struct session *session = io->owner;
 
     if ((events & LOOP_READ) && !read_some(session)) {
-        finish(session);
+        end_session(session);
         return;
     }
-    step(session, now);
+    advance_session(session, now);
 }
 
 /* A client that reads "# rc=N" skips other lines of that kind; reghactl shows them meanwhile. */
-static void tell_progress(struct session *session, struct monotime now)
+static void send_progress(struct session *session, struct monotime now)
 {
-    const int64_t waited_ns = monotime_since(session->call.begun, now);
+    const int64_t waited_ns = monotime_since(session->call.started_at, now);
     char text[256];
 
-    if (!session->call.exit_status || !monotime_reached(session->progress, now))
+    if (!session->call.exit_status || !monotime_reached(session->next_progress, now))
         return;
-    session->progress = monotime_add(now, SESSION_PROGRESS_NS);
+    session->next_progress = monotime_add(now, SESSION_PROGRESS_NS);
     snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(waited_ns / NS_PER_S),
-             session->call.wait.sentence);
+             session->call.wait.description);
     if (waited_ns >= SESSION_PROGRESS_NS)
-        put_text(session, text);
+        append_text(session, text);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct session *session = timer->owner;
 
-    if (session->phase == PHASE_REST) {
-        step(session, now);
+    if (session->phase == PHASE_THROTTLED) {
+        advance_session(session, now);
         return;
     }
-    if (has_output(session) || !waits(session)) {
-        finish(session); /* it does not read, or has nothing to say */
+    if (has_output(session) || !is_pending(session)) {
+        end_session(session); /* it does not read, or has nothing to say */
         return;
     }
-    conclude(session, command_poll(&session->call, now));
-    if (waits(session))
-        tell_progress(session, now);
+    reply_if_done(session, command_poll(&session->call, now));
+    if (is_pending(session))
+        send_progress(session, now);
     else
-        command_is_done(session);
-    step(session, now);
+        finish_command(session);
+    advance_session(session, now);
 }
 
 struct session *session_new(struct loop *loop, const struct session_params *params,
@@ -377,8 +380,8 @@ struct session *session_new(struct loop *loop, const struct session_params *para
         return NULL;
     session->loop = loop;
     session->params = *params;
-    session->call =
-        (struct command_call){.desk = params->desk, .uid = params->uid, .level = params->level};
+    session->call = (struct command_call){
+        .context = params->context, .uid = params->uid, .level = params->level};
     session->io = (struct loop_io){
         .name = "control client",
         .fd = params->fd,

@@ -24,20 +24,20 @@ struct session_limits {
 extern const struct session_limits session_limits_default;
 
 /* Shared by all sessions. */
-struct session_crowd {
+struct session_pool {
     size_t count;
-    struct monotime free; /* from when on the next command may run */
+    struct monotime next_run; /* from when on the next command may run */
 };
 
 struct session;
 
 struct session_params {
-    struct command_desk *desk;
+    struct command_context *context;
     int fd; /* taken over on success */
     uid_t uid;
     enum command_level level;
     const struct session_limits *limits;
-    struct session_crowd *crowd;
+    struct session_pool *pool;
     void (*ended)(void *owner, struct session *session); /* it frees itself afterwards */
     void *owner;
 };

@@ -24,10 +24,10 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 
 static void judge(const struct command_call *call, int result)
 {
-    assert(result == COMMAND_WAITS || result == COMMAND_MUTE ||
+    assert(result == COMMAND_PENDING || result == COMMAND_NO_REPLY ||
            (result >= WORLD_DONE && result < WORLD_RESULTS));
-    assert((result == COMMAND_WAITS) == (call->wait.is_done != NULL));
-    for (size_t at = 0; result != COMMAND_WAITS && at < call->text_bytes; at++)
+    assert((result == COMMAND_PENDING) == (call->wait.is_done != NULL));
+    for (size_t at = 0; result != COMMAND_PENDING && at < call->text_bytes; at++)
         assert((unsigned char)call->text[at] >= 0x20 || call->text[at] == '\n');
 }
 
@@ -43,8 +43,8 @@ static void answer_errand(struct command_call *call, bool is_in_time)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct command_desk desk = {.core = &core_fixture.core};
-    struct command_call call = {.desk = &desk, .level = COMMAND_ADMIN};
+    struct command_context desk = {.core = &core_fixture.core};
+    struct command_call call = {.context = &desk, .level = COMMAND_ADMIN};
     char line[LINE_BYTES + 1];
     size_t at = 0;
 
@@ -62,11 +62,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
             judge(&call, command_run(&call, &command, core_fixture.world.now));
         if (call.wait.is_done)
             judge(&call, command_poll(&call, core_fixture.world.now));
-        if (call.errand)
+        if (call.forward)
             answer_errand(&call, at % 2 == 0);
     } while (at < size);
     command_drop(&call);
-    assert(desk.errand_count == 0);
+    assert(desk.forwarded_count == 0);
     fields_errors_free(desk.baseline);
     return 0;
 }

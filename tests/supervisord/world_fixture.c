@@ -414,7 +414,7 @@ void world_fixture_init(struct world_fixture *fixture)
     world->reload.attempts = 1;
     world->reload.last_succeeded = true;
     world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
-    command_name_results(world);
+    command_register_names(world);
     world->commands[0] = 12;
     world->commands[1] = 1;
     world->command_results[0][WORLD_DONE] = 12;

@@ -52,8 +52,8 @@ static struct settings *read_configuration(void)
 
 static char *dump(struct core *core)
 {
-    struct command_desk desk = {.core = core};
-    struct command_call call = {.desk = &desk, .level = COMMAND_OPERATOR};
+    struct command_context desk = {.core = core};
+    struct command_call call = {.context = &desk, .level = COMMAND_OPERATOR};
     char line[] = "dump support";
     struct line_command command = {0};
     size_t at = 0;

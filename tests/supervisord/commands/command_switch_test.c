@@ -13,7 +13,7 @@
 
 static struct world_fixture *const fixture = &core_fixture.world;
 static struct world *const world = &core_fixture.core.world;
-static struct command_desk desk = {.core = &core_fixture.core};
+static struct command_context desk = {.core = &core_fixture.core};
 static struct command_call call;
 
 /* n2 holds "registry"; n3 is not heard, the others are eligible. */
@@ -21,7 +21,7 @@ static void start(void)
 {
     command_drop(&call);
     core_fixture_init();
-    call = (struct command_call){.desk = &desk, .uid = 1000, .level = COMMAND_OPERATOR};
+    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_OPERATOR};
     core_fixture_agree();
     for (int at = 0; at < 4; at++)
         fixture->peers[at].settings.priority = 150 - 10 * at;
@@ -40,7 +40,7 @@ static void expect(const char *line, int result, const char *text)
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);
-    if (result != COMMAND_WAITS && !strstr(call.text, text))
+    if (result != COMMAND_PENDING && !strstr(call.text, text))
         fail_msg("%s: \"%s\" is not in \"%s\"", line ? line : "(poll)", text, call.text);
 }
 
@@ -119,19 +119,19 @@ static void one_that_goes_well(void **unused)
 
     (void)unused;
     start();
-    expect("switchover registry to n4", COMMAND_WAITS, "");
+    expect("switchover registry to n4", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.successor, 3);
     assert_false(fixture->routers[0].handover.is_forced);
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->since = fixture->now;
-    expect(NULL, COMMAND_WAITS, ""); /* it must say so itself */
+    expect(NULL, COMMAND_PENDING, ""); /* it must say so itself */
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
     n4->news.registry_count = 1;
     n4->news.registries[0].name_hash = peer_status_hash("registry");
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     n4->news.registries[0].flags = PEER_STATUS_READY;
     expect(NULL, WORLD_DONE, "virtual router registry is held by n4 after 0 s");
     assert_null(call.wait.is_done);
@@ -143,17 +143,17 @@ static void ones_that_do_not(void **unused)
 
     (void)unused;
     start();
-    expect("switchover registry to n4", COMMAND_WAITS, "");
+    expect("switchover registry to n4", COMMAND_PENDING, "");
     handover->phase = HANDOVER_FAILED;
     snprintf(handover->why, sizeof(handover->why), "the successor did not take over");
     expect(NULL, WORLD_FAILED,
            "the hand-over to n4 was rolled back: the successor did not take over; virtual router "
            "registry is held by this node as before");
-    expect("switchover registry to n4", COMMAND_WAITS, "");
+    expect("switchover registry to n4", COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->since = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
     expect(NULL, WORLD_FAILED, "n4 does not say that it serves");
-    expect("switchover registry to n4", COMMAND_WAITS, "");
+    expect("switchover registry to n4", COMMAND_PENDING, "");
     call.wait.deadline = fixture->now;
     expect(NULL, WORLD_TIMEOUT, "not done after 0 s: registry prepares");
 }
@@ -163,7 +163,7 @@ static void force_asks_for_less(void **unused)
     (void)unused;
     start();
     fixture->peers[0].news.routers[0].flags = 0;
-    expect("failover registry --force a fan is loud", COMMAND_WAITS, "");
+    expect("failover registry --force a fan is loud", COMMAND_PENDING, "");
     assert_int_equal(fixture->routers[0].handover.successor, 0);
     assert_true(fixture->routers[0].handover.is_forced);
 }
@@ -175,11 +175,11 @@ static void another_node_is_asked(void **unused)
     start();
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = fixture->peers[3].settings.address;
-    expect("switchover registry to n1", COMMAND_WAITS, "");
+    expect("switchover registry to n1", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.last.node, 3);
     assert_int_equal(core_fixture.last.uid, 1000);
     assert_string_equal(core_fixture.question, "switchover \"registry\" \"to\" \"n1\"");
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     core_fixture_reply(WORLD_PRECONDITION, "said there");
     expect(NULL, WORLD_PRECONDITION, "said there\n");
     call.is_remote = true;
@@ -194,15 +194,15 @@ static void verbs_for_another_node(void **unused)
 {
     (void)unused;
     start();
-    expect("maint n4 --force", COMMAND_WAITS, "");
+    expect("maint n4 --force", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.last.node, 3);
     assert_string_equal(core_fixture.question, "maint \"--force\"");
     core_fixture_reply(WORLD_DONE, "");
-    expect("pause n4 30m", COMMAND_WAITS, "");
+    expect("pause n4 30m", COMMAND_PENDING, "");
     assert_string_equal(core_fixture.question, "pause \"30m\"");
     command_drop(&call); /* the person has left */
     core_fixture_reply(WORLD_DONE, "");
-    expect("ready n2", COMMAND_WAITS, ""); /* that is us: done here */
+    expect("ready n2", COMMAND_PENDING, ""); /* that is us: done here */
     assert_int_equal(core_fixture.asked, 2);
     expect("drain n9", WORLD_USAGE, "");
     core_fixture.result = -ENOKEY;
@@ -228,7 +228,7 @@ static void a_group_moves_as_one(void **unused)
     fixture->routers[0].settings.params.preempt = other->settings.params.preempt = true;
     expect("switchover storage", WORLD_PRECONDITION, "would not keep it");
     other->settings.params.preempt = false; /* and so the group does not */
-    expect("switchover storage", COMMAND_WAITS, "");
+    expect("switchover storage", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARES);
     assert_int_equal(other->handover.phase, HANDOVER_NONE);

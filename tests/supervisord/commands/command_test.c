@@ -8,14 +8,14 @@
 
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 #include "supervisord/console/fields_errors.h"
 #include "supervisord/core/core_operator.h"
 #include "tests/supervisord/core_fixture.h"
 
 static struct world_fixture *const fixture = &core_fixture.world;
 static struct world *const world = &core_fixture.core.world;
-static struct command_desk desk = {.core = &core_fixture.core};
+static struct command_context desk = {.core = &core_fixture.core};
 static struct command_call call;
 
 static int set_up(void **state)
@@ -25,7 +25,7 @@ static int set_up(void **state)
     memset(world->commands, 0, sizeof(world->commands));
     memset(world->command_results, 0, sizeof(world->command_results));
     command_drop(&call); /* of a test that begins anew */
-    call = (struct command_call){.desk = &desk, .uid = 1000, .level = COMMAND_ADMIN};
+    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_ADMIN};
     return 0;
 }
 
@@ -58,7 +58,7 @@ static void expect(const char *line, int result, const char *text)
     const int code = answer(line);
 
     print_message("%s\n", line ? line : "(poll)");
-    if (code != COMMAND_WAITS)
+    if (code != COMMAND_PENDING)
         assert_string_equal(call.text, text);
     assert_int_equal(code, result);
 }
@@ -168,7 +168,7 @@ static void test_every_level(void **state)
         if (entry.level == COMMAND_NOBODY)
             continue;
         call.level = (enum command_level)(entry.level - 1);
-        assert_int_equal(answer(entry.words), WORLD_DENIED);
+        assert_int_equal(answer(entry.name), WORLD_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
@@ -177,7 +177,7 @@ static void test_every_level(void **state)
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "clear counters clear failures reload bundle diff bundle publish bundle rollback bundle forget",
-            entry.words));
+            entry.name));
     }
 }
 
@@ -185,14 +185,14 @@ static void test_session(void **state)
 {
     (void)state;
     call.level = COMMAND_NOBODY;
-    expect("prompt", COMMAND_MUTE, "");
+    expect("prompt", COMMAND_NO_REPLY, "");
     assert_true(call.prompt);
-    expect("set exit-status on", COMMAND_MUTE, "");
+    expect("set exit-status on", COMMAND_NO_REPLY, "");
     assert_true(call.exit_status);
-    expect("set exit-status off", COMMAND_MUTE, "");
+    expect("set exit-status off", COMMAND_NO_REPLY, "");
     assert_false(call.exit_status);
     expect("set exit-status maybe", WORLD_USAGE, "usage: set exit-status on|off\n");
-    expect("quit", COMMAND_MUTE, "");
+    expect("quit", COMMAND_NO_REPLY, "");
     assert_true(call.quit);
 }
 
@@ -256,13 +256,13 @@ static void test_registry_restarted(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registry restart", COMMAND_WAITS, "");
+    expect("registry registry restart", COMMAND_PENDING, "");
     assert_int_equal(registry->restart_serial, 1);
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     registry->status.started_ns = fixture->now.ns;
     registry->status.pid = 4300;
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
-    expect(NULL, COMMAND_WAITS, ""); /* the probe succeeded before the start */
+    expect(NULL, COMMAND_PENDING, ""); /* the probe succeeded before the start */
     fixture->probes.states[3].success_started = fixture->now;
     expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 44 ms\n");
 }
@@ -272,16 +272,16 @@ static void test_registry_not_ready(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registry restart", COMMAND_WAITS, "");
+    expect("registry registry restart", COMMAND_PENDING, "");
     registry->status.state = REGISTRY_FAILED;
     snprintf(registry->status.detail, sizeof(registry->status.detail), "exec: no such file");
     expect(NULL, WORLD_FAILED, "registry registry failed: exec: no such file\n");
     registry->status.state = REGISTRY_STOPPING;
-    expect("registry registry restart", COMMAND_WAITS, "");
+    expect("registry registry restart", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 45 * NS_PER_S);
     expect(NULL, WORLD_TIMEOUT,
            "not done after 45 s: registry registry is stopping, not ready; see show history\n");
-    expect("registry registry restart", COMMAND_WAITS, "");
+    expect("registry registry restart", COMMAND_PENDING, "");
     registry->wanted = false;
     expect(NULL, WORLD_PRECONDITION, "registry registry is no longer to run on this node\n");
 }
@@ -332,27 +332,27 @@ static void test_bundle_reads_first(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("bundle diff", COMMAND_WAITS, "");
-    expect(NULL, COMMAND_WAITS, "");
+    expect("bundle diff", COMMAND_PENDING, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.diffs, 0);
     status->read_serial = 1;
-    expect(NULL, COMMAND_WAITS, ""); /* once more: it may name others than before */
+    expect(NULL, COMMAND_PENDING, ""); /* once more: it may name others than before */
     status->read_serial = 2;
     expect(NULL, WORLD_DONE, "~ configuration: 7 bytes, were 5\n");
-    expect("bundle publish registry", COMMAND_WAITS, "");
-    expect(NULL, COMMAND_WAITS, "");
+    expect("bundle publish registry", COMMAND_PENDING, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
     status->read_serial = 4; /* somebody else has asked since */
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 1);
     fixture->registries[0].bundle.attempt.is_running = false;
     fixture->registries[0].bundle.attempt.succeeded = true;
     expect(NULL, WORLD_DONE, "generation 7 is current\n");
     status->read_serial = 9;
-    expect("bundle publish", COMMAND_WAITS, "");
-    expect(NULL, COMMAND_WAITS, "");
+    expect("bundle publish", COMMAND_PENDING, "");
+    expect(NULL, COMMAND_PENDING, "");
     expect(NULL, WORLD_DONE, "nothing to publish: generation 7 is current, and the same\n");
 }
 
@@ -361,15 +361,15 @@ static void test_bundle_not_read(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("bundle publish", COMMAND_WAITS, "");
+    expect("bundle publish", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(
         NULL, WORLD_TIMEOUT,
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
-    expect("bundle publish", COMMAND_WAITS, "");
+    expect("bundle publish", COMMAND_PENDING, "");
     status->read_serial = 9;
     snprintf(status->capture_error, sizeof(status->capture_error), "config.yml: no such file");
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     expect(NULL, WORLD_PRECONDITION,
            "the files of registry registry cannot be read: config.yml: no such file\n");
     core_fixture.result = -ENOTCONN;
@@ -385,7 +385,7 @@ static void test_bundle_goes_back(void **state)
     (void)state;
     expect("bundle rollback registry last", WORLD_USAGE,
            "\"last\" is no generation; see bundle history\n");
-    expect("bundle rollback registry 5", COMMAND_WAITS, "");
+    expect("bundle rollback registry 5", COMMAND_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
     snprintf(attempt->words, sizeof(attempt->words), "no majority");
@@ -402,7 +402,7 @@ static void test_counted(void **state)
     size_t reload_at = 0;
 
     (void)state;
-    while (strcmp(command_table_rows[reload_at].words, "reload") != 0)
+    while (strcmp(command_table_rows[reload_at].name, "reload") != 0)
         reload_at++;
     expect("reload", WORLD_DONE, "the configuration has been read and applied\n");
     assert_int_equal(world->command_results[reload_at][WORLD_DONE], 1);
@@ -411,7 +411,7 @@ static void test_counted(void **state)
            "the file has a mistake\nrefused; the former configuration runs on\n");
     assert_int_equal(world->command_results[reload_at][WORLD_FAILED], 1);
     world->operator_unsaved = true;
-    expect("ready", COMMAND_WAITS, "");
+    expect("ready", COMMAND_PENDING, "");
     assert_int_equal(world->commands[0], 1); /* it counts when it is over */
     expect("what", WORLD_USAGE, "unknown command \"what\"; try: help\n");
     assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE], 1);
@@ -438,16 +438,16 @@ static void test_drain(void **state)
            "no other node could take virtual router registry over; see show nodes, or --force\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     core_fixture_agree();
-    expect("drain", COMMAND_WAITS, "");
+    expect("drain", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARES;
-    expect(NULL, COMMAND_WAITS, "");
-    assert_string_equal(call.wait.sentence, "registry prepares");
+    expect(NULL, COMMAND_PENDING, "");
+    assert_string_equal(call.wait.description, "registry prepares");
     become_empty();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->registries[0].status.pid = 7;
-    expect(NULL, COMMAND_WAITS, "");
-    assert_string_equal(call.wait.sentence, "registry drains");
+    expect(NULL, COMMAND_PENDING, "");
+    assert_string_equal(call.wait.description, "registry drains");
     fixture->registries[0].status.pid = 0;
     expect_part(NULL, "drained after 0 s; reghactl ready ends it\n");
     assert_null(call.wait.is_done);
@@ -456,10 +456,10 @@ static void test_drain(void **state)
 static void test_drain_that_fails_is_taken_back(void **state)
 {
     (void)state;
-    expect("drain --force", COMMAND_WAITS, ""); /* forced: nothing to fail */
+    expect("drain --force", COMMAND_PENDING, ""); /* forced: nothing to fail */
     assert_true(world->operator_forced);
     core_fixture_agree();
-    expect("drain", COMMAND_WAITS, "");
+    expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
     fixture->routers[0].handover =
         (struct handover){.phase = HANDOVER_FAILED, .since = fixture->now, .why = "it went away"};
@@ -468,14 +468,14 @@ static void test_drain_that_fails_is_taken_back(void **state)
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     world->operator.mode = OPERATOR_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
-    expect("drain", COMMAND_WAITS, "");
+    expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
     expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: ready\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     /* Before a shutdown, in maintenance already: the stronger word stays. */
     world->operator.mode = OPERATOR_MAINTENANCE;
     fixture->routers[0].handover.phase = HANDOVER_EMPTIES; /* and what it holds is on its way */
-    expect("drain --once", COMMAND_WAITS, "");
+    expect("drain --once", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
     become_empty();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
@@ -489,29 +489,29 @@ static void test_maint_asks_first(void **state)
 
     core_fixture_agree();
     (void)state;
-    expect("maint", COMMAND_WAITS, "");
-    expect(NULL, COMMAND_WAITS, "");
+    expect("maint", COMMAND_PENDING, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     *answer_of = (struct maint_answer){MAINT_ANSWER_NEEDED, "m: 412"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
-    expect("maint", COMMAND_WAITS, "");
+    expect("maint", COMMAND_PENDING, "");
     *answer_of = (struct maint_answer){MAINT_ANSWER_UNKNOWN, "m: timeout"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
-    expect("maint", COMMAND_WAITS, "");
+    expect("maint", COMMAND_PENDING, "");
     call.wait.deadline = fixture->now;
     expect(NULL, WORLD_PRECONDITION,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    expect("maint", COMMAND_WAITS, "");
+    expect("maint", COMMAND_PENDING, "");
     *answer_of = (struct maint_answer){MAINT_ANSWER_MAY, "m: 200"};
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
     become_empty();
     expect_part(NULL, "MinIO may do without this node (m: 200)\n");
     *answer_of = (struct maint_answer){MAINT_ANSWER_NONE, ""};
-    expect("maint --force", COMMAND_WAITS, ""); /* whatever MinIO says: it is not asked */
+    expect("maint --force", COMMAND_PENDING, ""); /* whatever MinIO says: it is not asked */
     assert_int_equal(answer_of->kind, MAINT_ANSWER_NONE);
 }
 
@@ -530,9 +530,9 @@ static void test_maint_without_minio(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         assert_int_equal(set_up(state), 0);
         core_fixture_agree();
-        expect("maint", COMMAND_WAITS, "");
+        expect("maint", COMMAND_PENDING, "");
         world->maint = rows[at].answer;
-        expect(NULL, COMMAND_WAITS, "");
+        expect(NULL, COMMAND_PENDING, "");
         assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
         become_empty();
         expect_part(NULL, rows[at].said);
@@ -543,17 +543,17 @@ static void test_ready_and_pause(void **state)
 {
     (void)state;
     world->operator.mode = OPERATOR_DRAINED;
-    expect("ready", COMMAND_WAITS, "");
+    expect("ready", COMMAND_PENDING, "");
     world->operator_unsaved = true;
-    expect(NULL, COMMAND_WAITS, ""); /* not on the disk yet */
+    expect(NULL, COMMAND_PENDING, ""); /* not on the disk yet */
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE, "this node takes part again\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     expect("pause soon", WORLD_USAGE,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
-    expect("pause 30m", COMMAND_WAITS, "");
+    expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
-    expect("pause", COMMAND_WAITS, "");
+    expect("pause", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOR_EVER);
     world->operator_unsaved = true;
     call.wait.deadline = fixture->now;
@@ -561,9 +561,9 @@ static void test_ready_and_pause(void **state)
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* no clock goes that far */
-    expect("pause 30m", COMMAND_WAITS, "");
+    expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOR_EVER);
-    expect("resume", COMMAND_WAITS, "");
+    expect("resume", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, 0);
 }
 
@@ -573,22 +573,22 @@ static void test_what_a_registry_is_told(void **state)
 
     (void)state;
     snprintf(registry->why, sizeof(registry->why), "because");
-    expect("registry registry stop", COMMAND_WAITS, "");
+    expect("registry registry stop", COMMAND_PENDING, "");
     assert_true(operator_stops(&world->operator, "registry"));
     registry->wanted = false;
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;
     expect(NULL, WORLD_DONE, "registry registry is stopped after 0 s (because)\n");
-    expect("registry registry readonly", COMMAND_WAITS, "");
+    expect("registry registry readonly", COMMAND_PENDING, "");
     assert_int_equal(operator_registry(&world->operator, "registry")->write,
                      OPERATOR_WRITE_READONLY);
     registry->wanted = registry->readonly = true;
     registry->status.state = REGISTRY_RUNNING;
-    expect(NULL, COMMAND_WAITS, ""); /* it runs, but as before */
+    expect(NULL, COMMAND_PENDING, ""); /* it runs, but as before */
     registry->status.readonly = true;
     registry->status.started_ns = 1;
     expect(NULL, WORLD_DONE, "registry registry is running, read-only after 0 s (because)\n");
-    expect("registry registry readwrite", COMMAND_WAITS, "");
+    expect("registry registry readwrite", COMMAND_PENDING, "");
     registry->readonly = false;
     call.wait.deadline = fixture->now;
     expect(NULL, WORLD_TIMEOUT,
@@ -600,13 +600,13 @@ static void test_probes(void **state)
     (void)state;
     expect("disable probe minio-reed", WORLD_USAGE,
            "there is no probe \"minio-reed\"; see show probes\n");
-    expect("disable probe minio-read", COMMAND_WAITS, "");
+    expect("disable probe minio-read", COMMAND_PENDING, "");
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
     expect_part("show probes minio-read", "disabled");
     expect_part("show health", "probe minio-read was disabled by uid 1000, ");
-    expect("enable probe minio-read", COMMAND_WAITS, "");
+    expect("enable probe minio-read", COMMAND_PENDING, "");
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE,
            "probe minio-read is asked again, and counts as soon as it has told\n");
@@ -624,13 +624,13 @@ static void test_wait(void **state)
     expect("wait 0s backup storage", WORLD_DONE, "virtual router storage is backup after 0 s\n");
     expect("wait 0s active storage", WORLD_TIMEOUT,
            "not done after 0 s: virtual router storage is backup, not active; see show history\n");
-    expect("wait 30s active storage", COMMAND_WAITS, "");
+    expect("wait 30s active storage", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 2 * NS_PER_S);
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     fixture->routers[1].status.state = VRRP_ACTIVE;
     expect(NULL, WORLD_DONE, "virtual router storage is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
-    expect("wait 10s ready registry", COMMAND_WAITS, ""); /* the probe succeeded before that */
+    expect("wait 10s ready registry", COMMAND_PENDING, ""); /* the probe succeeded before that */
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(NULL, WORLD_TIMEOUT,
            "not done after 10 s: registry registry is running, not ready; see show history\n");
@@ -665,13 +665,13 @@ static void test_ready_without_its_probe(void **state)
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
-    expect("registry registry restart", COMMAND_WAITS, "");
+    expect("registry registry restart", COMMAND_PENDING, "");
     status->started_ns = fixture->now.ns;
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(fixture->registries[0].settings.ready, word.name);
     assert_true(operator_disable_probe(&world->operator, & word));
     status->state = REGISTRY_STARTING;
-    expect(NULL, COMMAND_WAITS, "");
+    expect(NULL, COMMAND_PENDING, "");
     status->state = REGISTRY_RUNNING;
     status->pid = 4300;
     expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 0 s\n");
@@ -715,7 +715,7 @@ static const char *in_manual(const char *arguments)
 /* The chapter, the line and the first words of an entry, as the manual has to have them. */
 static void manual_lines(const struct command_row *entry, char lines[2][256])
 {
-    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->words, in_manual(entry->arguments));
+    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, in_manual(entry->arguments));
     snprintf(lines[1], 256, "%c%s.\n", entry->help[0] - 'a' + 'A', entry->help + 1);
 }
 
@@ -771,7 +771,7 @@ static void test_manual(void **state)
     fclose(manual);
     for (size_t i = 0; i < command_table_count; i++) {
         if (!seen[i])
-            fail_msg("not in the manual: %s", command_table_rows[i].words);
+            fail_msg("not in the manual: %s", command_table_rows[i].name);
     }
 }
 

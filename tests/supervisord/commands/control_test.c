@@ -48,7 +48,7 @@ static const struct session_limits hasty = {
 
 static _Atomic unsigned *checks; /* that the server has run; in memory shared with it */
 static struct core core;
-static struct command_desk desk = {.core = &core};
+static struct command_context desk = {.core = &core};
 
 REPLACE(core_reload);
 REPLACE(core_check);
@@ -498,8 +498,9 @@ static void test_who(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_int_equal(control_socket_judge(rows[i].uid, rows[i].groups, 3, rows[i].wanted),
-                         rows[i].level);
+        assert_int_equal(
+            control_socket_level_for_user(rows[i].uid, rows[i].groups, 3, rows[i].wanted),
+            rows[i].level);
 }
 
 /* A real caller without any right: the kernel's word is taken, nothing he says. */

@@ -29,7 +29,7 @@ struct node {
     struct world_node nodes[NODES];
     struct world_node *pointers[NODES];
     struct world_event events[WORLD_EVENTS];
-    struct command_desk desk;
+    struct command_context desk;
     struct remote *remote;
 };
 
@@ -97,11 +97,11 @@ static void node_init(struct stage *stage, int self, int port)
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
     struct stage *stage = timer->owner;
-    bool waits = stage->nodes[0].desk.errand_count > 0;
+    bool waits = stage->nodes[0].desk.forwarded_count > 0;
 
     if (stage->call.wait.is_done) {
         stage->result = command_poll(&stage->call, now);
-        waits = stage->result == COMMAND_WAITS;
+        waits = stage->result == COMMAND_PENDING;
     }
     if (!waits || monotime_reached(stage->limit, now))
         loop_stop(stage->loop, 0);
@@ -148,7 +148,7 @@ static int give(struct stage *stage, struct command_call *call, const char *line
 
     snprintf(copy, sizeof(copy), "%s", line);
     assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_GOOD);
-    call->desk = &stage->nodes[0].desk;
+    call->context = &stage->nodes[0].desk;
     call->uid = 1000;
     call->level = COMMAND_OPERATOR;
     return command_run(call, &command, monotime_now());
@@ -164,7 +164,7 @@ static void run(struct stage *stage)
 /* The person at the first node gets this answer. */
 static void expect(struct stage *stage, const char *line, int result, const char *text)
 {
-    assert_int_equal(give(stage, &stage->call, line), COMMAND_WAITS);
+    assert_int_equal(give(stage, &stage->call, line), COMMAND_PENDING);
     run(stage);
     if (!strstr(stage->call.text, text))
         fail_msg("%s: \"%s\" is not in \"%s\"", line, text, stage->call.text);
@@ -261,13 +261,13 @@ static void errands_are_bounded(void **unused)
     struct command_call call = {.uid = 1000};
 
     (void)unused;
-    for (int at = 0; at < COMMAND_REMOTE_ERRANDS; at++)
-        assert_int_equal(give(stage, &call, "ready n2"), COMMAND_WAITS);
+    for (int at = 0; at < COMMAND_REMOTE_PENDING_MAX; at++)
+        assert_int_equal(give(stage, &call, "ready n2"), COMMAND_PENDING);
     assert_int_equal(give(stage, &call, "ready n2"), WORLD_PRECONDITION);
     assert_string_equal(call.text, "n2 cannot be asked: Device or resource busy\n");
     command_drop(&call);
     run(stage);
-    assert_int_equal(stage->nodes[0].desk.errand_count, 0);
+    assert_int_equal(stage->nodes[0].desk.forwarded_count, 0);
     expect(stage, "ready n2", WORLD_DONE, "this node takes part again");
     stage_free(stage);
 }

@@ -83,7 +83,7 @@ static int set_up(void **state)
     core_fixture_init();
     world_fixture_init_well(&core_fixture.world);
     *world = core_fixture.world.world;
-    command_name_results(world);
+    command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
     core->has_begun = registry->settings.drains = registry->is_sent = registry->sent.run = true;
     snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");

@@ -35,7 +35,7 @@ static pid_t server;
 
 static int serve(int ready_fd)
 {
-    struct command_desk desk = {.core = &core};
+    struct command_context desk = {.core = &core};
     const struct control_params params = {&desk, path, NULL};
     struct control *control = NULL;
     struct loop *loop = NULL;

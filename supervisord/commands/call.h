@@ -11,8 +11,8 @@
  * then the owner of the connection polls, and the wait's is_done() looks at the world again, until it has
  * a result or the deadline is over. The words and what was written stay until then. Nothing here blocks.
  */
-#ifndef SUPERVISORD_COMMAND_CALL_H
-#define SUPERVISORD_COMMAND_CALL_H
+#ifndef SUPERVISORD_COMMANDS_CALL_H
+#define SUPERVISORD_COMMANDS_CALL_H
 
 #include "base/log.h"
 #include "supervisord/console/line.h"
@@ -30,52 +30,52 @@ enum command_level {
 #define COMMAND_GROUP_USER     PROCESS_GROUP
 #define COMMAND_GROUP_OPERATOR "regha-operator"
 
-struct command_desk {
+struct command_context {
     struct core *core;
     struct show_baseline *baseline; /* of clear counters; NULL: none */
     struct log_limit denials;
-    int errand_count; /* of other nodes, under way */
+    int forwarded_count; /* of other nodes, under way */
 };
 
-#define COMMAND_WAITS (-1) /* instead of a result: poll until there is one */
-#define COMMAND_MUTE  (-2) /* done, and nothing is to be answered */
+#define COMMAND_PENDING  (-1) /* instead of a result: poll until there is one */
+#define COMMAND_NO_REPLY (-2) /* done, and nothing is to be answered */
 
 struct command_call;
-struct command_errand;
+struct command_forward;
 
 /* Returns enum world_result, COMMAND_WAITS or COMMAND_MUTE. */
-typedef int command_verb(struct command_call *call);
+typedef int command_handler(struct command_call *call);
 
 /* The node that does it. */
-enum command_place {
+enum command_location {
     COMMAND_HERE,
     COMMAND_AT_NODE,   /* the one that an argument names, or else this one */
-    COMMAND_AT_HOLDER, /* the verb finds it */
+    COMMAND_AT_ACTIVE, /* the verb finds it */
 };
 
 /* One line of the table, which feeds the server, `help`, the shell's completion and reghactl(1). */
 struct command_row {
-    const char *words;     /* "show info" */
-    const char *arguments; /* "[NAME]", or "" */
-    size_t least, most;    /* how many */
+    const char *name;          /* "show info" */
+    const char *arguments;     /* "[NAME]", or "" */
+    size_t min_args, max_args; /* how many */
     enum command_level level;
-    bool changes; /* it must be written out, and stands in the journal */
-    enum command_place place;
-    command_verb *run; /* NULL: shows `what`, and takes -j */
+    bool is_mutating; /* it must be written out, and stands in the journal */
+    enum command_location location;
+    command_handler *run; /* NULL: shows `what`, and takes -j */
     enum show_what what;
     const char *help;
 };
 
 struct command_wait {
-    command_verb *is_done; /* NULL: nothing is waited for */
+    command_handler *is_done; /* NULL: nothing is waited for */
     struct monotime deadline;
-    char sentence[128]; /* what it waits for, as people are told meanwhile and at the deadline */
+    char description[128]; /* what it waits for, as people are told meanwhile and at the deadline */
 };
 
-#define COMMAND_WORDS_BYTES 128
+#define COMMAND_LINE_TEXT_BYTES 128
 
 struct command_call {
-    struct command_desk *desk;
+    struct command_context *context;
     uid_t uid; /* of the person who asks, here or at another node */
     enum command_level level;
     bool is_remote;   /* another node asks */
@@ -85,19 +85,19 @@ struct command_call {
 
     /* The command that is run; its words lie in the line of the connection. */
     const struct command_row *row;
-    char words[COMMAND_WORDS_BYTES]; /* all of them, for the journal */
+    char line_text[COMMAND_LINE_TEXT_BYTES]; /* all of them, for the journal */
     struct line_command command;
-    size_t count; /* of arguments */
+    size_t argument_count; /* of arguments */
     char **arguments;
     bool json;
-    struct monotime begun, now;
+    struct monotime started_at, now;
     struct command_wait wait;
 
     /* Kept by some verbs while they wait. */
-    uint32_t read_serial;           /* bundle: of the files, by the launcher */
-    enum operator_mode former_mode; /* drain, maint: to go back to, with its flags */
-    unsigned former_flags;
-    struct command_errand *errand; /* what another node does */
+    uint32_t read_serial;             /* bundle: of the files, by the launcher */
+    enum operator_mode previous_mode; /* drain, maint: to go back to, with its flags */
+    unsigned previous_flags;
+    struct command_forward *forward; /* what another node does */
 
     /* The answer, complete when the command is over. */
     FILE *out;
@@ -107,8 +107,8 @@ struct command_call {
 
 /* To be returned: the result comes when `is_done` has one, or after `patience_ns`: WORLD_TIMEOUT. */
 __attribute__((format(printf, 4, 5))) int command_call_wait(struct command_call *call,
-                                                            command_verb *is_done,
-                                                            int64_t patience_ns, const char *format,
+                                                            command_handler *is_done,
+                                                            int64_t timeout_ns, const char *format,
                                                             ...);
 
 /* To be returned: writes a line, and is `result`. */
@@ -116,9 +116,9 @@ __attribute__((format(printf, 3, 4))) int command_call_end(struct command_call *
                                                            const char *format, ...);
 
 /* How long it has taken, in words. */
-const char *command_call_span(const struct command_call *call, char text[WORDS_SPAN_BYTES]);
+const char *command_call_elapsed(const struct command_call *call, char text[WORDS_SPAN_BYTES]);
 
 /* The registry of this name; NULL, a name, or the only one there is. NULL: there is none, and it is said. */
-struct world_registry *command_call_registry(struct command_call *call, const char *name);
+struct world_registry *command_call_find_registry(struct command_call *call, const char *name);
 
 #endif

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 #include "supervisord/console/metrics.h"
 #include "supervisord/world/redact.h"
 #include "supervisord/world/world_event.h"
@@ -10,13 +10,13 @@
 static void write_show(const struct command_call *call, const struct command_row *row,
                        const char *argument, FILE *out)
 {
-    const struct show show = {.world = &call->desk->core->world,
+    const struct show show = {.world = &call->context->core->world,
                               .now = call->now,
                               .argument = argument,
-                              .baseline = call->desk->baseline};
+                              .baseline = call->context->baseline};
     struct err err;
 
-    fprintf(out, "== %s%s%s\n", row->words, argument ? " " : "", argument ? argument : "");
+    fprintf(out, "== %s%s%s\n", row->name, argument ? " " : "", argument ? argument : "");
     if (show_write(&show, row->what, false, out, &err) < 0)
         fprintf(out, "%s\n", err.text);
 }
@@ -24,29 +24,29 @@ static void write_show(const struct command_call *call, const struct command_row
 /* As many events as there are, and each probe by itself, too. */
 static void write_row(const struct command_call *call, const struct command_row *row, FILE *out)
 {
-    const struct probe_set *probes = call->desk->core->world.probes;
-    char most[16];
+    const struct probe_set *probes = call->context->core->world.probes;
+    char event_limit[16];
 
-    snprintf(most, sizeof(most), "%d", WORLD_EVENTS);
-    write_show(call, row, row->what == SHOW_EVENTS ? most : NULL, out);
-    for (size_t at = 0; row->what == SHOW_PROBES && probes && at < probe_set_count(probes); at++)
-        write_show(call, row, probe_set_state(probes, at)->params.name, out);
+    snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS);
+    write_show(call, row, row->what == SHOW_EVENTS ? event_limit : NULL, out);
+    for (size_t i = 0; row->what == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
+        write_show(call, row, probe_set_state(probes, i)->params.name, out);
 }
 
 static void write_all(const struct command_call *call, const struct command_row *rows, size_t count,
                       FILE *out)
 {
-    const struct world *world = &call->desk->core->world;
+    const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
     bool is_written[SHOW_WHATS] = {false};
     char time[WORDS_TIME_BYTES];
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", words_time(world->wall_ns, time));
-    for (size_t at = 0; at < count; at++) {
-        if (rows[at].run || is_written[rows[at].what])
+    for (size_t i = 0; i < count; i++) {
+        if (rows[i].run || is_written[rows[i].what])
             continue; /* another name of the same */
-        is_written[rows[at].what] = true;
-        write_row(call, &rows[at], out);
+        is_written[rows[i].what] = true;
+        write_row(call, &rows[i], out);
     }
     fputs("== status\n", out); /* what the tables leave out */
     (void)show_write_status(world, call->now, out);

@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 #include "supervisord/core/core_operator.h"
 #include "supervisord/world/world_ready.h"
 
-#define RESTART_MORE_NS (5 * NS_PER_S)
-#define TURN_MORE_NS    (45 * NS_PER_S)
+#define RESTART_MARGIN_NS      (5 * NS_PER_S)
+#define STATE_CHANGE_MARGIN_NS (45 * NS_PER_S)
 
-static int wait_for(struct command_call *call, const struct world_registry *registry,
-                    command_verb *is_done, int64_t more_ns)
+static int wait_for_registry(struct command_call *call, const struct world_registry *registry,
+                             command_handler *is_done, int64_t margin_ns)
 {
     return command_call_wait(call, is_done,
                              registry->settings.params.drain_ns +
-                                 registry->settings.start_timeout_ns + more_ns,
+                                 registry->settings.start_timeout_ns + margin_ns,
                              "registry %s is told", registry->settings.params.name);
 }
 
-static int wait_on(struct command_call *call, const struct world_registry *registry)
+static int keep_waiting(struct command_call *call, const struct world_registry *registry)
 {
-    snprintf(call->wait.sentence, sizeof(call->wait.sentence), "registry %s is %s%s",
+    snprintf(call->wait.description, sizeof(call->wait.description), "registry %s is %s%s",
              registry->settings.params.name,
              registry_message_state_name((enum registry_state)registry->status.state),
              registry->wanted ? ", not ready" : "");
-    return COMMAND_WAITS;
+    return COMMAND_PENDING;
 }
 
-static int is_restarted(struct command_call *call)
+static int poll_restarted(struct command_call *call)
 {
-    const struct world *world = &call->desk->core->world;
+    const struct world *world = &call->context->core->world;
     const char *name = call->arguments[0];
     const struct world_registry *registry = world_find_registry(world, name);
-    char span[WORDS_SPAN_BYTES];
+    char duration[WORDS_SPAN_BYTES];
 
     if (!registry || !registry->wanted)
         return command_call_end(call, WORLD_PRECONDITION,
@@ -39,17 +39,17 @@ static int is_restarted(struct command_call *call)
     if (registry->status.state == REGISTRY_FAILED)
         return command_call_end(call, WORLD_FAILED, "registry %s failed: %s", name,
                                 registry->status.detail);
-    if (registry->status.started_ns < call->begun.ns || registry->status.pid == 0 ||
+    if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_ready_serves(world, registry))
-        return wait_on(call, registry);
+        return keep_waiting(call, registry);
     return command_call_end(call, WORLD_DONE,
                             "registry %s runs again as process %lld, ready after %s", name,
-                            (long long)registry->status.pid, command_call_span(call, span));
+                            (long long)registry->status.pid, command_call_elapsed(call, duration));
 }
 
-static int restart(struct command_call *call, const struct world_registry *registry)
+static int restart_registry(struct command_call *call, const struct world_registry *registry)
 {
-    struct core *core = call->desk->core;
+    struct core *core = call->context->core;
     struct err err;
 
     if (!core->world.processes[WORLD_LAUNCHER].connected)
@@ -61,65 +61,66 @@ static int restart(struct command_call *call, const struct world_registry *regis
                                 registry->settings.params.name, registry->why);
     if (core_operator_restart(core, registry->settings.params.name, &err) < 0)
         return command_call_end(call, WORLD_FAILED, "%s", err.text);
-    return wait_for(call, registry, is_restarted, RESTART_MORE_NS);
+    return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
 }
 
 /* It is as it was judged to be, and that is on the disk. */
-static int has_turned(struct command_call *call)
+static int poll_state_change(struct command_call *call)
 {
-    const struct world *world = &call->desk->core->world;
+    const struct world *world = &call->context->core->world;
     const struct world_registry *registry = world_find_registry(world, call->arguments[0]);
-    char span[WORDS_SPAN_BYTES];
+    char duration[WORDS_SPAN_BYTES];
 
     if (!registry)
         return command_call_end(call, WORLD_FAILED, "registry %s is gone", call->arguments[0]);
-    const bool is_so = registry->wanted ? registry->status.state == REGISTRY_RUNNING &&
-                                              registry->status.readonly == registry->readonly &&
-                                              world_ready_serves(world, registry)
-                                        : registry->status.pid == 0;
-    if (!is_so || world->operator_unsaved)
-        return wait_on(call, registry);
+    const bool is_reached = registry->wanted
+                                ? registry->status.state == REGISTRY_RUNNING &&
+                                      registry->status.readonly == registry->readonly &&
+                                      world_ready_serves(world, registry)
+                                : registry->status.pid == 0;
+    if (!is_reached || world->operator_unsaved)
+        return keep_waiting(call, registry);
     return command_call_end(
         call, WORLD_DONE, "registry %s is %s%s after %s (%s)", registry->settings.params.name,
         registry->wanted ? "running" : "stopped", registry->readonly ? ", read-only" : "",
-        command_call_span(call, span), registry->why);
+        command_call_elapsed(call, duration), registry->why);
 }
 
 int command_registry_run(struct command_call *call)
 {
-    struct core *core = call->desk->core;
-    const char *name = call->arguments[0], *verb = call->arguments[1];
-    const struct world_registry *registry = command_call_registry(call, name);
+    struct core *core = call->context->core;
+    const char *name = call->arguments[0], *action = call->arguments[1];
+    const struct world_registry *registry = command_call_find_registry(call, name);
     struct err err;
-    int failed;
+    int r;
 
     if (!registry)
         return WORLD_USAGE;
-    if (strcmp(verb, "restart") == 0)
-        return restart(call, registry);
-    if (strcmp(verb, "stop") == 0)
-        failed = core_operator_set_run(core, name, OPERATOR_RUN_STOP, call->uid, &err);
-    else if (strcmp(verb, "start") == 0)
-        failed = core_operator_set_run(core, name, OPERATOR_RUN_AUTO, call->uid, &err);
-    else if (strcmp(verb, "readonly") == 0)
-        failed = core_operator_set_write(core, name, OPERATOR_WRITE_READONLY, call->uid, &err);
-    else if (strcmp(verb, "readwrite") == 0)
-        failed = core_operator_set_write(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
+    if (strcmp(action, "restart") == 0)
+        return restart_registry(call, registry);
+    if (strcmp(action, "stop") == 0)
+        r = core_operator_set_run(core, name, OPERATOR_RUN_STOP, call->uid, &err);
+    else if (strcmp(action, "start") == 0)
+        r = core_operator_set_run(core, name, OPERATOR_RUN_AUTO, call->uid, &err);
+    else if (strcmp(action, "readonly") == 0)
+        r = core_operator_set_write(core, name, OPERATOR_WRITE_READONLY, call->uid, &err);
+    else if (strcmp(action, "readwrite") == 0)
+        r = core_operator_set_write(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
     else
         return command_call_end(call, WORLD_USAGE,
                                 "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
-                                verb);
-    if (failed < 0)
+                                action);
+    if (r < 0)
         return command_call_end(call, WORLD_FAILED, "%s", err.text);
-    return wait_for(call, registry, has_turned, TURN_MORE_NS);
+    return wait_for_registry(call, registry, poll_state_change, STATE_CHANGE_MARGIN_NS);
 }
 
-int command_registry_forgive(struct command_call *call)
+int command_registry_clear_failures(struct command_call *call)
 {
-    struct core *core = call->desk->core;
-    const char *name = call->count > 0 ? call->arguments[0] : NULL;
+    struct core *core = call->context->core;
+    const char *name = call->argument_count > 0 ? call->arguments[0] : NULL;
 
-    if (name && !command_call_registry(call, name))
+    if (name && !command_call_find_registry(call, name))
         return WORLD_USAGE;
     core_operator_forgive(core, name, call->uid);
     return command_call_end(call, WORLD_DONE, "what failed here is forgotten%s",

@@ -3,44 +3,44 @@
 
 #include "base/duration.h"
 #include "base/macro.h"
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 #include "supervisord/console/field_table.h"
 #include "supervisord/core/gc_lead.h"
 
-#define PATIENCE_NS (7 * 24 * NS_PER_HOUR)
+#define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
-struct wish {
+struct gc_options {
     const char *registry; /* NULL: the only one */
     bool dry_run, readonly, remove_dangling_tags, stop;
     int64_t untagged_ns; /* 0: as configured */
 };
 
-static bool read_wish(const struct command_call *call, struct wish *wish)
+static bool parse_options(const struct command_call *call, struct gc_options *options)
 {
-    bool is_right = true;
+    bool is_valid = true;
 
-    for (size_t at = 0; at < call->count && is_right; at++) {
-        const char *word = call->arguments[at];
+    for (size_t i = 0; i < call->argument_count && is_valid; i++) {
+        const char *argument = call->arguments[i];
 
-        if (strcmp(word, "--dry-run") == 0)
-            wish->dry_run = true;
-        else if (strcmp(word, "--readonly") == 0)
-            wish->readonly = true;
-        else if (strcmp(word, "--remove-dangling-tags") == 0)
-            wish->remove_dangling_tags = true;
-        else if (strcmp(word, "--stop") == 0)
-            wish->stop = true;
-        else if (strcmp(word, "--untagged") == 0)
-            is_right = ++at < call->count &&
-                       duration_parse(call->arguments[at], &wish->untagged_ns) == 0 &&
-                       wish->untagged_ns >= NS_PER_S;
-        else if (word[0] != '-' && !wish->registry)
-            wish->registry = word;
+        if (strcmp(argument, "--dry-run") == 0)
+            options->dry_run = true;
+        else if (strcmp(argument, "--readonly") == 0)
+            options->readonly = true;
+        else if (strcmp(argument, "--remove-dangling-tags") == 0)
+            options->remove_dangling_tags = true;
+        else if (strcmp(argument, "--stop") == 0)
+            options->stop = true;
+        else if (strcmp(argument, "--untagged") == 0)
+            is_valid = ++i < call->argument_count &&
+                       duration_parse(call->arguments[i], &options->untagged_ns) == 0 &&
+                       options->untagged_ns >= NS_PER_S;
+        else if (argument[0] != '-' && !options->registry)
+            options->registry = argument;
         else
-            is_right = false;
+            is_valid = false;
     }
-    return is_right && !(wish->stop && (wish->dry_run || wish->readonly ||
-                                        wish->remove_dangling_tags || wish->untagged_ns));
+    return is_valid && !(options->stop && (options->dry_run || options->readonly ||
+                                           options->remove_dangling_tags || options->untagged_ns));
 }
 
 static void write_offenders(const struct gc_lead_offenders *offenders, uint64_t count, FILE *out)
@@ -94,46 +94,47 @@ static int write_result(struct command_call *call, int result, const char *text,
     return command_call_end(call, result, "}");
 }
 
-static int has_ended(struct command_call *call)
+static int poll_collection(struct command_call *call)
 {
-    struct wish wish = {.registry = NULL};
-    char words[WORLD_GC_WORDS_BYTES];
+    struct gc_options options = {.registry = NULL};
+    char summary[WORLD_GC_WORDS_BYTES];
 
-    (void)read_wish(call, &wish);
-    const struct world_registry *registry = command_call_registry(call, wish.registry);
+    (void)parse_options(call, &options);
+    const struct world_registry *registry = command_call_find_registry(call, options.registry);
     if (!registry)
         return WORLD_FAILED;
-    world_gc_words(&registry->gc, words);
+    world_gc_words(&registry->gc, summary);
     if (registry->gc.is_running) {
-        snprintf(call->wait.sentence, sizeof(call->wait.sentence), "%.127s", words);
-        return COMMAND_WAITS;
+        snprintf(call->wait.description, sizeof(call->wait.description), "%.127s", summary);
+        return COMMAND_PENDING;
     }
     return write_result(
-        call, wish.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_DONE : WORLD_FAILED,
-        words, gc_lead_offenders(call->desk->core, registry->settings.params.name));
+        call,
+        options.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_DONE : WORLD_FAILED,
+        summary, gc_lead_offenders(call->context->core, registry->settings.params.name));
 }
 
 int command_gc_run(struct command_call *call)
 {
-    struct core *core = call->desk->core;
-    struct wish wish = {.registry = NULL};
+    struct core *core = call->context->core;
+    struct gc_options options = {.registry = NULL};
     struct err err;
 
-    if (!read_wish(call, &wish))
+    if (!parse_options(call, &options))
         return command_call_end(call, WORLD_USAGE, "usage: gc %s; AGE is as 720h, at least 1s",
                                 call->row->arguments);
-    struct world_registry *registry = command_call_registry(call, wish.registry);
+    struct world_registry *registry = command_call_find_registry(call, options.registry);
     if (!registry)
         return WORLD_USAGE;
     struct gc_job job = {.settings = registry->settings.gc,
-                         .dry_run = wish.dry_run,
-                         .readonly = wish.readonly,
-                         .remove_dangling_tags = wish.remove_dangling_tags};
-    if (wish.untagged_ns > 0)
-        job.settings.untagged_ns = wish.untagged_ns;
-    if (wish.stop && !registry->gc.is_running)
+                         .dry_run = options.dry_run,
+                         .readonly = options.readonly,
+                         .remove_dangling_tags = options.remove_dangling_tags};
+    if (options.untagged_ns > 0)
+        job.settings.untagged_ns = options.untagged_ns;
+    if (options.stop && !registry->gc.is_running)
         return write_result(call, WORLD_PRECONDITION, "no collection runs on this node", NULL);
-    if (wish.stop) {
+    if (options.stop) {
         gc_lead_stop(core);
     } else if (gc_lead_start(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_WORDS_BYTES];
@@ -141,5 +142,5 @@ int command_gc_run(struct command_call *call)
         snprintf(text, sizeof(text), "nothing was deleted: %s", words_clean(err.text));
         return write_result(call, WORLD_PRECONDITION, text, NULL);
     }
-    return command_call_wait(call, has_ended, PATIENCE_NS, "the collector is told");
+    return command_call_wait(call, poll_collection, GC_TIMEOUT_NS, "the collector is told");
 }

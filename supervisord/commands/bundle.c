@@ -3,16 +3,16 @@
 #include <stdlib.h>
 
 #include "supervisord/bundle/publish.h"
-#include "supervisord/commands/command_table.h"
+#include "supervisord/commands/table.h"
 #include "supervisord/core/launcher.h"
 
 #define PUBLISH_WAIT_NS (20 * NS_PER_S)
 /* The launcher gives a reading 2 s, and one that is under way is waited for. */
 #define FILES_WAIT_NS (10 * NS_PER_S)
 
-static struct world_registry *find(struct command_call *call)
+static struct world_registry *find_registry(struct command_call *call)
 {
-    return command_call_registry(call, call->count > 0 ? call->arguments[0] : NULL);
+    return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
 }
 
 static const char *name_of(const struct world_registry *registry)
@@ -20,25 +20,25 @@ static const char *name_of(const struct world_registry *registry)
     return registry->settings.params.name;
 }
 
-static int read_files(struct command_call *call, command_verb *is_read)
+static int read_files(struct command_call *call, command_handler *on_read)
 {
-    struct world_registry *registry = find(call);
+    struct world_registry *registry = find_registry(call);
     struct err err;
 
     if (!registry)
         return WORLD_USAGE;
-    if (launcher_read_files(call->desk->core, registry, &call->read_serial, &err) < 0)
+    if (launcher_read_files(call->context->core, registry, &call->read_serial, &err) < 0)
         return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
-    return command_call_wait(call, is_read, FILES_WAIT_NS,
+    return command_call_wait(call, on_read, FILES_WAIT_NS,
                              "regha-launcher reads the files of registry %s", name_of(registry));
 }
 
 /* The files are as they were after the command was given. Otherwise `ret_result` says why not. */
-static struct world_registry *find_read(struct command_call *call, int *ret_result)
+static struct world_registry *find_reread_registry(struct command_call *call, int *ret_result)
 {
-    struct world_registry *registry = find(call);
+    struct world_registry *registry = find_registry(call);
 
-    *ret_result = registry ? COMMAND_WAITS : WORLD_FAILED;
+    *ret_result = registry ? COMMAND_PENDING : WORLD_FAILED;
     if (!registry || registry->status.read_serial < call->read_serial)
         return NULL;
     if (registry->status.capture_error[0] == '\0')
@@ -49,10 +49,10 @@ static struct world_registry *find_read(struct command_call *call, int *ret_resu
     return NULL;
 }
 
-static int diff(struct command_call *call)
+static int write_diff(struct command_call *call)
 {
     int result;
-    const struct world_registry *registry = find_read(call, &result);
+    const struct world_registry *registry = find_reread_registry(call, &result);
     struct err err;
 
     if (!registry)
@@ -62,76 +62,77 @@ static int diff(struct command_call *call)
     return WORLD_DONE;
 }
 
-static int is_published(struct command_call *call)
+static int poll_published(struct command_call *call)
 {
-    const struct world_registry *registry = find(call);
+    const struct world_registry *registry = find_registry(call);
 
     if (!registry)
         return WORLD_FAILED;
     const struct world_bundle_attempt *attempt = &registry->bundle.attempt;
     const unsigned long long generation = attempt->generation;
     if (attempt->is_running)
-        return COMMAND_WAITS;
+        return COMMAND_PENDING;
     if (!attempt->succeeded)
         return command_call_end(call, WORLD_FAILED, "generation %llu is not published: %s",
                                 generation, attempt->words);
     return command_call_end(call, WORLD_DONE, "generation %llu is current", generation);
 }
 
-static int publish(struct command_call *call, struct world_registry *registry, uint64_t generation)
+static int start_publish(struct command_call *call, struct world_registry *registry,
+                         uint64_t generation)
 {
     struct err err;
-    const int failed = bundle_publish_begin(registry, generation, call->uid, &err);
+    const int r = bundle_publish_begin(registry, generation, call->uid, &err);
 
-    if (failed == -EALREADY)
+    if (r == -EALREADY)
         return command_call_end(call, WORLD_DONE, "nothing to publish: %s", err.text);
-    if (failed < 0)
+    if (r < 0)
         return command_call_end(call, WORLD_PRECONDITION, "not published: %s", err.text);
-    return command_call_wait(call, is_published, PUBLISH_WAIT_NS, "the nodes agree on it");
+    return command_call_wait(call, poll_published, PUBLISH_WAIT_NS, "the nodes agree on it");
 }
 
 static int publish_files(struct command_call *call)
 {
     int result;
-    struct world_registry *registry = find_read(call, &result);
+    struct world_registry *registry = find_reread_registry(call, &result);
 
-    return registry ? publish(call, registry, 0) : result;
+    return registry ? start_publish(call, registry, 0) : result;
 }
 
 /* The configuration may name other files than before: then it is those that must be read. */
-static int read_again(struct command_call *call, command_verb *is_read)
+static int read_again(struct command_call *call, command_handler *on_read)
 {
-    const struct world_registry *registry = find(call);
+    const struct world_registry *registry = find_registry(call);
 
     if (!registry)
         return WORLD_FAILED;
-    return registry->status.read_serial < call->read_serial ? COMMAND_WAITS
-                                                            : read_files(call, is_read);
+    return registry->status.read_serial < call->read_serial ? COMMAND_PENDING
+                                                            : read_files(call, on_read);
 }
 
-static int diff_again(struct command_call *call)
+static int reread_then_diff(struct command_call *call)
 {
-    return read_again(call, diff);
+    return read_again(call, write_diff);
 }
 
-static int publish_again(struct command_call *call)
+static int reread_then_publish(struct command_call *call)
 {
     return read_again(call, publish_files);
 }
 
 int command_bundle_diff(struct command_call *call)
 {
-    return read_files(call, diff_again);
+    return read_files(call, reread_then_diff);
 }
 
 int command_bundle_publish(struct command_call *call)
 {
-    return read_files(call, publish_again);
+    return read_files(call, reread_then_publish);
 }
 
 int command_bundle_rollback(struct command_call *call)
 {
-    struct world_registry *registry = find(call);
+    struct world_registry *registry = find_registry(call);
     char *end;
     const unsigned long long generation = strtoull(call->arguments[1], &end, 10);
 
@@ -140,19 +141,19 @@ int command_bundle_rollback(struct command_call *call)
     if (*end != '\0' || generation == 0)
         return command_call_end(call, WORLD_USAGE, "\"%.40s\" is no generation; see bundle history",
                                 call->arguments[1]);
-    return publish(call, registry, generation);
+    return start_publish(call, registry, generation);
 }
 
 int command_bundle_forget(struct command_call *call)
 {
-    struct world_registry *registry = find(call);
+    struct world_registry *registry = find_registry(call);
     struct err err;
 
     if (!registry)
         return WORLD_USAGE;
-    const int failed = bundle_publish_forget(registry, call->uid, &err);
-    if (failed < 0)
-        return command_call_end(call, failed == -EALREADY ? WORLD_DONE : WORLD_PRECONDITION, "%s",
+    const int r = bundle_publish_forget(registry, call->uid, &err);
+    if (r < 0)
+        return command_call_end(call, r == -EALREADY ? WORLD_DONE : WORLD_PRECONDITION, "%s",
                                 err.text);
     return command_call_end(call, WORLD_DONE, "this node votes again");
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* command_table - the one table of commands. */
-#ifndef SUPERVISORD_COMMAND_TABLE_H
-#define SUPERVISORD_COMMAND_TABLE_H
+#ifndef SUPERVISORD_COMMANDS_TABLE_H
+#define SUPERVISORD_COMMANDS_TABLE_H
 
-#include "supervisord/commands/command_call.h"
+#include "supervisord/commands/call.h"
 
 /*
  * the verbs of the table, by the files that they are in.
@@ -20,14 +20,14 @@
  * command_support: all that reghad knows in one text, for a report of a mistake.
  */
 
-command_verb command_node_drain, command_node_maint, command_node_ready, command_node_pause,
+command_handler command_node_drain, command_node_maint, command_node_ready, command_node_pause,
     command_node_resume, command_node_enable, command_node_disable;
-command_verb command_registry_run, command_registry_forgive;
-command_verb command_switch_run, command_switch_force;
-command_verb command_bundle_diff, command_bundle_publish, command_bundle_rollback,
+command_handler command_registry_run, command_registry_clear_failures;
+command_handler command_switch_run, command_switch_force;
+command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
     command_bundle_forget;
-command_verb command_gc_run;
-command_verb command_condition_wait;
+command_handler command_gc_run;
+command_handler command_condition_wait;
 int command_support_dump(struct command_call *call, const struct command_row *rows, size_t count);
 
 /* The table. */

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/commands/call.h"
+
+#include <stdarg.h>
+
+#include "base/edit.h"
+
+int command_call_wait(struct command_call *call, command_handler *is_done, int64_t timeout_ns,
+                      const char *format, ...)
+{
+    va_list args;
+
+    call->wait.is_done = is_done;
+    call->wait.deadline = monotime_add(call->now, timeout_ns);
+    va_start(args, format);
+    vsnprintf(call->wait.description, sizeof(call->wait.description), format, args);
+    va_end(args);
+    return COMMAND_PENDING;
+}
+
+int command_call_end(struct command_call *call, int result, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vfprintf(call->out, format, args);
+    va_end(args);
+    fputc('\n', call->out);
+    return result;
+}
+
+const char *command_call_elapsed(const struct command_call *call, char text[WORDS_SPAN_BYTES])
+{
+    return words_span(monotime_since(call->started_at, call->now), text);
+}
+
+struct world_registry *command_call_find_registry(struct command_call *call, const char *name)
+{
+    const struct world *world = &call->context->core->world;
+    struct world_registry *found = name                         ? world_find_registry(world, name)
+                                   : world->registry_count == 1 ? world->registries[0]
+                                                                : NULL;
+    const char *nearest = NULL;
+
+    if (found)
+        return found;
+    for (size_t i = 0; name && i < world->registry_count; i++)
+        nearest = edit_nearer(name, nearest, world->registries[i]->settings.params.name);
+    if (!name)
+        fputs("which registry? see show registries\n", call->out);
+    else
+        fprintf(call->out, "there is no registry \"%.60s\"%s%s\n", name,
+                nearest ? ", the nearest name is " : "; see show registries",
+                nearest ? nearest : "");
+    return NULL;
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "base/duration.h"
+#include "supervisord/commands/table.h"
+#include "supervisord/world/world_ready.h"
+
+/* A client that went away without a word keeps its connection for so long. */
+#define WAIT_MAX_NS (600 * NS_PER_S)
+
+/* How the object of a condition is now, in a word; NULL: there is none of that name. */
+typedef const char *check_fn(const struct world *world, const char *name, bool *ret_met);
+
+/* One of both families is so if each of the two is. */
+static const char *check_router(const struct world *world, const char *name, enum vrrp_state state,
+                                bool *ret_met)
+{
+    const char *current = NULL;
+
+    *ret_met = true;
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct world_router *router = world->routers[i];
+
+        if (strcmp(router->settings.params.name, name) != 0 || !*ret_met)
+            continue;
+        current = router->known ? vrrp_message_state_name(router->status.state) : "unknown";
+        *ret_met = router->known && router->status.state == state;
+    }
+    return current;
+}
+
+static const char *check_active(const struct world *world, const char *name, bool *ret_met)
+{
+    return check_router(world, name, VRRP_ACTIVE, ret_met);
+}
+
+static const char *check_backup(const struct world *world, const char *name, bool *ret_met)
+{
+    return check_router(world, name, VRRP_BACKUP, ret_met);
+}
+
+static const char *check_ready(const struct world *world, const char *name, bool *ret_met)
+{
+    const struct world_registry *registry = world_find_registry(world, name);
+
+    if (!registry)
+        return NULL;
+    *ret_met =
+        registry->known && world_ready_is_alive(registry) && world_ready_serves(world, registry);
+    return registry->known ? registry_message_state_name(registry->status.state) : "unknown";
+}
+
+static const char *check_up(const struct world *world, const char *name, bool *ret_met)
+{
+    const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
+
+    *ret_met = probe && probe->health == PROBE_UP;
+    return probe ? world_ready_health(world, probe) : NULL;
+}
+
+static const char *check_reachable(const struct world *world, const char *name, bool *ret_met)
+{
+    const struct world_node *node = world_find_node(world, name);
+
+    *ret_met = node && (node->self || node->reachable);
+    return node ? "silent" : NULL;
+}
+
+static const struct condition {
+    const char *keyword, *kind, *show_table;
+    check_fn *check;
+} conditions[] = {
+    {"active", "virtual router", "routers", check_active},
+    {"backup", "virtual router", "routers", check_backup},
+    {"ready", "registry", "registries", check_ready},
+    {"up", "probe", "probes", check_up},
+    {"heard", "node", "nodes", check_reachable},
+    {NULL, NULL, NULL, NULL},
+};
+
+static int poll_condition(struct command_call *call)
+{
+    const char *const keyword = call->arguments[1], *const name = call->arguments[2];
+    const struct condition *condition = conditions;
+    char duration[WORDS_SPAN_BYTES];
+    bool is_met = false;
+
+    while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
+        condition++;
+    if (!condition->keyword)
+        return command_call_end(call, WORLD_USAGE,
+                                "\"%.40s\" is none of active, backup, ready, up, heard", keyword);
+    const char *current = condition->check(&call->context->core->world, name, &is_met);
+    if (!current)
+        return command_call_end(call, WORLD_USAGE, "there is no %s \"%s\"; see show %s",
+                                condition->kind, name, condition->show_table);
+    if (is_met)
+        return command_call_end(call, WORLD_DONE, "%s %s is %s after %s", condition->kind, name,
+                                keyword, command_call_elapsed(call, duration));
+    snprintf(call->wait.description, sizeof(call->wait.description), "%s %.40s is %s, not %s",
+             condition->kind, name, current, keyword);
+    return COMMAND_PENDING;
+}
+
+int command_condition_wait(struct command_call *call)
+{
+    const char *const delay = call->arguments[0];
+    int64_t delay_ns = 0;
+
+    if (duration_parse(delay, &delay_ns) < 0 || delay_ns < 0 || delay_ns > WAIT_MAX_NS)
+        return command_call_end(call, WORLD_USAGE,
+                                "\"%.40s\" is no span up to 10m; write it as in 30s", delay);
+    (void)command_call_wait(call, poll_condition, delay_ns, "%s", "");
+    return poll_condition(call);
+}

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "base/duration.h"
+#include "base/macro.h"
+#include "supervisord/commands/table.h"
+#include "supervisord/core/core_handover.h"
+#include "supervisord/core/core_operator.h"
+#include "supervisord/core/shares.h"
+
+#define SAVE_WAIT_NS    (3 * NS_PER_S)
+#define QUERY_WAIT_NS   (15 * NS_PER_S)
+#define DRAIN_MARGIN_NS (30 * NS_PER_S)
+
+/* On the disk it outlives a restart; it is in force before that. */
+static int poll_saved(struct command_call *call)
+{
+    if (!call->context->core->world.operator_unsaved)
+        return WORLD_DONE;
+    if (!monotime_reached(call->wait.deadline, call->now))
+        return COMMAND_PENDING;
+    return command_call_end(call, WORLD_FAILED,
+                            "it is not on the disk, and would be forgotten at a restart");
+}
+
+static int wait_until_saved(struct command_call *call)
+{
+    return command_call_wait(call, poll_saved, SAVE_WAIT_NS, "it is written to the disk");
+}
+
+int command_node_ready(struct command_call *call)
+{
+    core_operator_set_mode(call->context->core, OPERATOR_READY, call->uid, 0, call->now);
+    fputs("this node takes part again\n", call->out);
+    return wait_until_saved(call);
+}
+
+int command_node_pause(struct command_call *call)
+{
+    int64_t until_ns = OPERATOR_FOR_EVER, duration_ns = 0;
+    char text[WORDS_TIME_BYTES];
+
+    if (call->argument_count > 0 &&
+        (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
+        return command_call_end(call, WORLD_USAGE,
+                                "\"%.40s\" is neither a node nor a span; write a span as in 30m",
+                                call->arguments[0]);
+    /* Longer than any clock goes is for ever. */
+    if (call->argument_count > 0 &&
+        __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
+        until_ns = OPERATOR_FOR_EVER;
+    core_operator_pause(call->context->core, until_ns, call->uid, call->now);
+    fprintf(call->out, "paused until %s: nothing changes by itself\n",
+            until_ns != OPERATOR_FOR_EVER ? words_time(until_ns, text) : "it is resumed");
+    return wait_until_saved(call);
+}
+
+int command_node_resume(struct command_call *call)
+{
+    core_operator_pause(call->context->core, 0, call->uid, call->now);
+    fputs("resumed\n", call->out);
+    return wait_until_saved(call);
+}
+
+static int enable_probe(struct command_call *call, bool enabled, const char *message)
+{
+    const char *name = call->arguments[0];
+    struct err err;
+
+    if (core_operator_enable_probe(call->context->core, name, enabled, call->uid, &err) < 0)
+        return command_call_end(call, WORLD_USAGE, "%s", err.text);
+    fprintf(call->out, "probe %s %s\n", name, message);
+    return wait_until_saved(call);
+}
+
+int command_node_enable(struct command_call *call)
+{
+    return enable_probe(call, true, "is asked again, and counts as soon as it has told");
+}
+
+int command_node_disable(struct command_call *call)
+{
+    return enable_probe(call, false, "is not asked and counts for nothing until it is enabled");
+}
+
+/* Drain and maint. */
+
+static bool parse_flags(struct command_call *call, unsigned *ret_flags)
+{
+    *ret_flags = 0;
+    for (size_t i = 0; i < call->argument_count; i++) {
+        if (strcmp(call->arguments[i], "--force") == 0)
+            *ret_flags |= CORE_OPERATOR_FORCED;
+        else if (strcmp(call->arguments[i], "--once") == 0)
+            *ret_flags |= CORE_OPERATOR_ONCE;
+        else if (call->arguments[i][0] != '-') {
+            fprintf(call->out, "there is no node \"%.40s\"; see show nodes\n", call->arguments[i]);
+            return false;
+        } else {
+            fprintf(call->out, "\"%.40s\" is no option; usage: %s %s\n", call->arguments[i],
+                    call->row->name, call->row->arguments);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Another node could take each router that is held here. */
+static bool can_drain(struct command_call *call)
+{
+    const struct core *core = call->context->core;
+
+    for (size_t i = 0; i < core->world.router_count; i++) {
+        const struct world_router *router = core->world.routers[i];
+
+        if (router->lead != router || !router->known || router->status.state != VRRP_ACTIVE ||
+            core_handover_choose(core, router, HANDOVER_ANYBODY, call->now) >= 0)
+            continue;
+        fprintf(call->out,
+                "no other node could take virtual router %s over; see show nodes, or --force\n",
+                router->settings.params.name);
+        return false;
+    }
+    return true;
+}
+
+/* Still held here, or on its way from here. */
+static const struct world_router *find_active_router(const struct world *world)
+{
+    for (size_t i = 0; i < world->router_count; i++)
+        if (world->routers[i]->known && (world->routers[i]->status.state == VRRP_ACTIVE ||
+                                         handover_is_under_way(&world->routers[i]->handover)))
+            return world->routers[i];
+    return NULL;
+}
+
+/* It follows a router that went, and ends. */
+static const struct world_registry *find_draining(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->known && world->registries[i]->status.pid != 0)
+            return world->registries[i];
+    return NULL;
+}
+
+static const struct world_router *find_failed(const struct world *world, struct monotime since)
+{
+    for (size_t i = 0; i < world->router_count; i++)
+        if (world->routers[i]->handover.phase == HANDOVER_FAILED &&
+            world->routers[i]->handover.since.ns >= since.ns &&
+            world->routers[i]->status.state == VRRP_ACTIVE)
+            return world->routers[i];
+    return NULL;
+}
+
+static int report_drained(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    char duration[WORDS_SPAN_BYTES], address[ADDRESS_TEXT_BYTES];
+
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct vrrp_status *status = &world->routers[i]->status;
+        if (world->routers[i]->known)
+            fprintf(call->out, "virtual router %s is held by %s\n", status->name,
+                    status->active.family != 0 ? address_format_host(&status->active, address)
+                                               : "nobody that is heard");
+    }
+    return command_call_end(call, WORLD_DONE, "%s after %s; reghactl ready ends it",
+                            operator_mode_name(world->operator.mode),
+                            command_call_elapsed(call, duration));
+}
+
+static int poll_drained(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    const struct world_router *failed = find_failed(world, call->started_at);
+    const struct world_router *active = find_active_router(world);
+    const struct world_registry *draining = find_draining(world);
+    const struct world_share *finishing = shares_find_finishing(world, NULL);
+
+    if (world->operator.mode == OPERATOR_READY)
+        return command_call_end(call, WORLD_FAILED, "somebody said that this node is ready");
+    if (failed && !world->operator_forced) {
+        core_operator_set_mode(call->context->core, call->previous_mode, call->uid,
+                               call->previous_flags, call->now);
+        return command_call_end(call, WORLD_FAILED, "%s; this node stays as it was: %s",
+                                failed->handover.why, operator_mode_name(call->previous_mode));
+    }
+    if (!active && finishing) {
+        snprintf(call->wait.description, sizeof(call->wait.description),
+                 "connections at port %u go on", finishing->settings.port);
+        return COMMAND_PENDING;
+    }
+    if (!active && !draining && !world->operator_unsaved)
+        return report_drained(call);
+    snprintf(call->wait.description, sizeof(call->wait.description), "%s %s",
+             active     ? active->settings.params.name
+             : draining ? draining->settings.params.name
+                        : "state",
+             active     ? handover_phase_name(active->handover.phase)
+             : draining ? "drains"
+                        : "is written to the disk");
+    return COMMAND_PENDING;
+}
+
+static int wait_until_drained(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    int64_t longest_ns = 0;
+
+    call->previous_mode = world->operator.mode;
+    call->previous_flags = (world->operator.mode_is_once ? CORE_OPERATOR_ONCE : 0) |
+                           (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *registry = &world->registries[i]->settings;
+        const int64_t ns = registry->start_timeout_ns + registry->params.drain_ns;
+        longest_ns = MAX(ns, longest_ns);
+    }
+    if (world->share_count > 0)
+        longest_ns += world->settings->policy.share_drain_ns;
+    return command_call_wait(call, poll_drained, longest_ns + DRAIN_MARGIN_NS, "it is handed over");
+}
+
+static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
+{
+    if (!(flags & CORE_OPERATOR_FORCED) && !can_drain(call))
+        return WORLD_PRECONDITION;
+    const int result = wait_until_drained(call);
+    core_operator_set_mode(call->context->core, mode, call->uid, flags, call->now);
+    return result;
+}
+
+int command_node_drain(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    const enum operator_mode mode = world->operator.mode;
+    unsigned flags;
+
+    if (!parse_flags(call, &flags))
+        return WORLD_USAGE;
+    if (!(flags & CORE_OPERATOR_ONCE) || mode == OPERATOR_READY)
+        return start_drain(call, OPERATOR_DRAINED, flags);
+    /* Before a shutdown, and in maintenance already: that is in force, and is the stronger one. */
+    if (find_active_router(world) || find_draining(world))
+        return wait_until_drained(call);
+    return command_call_end(call, WORLD_DONE, "this node is %s already", operator_mode_name(mode));
+}
+
+static int poll_maint_query(struct command_call *call)
+{
+    const struct maint_answer *reply = &call->context->core->world.maint;
+    const char *detail = reply->text[0] ? reply->text : "no answer";
+
+    if (reply->kind == MAINT_ANSWER_PENDING && !monotime_reached(call->wait.deadline, call->now))
+        return COMMAND_PENDING;
+    if (reply->kind == MAINT_ANSWER_NEEDED)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "MinIO needs this node for its quorum (%s); --force goes on",
+                                detail);
+    if (reply->kind == MAINT_ANSWER_HEALING)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "MinIO heals drives, and until they are whole no node should leave "
+                                "(%s); --force goes on",
+                                detail);
+    if (reply->kind == MAINT_ANSWER_NOBODY)
+        fputs("MinIO was not asked: no probe of it is configured\n", call->out);
+    else if (reply->kind == MAINT_ANSWER_ABSENT)
+        fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
+    else if (reply->kind == MAINT_ANSWER_MAY)
+        fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
+    else
+        return command_call_end(
+            call, WORLD_PRECONDITION,
+            "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
+    return start_drain(call, OPERATOR_MAINTENANCE, 0);
+}
+
+int command_node_maint(struct command_call *call)
+{
+    struct core *core = call->context->core;
+    unsigned flags;
+
+    if (!parse_flags(call, &flags))
+        return WORLD_USAGE;
+    if (flags & CORE_OPERATOR_FORCED)
+        return start_drain(call, OPERATOR_MAINTENANCE, flags);
+    if (!can_drain(call))
+        return WORLD_PRECONDITION;
+    maint_ask_start(&core->maint_ask, core->world.settings, call->now);
+    return command_call_wait(call, poll_maint_query, QUERY_WAIT_NS, "MinIO is asked");
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "base/edit.h"
+#include "supervisord/commands/command_remote.h"
+#include "supervisord/commands/table.h"
+#include "supervisord/core/core_handover.h"
+#include "supervisord/settings/router_family.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_taker.h"
+
+/* From the end of the hand-over until the target says that it serves. */
+#define CONFIRM_NS (5 * NS_PER_S)
+
+#define GROUP_SUFFIX_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
+
+struct switch_request {
+    const char *router;
+    int node; /* HANDOVER_ANYBODY */
+    bool is_dry_run, is_forced;
+    char **reasons; /* of force: up to the end */
+};
+
+static int usage_error(struct command_call *call)
+{
+    return command_call_end(call, WORLD_USAGE, "usage: %s %s", call->row->name,
+                            call->row->arguments);
+}
+
+static int parse_request(struct command_call *call, struct switch_request *request)
+{
+    const struct world *world = &call->context->core->world;
+
+    *request = (struct switch_request){.router = call->arguments[0], .node = HANDOVER_ANYBODY};
+    for (size_t i = 1; i < call->argument_count; i++) {
+        const char *argument = call->arguments[i];
+        const bool has_next = i + 1 < call->argument_count;
+
+        if (strcmp(argument, "--dry-run") == 0) {
+            request->is_dry_run = true;
+        } else if (strcmp(argument, "--force") == 0 && has_next) {
+            request->is_forced = true;
+            request->reasons = call->arguments + i + 1;
+            return WORLD_DONE; /* all the rest are its words */
+        } else if (strcmp(argument, "to") == 0 && has_next) {
+            request->node = command_remote_find_node(world, call->arguments[++i]);
+            if (request->node < 0)
+                return command_call_end(call, WORLD_USAGE,
+                                        "there is no node \"%.40s\"; see show nodes",
+                                        call->arguments[i]);
+        } else {
+            return usage_error(call);
+        }
+    }
+    return WORLD_DONE;
+}
+
+/* The one that leads the one of this name: they move as one. NULL: none. */
+static struct world_router *find_router(const struct world *world, const char *name)
+{
+    const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
+
+    return router ? router->lead : NULL;
+}
+
+/* The rest of its group, in words behind the name. */
+static const char *group_suffix(const struct world *world, const struct world_router *router,
+                                char text[GROUP_SUFFIX_BYTES])
+{
+    const struct vrrp_params *params = &router->settings.params;
+
+    text[0] = '\0';
+    for (size_t i = 0; i < world->router_count; i++)
+        if (world->routers[i]->lead == router &&
+            strcmp(world->routers[i]->settings.params.name, params->name) != 0)
+            snprintf(text, GROUP_SUFFIX_BYTES, ", with its group %s,", params->group);
+    return text;
+}
+
+static int report_no_router(struct command_call *call, const char *name)
+{
+    const struct world *world = &call->context->core->world;
+    const char *nearest = NULL;
+
+    for (size_t i = 0; i < world->router_count; i++)
+        nearest = edit_nearer(name, nearest, world->routers[i]->settings.params.name);
+    return command_call_end(call, WORLD_USAGE, "there is no virtual router \"%.40s\"%s%s", name,
+                            nearest ? ", the nearest name is " : "; see show routers",
+                            nearest ? nearest : "");
+}
+
+/* The node that is Active, as far as this one knows; -1: none. */
+static int find_active_node(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (router->status.state == VRRP_ACTIVE
+                ? node->self
+                : world_node_sends_from(node, &router->status.active))
+            return (int)i;
+    }
+    return -1;
+}
+
+/* Why it had better not go there, in words; NULL: nothing speaks against it. */
+static const char *blocked_reason(const struct command_call *call,
+                                  const struct world_router *router, const struct world_node *node,
+                                  bool is_forced)
+{
+    const struct world *world = &call->context->core->world;
+    const char *reason = world_taker_objection(world, router, node, is_forced, call->now);
+
+    /* Not for a node that is to be empty: else it would go there all the same, and unprepared. */
+    return !reason && !is_forced && world_taker_differs(world, router, node)
+               ? "its registry would run with another configuration"
+               : reason;
+}
+
+static int priority_of(const struct world_router *router, const struct world_node *node)
+{
+    return *router_family_priority(&router->settings, &node->settings);
+}
+
+/* The named one, or else the one with the highest priority that nothing speaks against. */
+static int choose_target(struct command_call *call, const struct world_router *router,
+                         const struct switch_request *request)
+{
+    const struct world *world = &call->context->core->world;
+    int best = -1;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const char *reason = blocked_reason(call, router, node, request->is_forced);
+
+        if (node->self || (request->node != HANDOVER_ANYBODY && request->node != (int)i))
+            continue;
+        if (reason)
+            fprintf(call->out, "%s cannot take virtual router %s over: %s\n", node->settings.name,
+                    request->router, reason);
+        else if (best < 0 || priority_of(router, node) > priority_of(router, world->nodes[best]))
+            best = (int)i;
+    }
+    return best;
+}
+
+static bool would_preempt_back(const struct world *world, const struct world_router *router,
+                               int target)
+{
+    int64_t delay_ns;
+
+    return world_lead_preempts(world, router, &delay_ns) &&
+           router->settings.params.priority > priority_of(router, world->nodes[target]);
+}
+
+/* The answer comes later, when the words are gone. */
+static void log_forced_reason(const struct command_call *call, const struct switch_request *request,
+                              int target)
+{
+    char reason[256] = "", quoted[512];
+    size_t used = 0;
+
+    for (char **argument = request->reasons; argument < call->arguments + call->argument_count;
+         argument++)
+        if (used < sizeof(reason))
+            used += (size_t)snprintf(reason + used, sizeof(reason) - used, "%s%s",
+                                     used > 0 ? " " : "", *argument);
+    log_warning("a failover is forced", "vrouter=%s to=%s uid=%u reason=\"%s\"", request->router,
+                call->context->core->world.nodes[target]->settings.name, (unsigned)call->uid,
+                log_quote(reason, quoted, sizeof(quoted)));
+}
+
+static command_handler poll_handover;
+
+static int start_handover(struct command_call *call, struct world_router *router,
+                          const struct switch_request *request, int target)
+{
+    const struct core_handover_order handover = {target, request->is_forced};
+    struct err err;
+
+    if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)
+        return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
+    if (request->is_forced)
+        log_forced_reason(call, request, target);
+    return command_call_wait(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS, "%s is handed over",
+                             request->router);
+}
+
+/* It is held here. */
+static int hand_over(struct command_call *call, struct world_router *router,
+                     const struct switch_request *request)
+{
+    const struct world *world = &call->context->core->world;
+    char group[GROUP_SUFFIX_BYTES];
+
+    if (request->node != HANDOVER_ANYBODY && world->nodes[request->node]->self)
+        return command_call_end(call, WORLD_DONE, "%s holds virtual router %s already",
+                                world->nodes[request->node]->settings.name, request->router);
+    if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "this node is paused: nothing changes by itself; see resume");
+    const int target = choose_target(call, router, request);
+    if (target < 0)
+        return WORLD_PRECONDITION;
+    const char *to = world->nodes[target]->settings.name;
+    if (would_preempt_back(world, router, target) && !request->is_forced)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "%s would not keep it: preempt is set, and this node has the "
+                                "higher priority; drain it instead",
+                                to);
+    if (request->is_dry_run)
+        return command_call_end(
+            call, WORLD_DONE,
+            "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
+            request->router, group_suffix(world, router, group), to,
+            request->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
+    return start_handover(call, router, request, target);
+}
+
+static int run_switch(struct command_call *call, const struct switch_request *request)
+{
+    const struct world *world = &call->context->core->world;
+    struct world_router *router = find_router(world, request->router);
+
+    if (!router)
+        return report_no_router(call, request->router);
+    const int active_node = find_active_node(world, router);
+    if (active_node < 0)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "no node is known to hold virtual router %s; see show routers",
+                                request->router);
+    if (world->nodes[active_node]->self)
+        return hand_over(call, router, request);
+    if (call->is_remote)
+        return command_call_end(call, WORLD_PRECONDITION,
+                                "virtual router %s is not held here any more", request->router);
+    return command_remote_forward(call, active_node);
+}
+
+int command_switch_run(struct command_call *call)
+{
+    struct switch_request request;
+    const int result = parse_request(call, &request);
+
+    if (result == WORLD_DONE && request.is_forced)
+        return usage_error(call);
+    return result == WORLD_DONE ? run_switch(call, &request) : result;
+}
+
+int command_switch_force(struct command_call *call)
+{
+    struct switch_request request;
+    const int result = parse_request(call, &request);
+
+    if (result == WORLD_DONE &&
+        (!request.is_forced || request.reasons[0][0] == '\0' || request.is_dry_run))
+        return usage_error(call);
+    return result == WORLD_DONE ? run_switch(call, &request) : result;
+}
+
+/* It is heard as Active, and says that each registry that follows serves there. */
+static bool is_confirmed_by(const struct world *world, const struct world_router *router,
+                            const struct world_node *node)
+{
+    const int active_node = find_active_node(world, router);
+
+    return active_node >= 0 && world->nodes[active_node] == node &&
+           (router->handover.is_forced || world_taker_is_ready(world, router, node));
+}
+
+static int report_failed(struct command_call *call, const struct world_router *router)
+{
+    const bool was_rolled_back = router->status.state == VRRP_ACTIVE;
+    const int to = handover_to(&router->handover);
+
+    return command_call_end(
+        call, WORLD_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
+        to >= 0 ? " to " : "", to >= 0 ? call->context->core->world.nodes[to]->settings.name : "",
+        was_rolled_back ? "was rolled back" : "failed", router->handover.why, call->arguments[0],
+        was_rolled_back ? "held by this node as before" : "not held by this node");
+}
+
+static int report_done(struct command_call *call, const struct world_router *router,
+                       bool is_confirmed)
+{
+    const struct world *world = &call->context->core->world;
+    const char *to = world->nodes[router->handover.successor]->settings.name;
+    char duration[WORDS_SPAN_BYTES], group[GROUP_SUFFIX_BYTES];
+
+    command_call_elapsed(call, duration);
+    if (!is_confirmed)
+        return command_call_end(
+            call, WORLD_FAILED,
+            "virtual router %s left this node %s ago, and %s does not say that it serves",
+            call->arguments[0], duration, to);
+    return command_call_end(
+        call, WORLD_DONE,
+        "virtual router %s%s is held by %s after %s, %s; what served here has ended",
+        call->arguments[0], group_suffix(world, router, group), to, duration,
+        router->handover.is_verified ? "which answers a read through the address"
+                                     : "by its own word");
+}
+
+static int poll_handover(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    const struct world_router *router = find_router(world, call->arguments[0]);
+
+    if (!router || router->handover.begun.ns < call->started_at.ns)
+        return command_call_end(call, WORLD_FAILED,
+                                "virtual router %s is gone from the configuration",
+                                call->arguments[0]);
+    if (router->handover.phase == HANDOVER_FAILED)
+        return report_failed(call, router);
+    if (router->handover.phase == HANDOVER_DONE && router->handover.successor >= 0) {
+        const struct monotime deadline = monotime_add(router->handover.since, CONFIRM_NS);
+        const bool is_confirmed =
+            is_confirmed_by(world, router, world->nodes[router->handover.successor]);
+
+        if (is_confirmed || monotime_reached(deadline, call->now))
+            return report_done(call, router, is_confirmed);
+    }
+    snprintf(call->wait.description, sizeof(call->wait.description), "%s %s", call->arguments[0],
+             handover_phase_name(router->handover.phase));
+    return COMMAND_PENDING;
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/commands/table.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/console/fields_errors.h"
+#include "supervisord/console/trouble.h"
+
+int command_table_show(struct command_call *call)
+{
+    const struct show show = {
+        .world = &call->context->core->world,
+        .now = call->now,
+        .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
+        .baseline = call->context->baseline,
+    };
+    struct err err;
+    const int r = show_write(&show, call->row->what, call->json, call->out, &err);
+
+    if (r < 0)
+        return command_call_end(call, r == -ENOMEM ? WORLD_FAILED : WORLD_USAGE, "%s", err.text);
+    if (call->json)
+        fputc('\n', call->out);
+    return WORLD_DONE;
+}
+
+/* Whether the row is one that is asked for: it begins with these words, or there are none. */
+static bool matches_help_topic(const struct command_row *row, const struct command_call *call)
+{
+    const char *cursor = row->name;
+
+    for (size_t word = 0; word < call->argument_count; word++) {
+        const size_t given = strlen(call->arguments[word]), length = strcspn(cursor, " ");
+
+        if (given != length || strncmp(cursor, call->arguments[word], given) != 0)
+            return false;
+        cursor += length + (cursor[length] == ' ');
+    }
+    return true;
+}
+
+static int run_help(struct command_call *call)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < command_table_count; i++) {
+        const struct command_row *row = &command_table_rows[i];
+        char synopsis[128];
+
+        if (row->level > call->level || !matches_help_topic(row, call))
+            continue;
+        count++;
+        snprintf(synopsis, sizeof(synopsis), "%s%s%s", row->name, row->arguments[0] ? " " : "",
+                 row->arguments);
+        fprintf(call->out, "%-24s  %s\n", synopsis, row->help);
+    }
+    if (count == 0)
+        return command_call_end(call, WORLD_USAGE, "no command begins so; try: help");
+    if (call->argument_count > 0)
+        return WORLD_DONE;
+    return command_call_end(call, WORLD_DONE,
+                            "Words of show may be cut short; -j after them gives JSON; ';' "
+                            "separates commands.");
+}
+
+static int run_prompt(struct command_call *call)
+{
+    call->prompt = true;
+    return COMMAND_NO_REPLY;
+}
+
+static int run_quit(struct command_call *call)
+{
+    call->quit = true;
+    return COMMAND_NO_REPLY;
+}
+
+static int run_exit_status(struct command_call *call)
+{
+    const bool on = strcmp(call->arguments[0], "on") == 0;
+
+    if (!on && strcmp(call->arguments[0], "off") != 0)
+        return command_call_end(call, WORLD_USAGE, "usage: set exit-status on|off");
+    call->exit_status = on;
+    return COMMAND_NO_REPLY;
+}
+
+/* Keeps the first one that is more than a note: the worst. */
+static void keep_worst(void *owner, const struct trouble *issue)
+{
+    struct trouble *first = owner;
+
+    if (first->what[0] == '\0' && issue->level > TROUBLE_NOTE)
+        *first = *issue;
+}
+
+static int run_nagios(struct command_call *call)
+{
+    static const char *const state_names[] = {"OK", "WARNING", "CRITICAL"};
+    const struct world *world = &call->context->core->world;
+    const int health = trouble_write(world, call->now, NULL);
+    struct trouble first = {.what = ""};
+    size_t active = 0;
+
+    trouble_list(world, call->now, keep_worst, &first);
+    for (size_t i = 0; i < world->router_count; i++)
+        active += world->routers[i]->known && world->routers[i]->status.state == VRRP_ACTIVE;
+    return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
+                            state_names[health], world_role(world), first.what[0] ? ": " : "",
+                            first.what, active, world->router_count);
+}
+
+static int run_clear(struct command_call *call)
+{
+    struct show_baseline *baseline = fields_errors_baseline(&call->context->core->world);
+
+    if (!baseline)
+        return command_call_end(call, WORLD_FAILED, "out of memory");
+    fields_errors_free(call->context->baseline);
+    call->context->baseline = baseline;
+    return command_call_end(call, WORLD_DONE, "show errors counts from now on; metrics go on");
+}
+
+static int run_check(struct command_call *call)
+{
+    if (core_check(call->context->core, call->out) < 0)
+        return WORLD_FAILED;
+    return command_call_end(call, WORLD_DONE, "the configuration file is right");
+}
+
+static int run_reload(struct command_call *call)
+{
+    struct core *core = call->context->core;
+    struct err err = {""};
+
+    if (core_reload(core, call->now, &err) == 0)
+        return command_call_end(call, WORLD_DONE, "the configuration has been read and applied");
+    const char *errors = core->world.reload.mistakes;
+    if (errors && errors[0])
+        fputs(errors, call->out);
+    else
+        fprintf(call->out, "%s\n", err.text);
+    return command_call_end(call, WORLD_FAILED, "refused; the former configuration runs on");
+}
+
+static int run_support(struct command_call *call)
+{
+    return command_support_dump(call, command_table_rows, command_table_count);
+}
+
+/* Arguments and how many at least and at most, by what the command does. */
+#define SHOW(what) "", 0, 0, COMMAND_USER, false, COMMAND_HERE, NULL, what
+#define SHOW_WITH_ARGUMENT(what, arguments)                                                        \
+    arguments, 0, 1, COMMAND_USER, false, COMMAND_HERE, NULL, what
+#define READ_ONLY(arguments, min_args, max_args, level, run)                                       \
+    arguments, min_args, max_args, level, false, COMMAND_HERE, run, SHOW_INFO
+#define MUTATING(arguments, min_args, max_args, level, run)                                        \
+    arguments, min_args, max_args, level, true, COMMAND_HERE, run, SHOW_INFO
+#define ON_NODE(arguments, max_args, run)                                                          \
+    arguments, 0, max_args, COMMAND_OPERATOR, true, COMMAND_AT_NODE, run, SHOW_INFO
+#define ON_ACTIVE(arguments, min_args, max_args, run)                                              \
+    arguments, min_args, max_args, COMMAND_OPERATOR, true, COMMAND_AT_ACTIVE, run, SHOW_INFO
+
+const struct command_row command_table_rows[] = {
+    {"show info", SHOW(SHOW_INFO), "this node at a glance"},
+    {"show health", SHOW(SHOW_HEALTH), "all that is not as it should be"},
+    {"show nodes", SHOW(SHOW_NODES), "the nodes, and when they were heard"},
+    {"show routers", SHOW(SHOW_ROUTERS), "virtual routers and their states"},
+    {"show vips", SHOW(SHOW_VIPS), "virtual addresses in the kernel"},
+    {"show shares", SHOW(SHOW_SHARES), "ports that all nodes serve, and each node's part"},
+    {"show guard", SHOW(SHOW_GUARD), "kernel guard per virtual router"},
+    {"show timers", SHOW(SHOW_TIMERS), "the longest that takeovers, starts and probes may take"},
+    {"show probes", SHOW_WITH_ARGUMENT(SHOW_PROBES, "[NAME]"), "probes, or all about one"},
+    {"show breakers", SHOW(SHOW_BREAKERS), "storage peers, and which are cut off"},
+    {"show bundle", SHOW(SHOW_BUNDLE), "the configuration that the nodes agreed to run"},
+    {"bundle show", SHOW(SHOW_BUNDLE), "the same as show bundle"},
+    {"bundle history", SHOW(SHOW_BUNDLE_HISTORY), "the last generations, to roll back to"},
+    {"bundle diff", READ_ONLY("[NAME]", 0, 1, COMMAND_OPERATOR, command_bundle_diff),
+     "differences between the files here and the current bundle"},
+    {"bundle publish", MUTATING("[NAME]", 0, 1, COMMAND_ADMIN, command_bundle_publish),
+     "have the nodes agree on the files of this one"},
+    {"bundle rollback", MUTATING("NAME GENERATION", 2, 2, COMMAND_ADMIN, command_bundle_rollback),
+     "have the nodes agree on a former generation again"},
+    {"bundle forget", MUTATING("[NAME]", 0, 1, COMMAND_ADMIN, command_bundle_forget),
+     "have a node that lost its memory vote, though not all are heard"},
+    {"show registries", SHOW(SHOW_REGISTRIES), "registries, why they run"},
+    {"show gc", SHOW(SHOW_GC), "the latest collection of garbage on this node"},
+    {"show processes", SHOW(SHOW_PROCESSES), "the processes of regha here"},
+    {"show history", SHOW_WITH_ARGUMENT(SHOW_HISTORY, "[N]"), "the last changes and causes"},
+    {"show events", SHOW_WITH_ARGUMENT(SHOW_EVENTS, "[N]"), "the last events of every kind"},
+    {"show errors", SHOW(SHOW_ERRORS), "counters of what should not be"},
+    {"show config", SHOW(SHOW_CONFIG), "the configuration in force"},
+    {"show env", "", 0, 0, COMMAND_OPERATOR, false, COMMAND_HERE, NULL, SHOW_ENV,
+     "the environment, without secrets"},
+    {"show version", SHOW(SHOW_VERSION), "versions of the programs"},
+    {"reload", MUTATING("", 0, 0, COMMAND_ADMIN, run_reload), "read the configuration again"},
+    {"dump support", READ_ONLY("", 0, 0, COMMAND_OPERATOR, run_support),
+     "all that is known here as one text for a report, without secrets"},
+    {"configcheck", READ_ONLY("", 0, 0, COMMAND_OPERATOR, run_check),
+     "judge the file, change nothing"},
+    {"registry",
+     MUTATING("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_OPERATOR,
+              command_registry_run),
+     "start, stop or restart a registry on this node, or make it read-only"},
+    {"gc",
+     MUTATING("[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]",
+              0, 6, COMMAND_ADMIN, command_gc_run),
+     "delete from the storage what no image needs"},
+    {"switchover", ON_ACTIVE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run),
+     "hand a virtual router over to a node that was made ready"},
+    {"failover", ON_ACTIVE("VROUTER [to NODE] --force REASON", 3, LINE_WORDS, command_switch_force),
+     "the same at once, whether or not that node is well"},
+    {"drain", ON_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
+     "hand over what this node holds, and hold nothing"},
+    {"maint", ON_NODE("[NODE] [--force]", 1, command_node_maint),
+     "ask MinIO whether this node may leave, then drain it"},
+    {"ready", ON_NODE("[NODE]", 0, command_node_ready), "take part again after drain or maint"},
+    {"pause", ON_NODE("[NODE] [FOR]", 1, command_node_pause),
+     "let nothing change by itself, for a while"},
+    {"resume", ON_NODE("[NODE]", 0, command_node_resume), "end a pause"},
+    {"disable probe", MUTATING("NAME", 1, 1, COMMAND_OPERATOR, command_node_disable),
+     "neither ask a probe nor count it, until it is enabled"},
+    {"enable probe", MUTATING("NAME", 1, 1, COMMAND_OPERATOR, command_node_enable),
+     "ask a probe again that was disabled"},
+    {"clear counters", MUTATING("", 0, 0, COMMAND_OPERATOR, run_clear), "count errors from now on"},
+    {"clear failures", MUTATING("[NAME]", 0, 1, COMMAND_OPERATOR, command_registry_clear_failures),
+     "let registries that failed here be tried again"},
+    {"wait",
+     READ_ONLY("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_USER,
+               command_condition_wait),
+     "wait until that is so here, or DELAY is over"},
+    {"nagios", READ_ONLY("", 0, 0, COMMAND_USER, run_nagios), "one line, and 0, 1 or 2 as result"},
+    {"help", READ_ONLY("[COMMAND]", 0, 3, COMMAND_NOBODY, run_help),
+     "these commands, or one of them"},
+    {"prompt", READ_ONLY("", 0, 0, COMMAND_NOBODY, run_prompt),
+     "more than one line, with a prompt"},
+    {"quit", READ_ONLY("", 0, 0, COMMAND_NOBODY, run_quit), "end the connection"},
+    {"set exit-status", READ_ONLY("on|off", 1, 1, COMMAND_NOBODY, run_exit_status),
+     "end each answer with a line # rc=N"},
+};
+
+const size_t command_table_count = ARRAY_SIZE(command_table_rows);
+
+_Static_assert(ARRAY_SIZE(command_table_rows) < WORLD_COMMANDS_MAX,
+               "each command has its counters in the world, and one is for none of them");
