@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # reghad: a library for each floor, from the ground up. Each links only what is below it.
 regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_trial
-  cluster/peer_status cluster/request_frame console/line settings/place_rule settings/registry_key
+  cluster/peer_status cluster/request_frame commands/line settings/place_rule settings/registry_key
   settings/registry_place settings/router_family settings/yaml_value policy/breaker policy/handover
   policy/run_policy policy/role policy/role_store policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/settings_check_probe

@@ -29,9 +29,9 @@ int command_call_end(struct command_call *call, int result, const char *format, 
     return result;
 }
 
-const char *command_call_elapsed(const struct command_call *call, char text[WORDS_SPAN_BYTES])
+const char *command_call_elapsed(const struct command_call *call, char text[DISPLAY_DURATION_BYTES])
 {
-    return words_span(monotime_since(call->started_at, call->now), text);
+    return display_duration(monotime_since(call->started_at, call->now), text);
 }
 
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name)

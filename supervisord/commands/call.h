@@ -15,9 +15,9 @@
 #define SUPERVISORD_COMMANDS_CALL_H
 
 #include "base/log.h"
-#include "supervisord/console/line.h"
+#include "supervisord/commands/line.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/console/show.h"
-#include "supervisord/console/words.h"
 #include "supervisord/core/core.h"
 
 enum command_level {
@@ -62,7 +62,7 @@ struct command_row {
     bool is_mutating; /* it must be written out, and stands in the journal */
     enum command_location location;
     command_handler *run; /* NULL: shows `what`, and takes -j */
-    enum show_what what;
+    enum show_topic what;
     const char *help;
 };
 
@@ -116,7 +116,8 @@ __attribute__((format(printf, 3, 4))) int command_call_end(struct command_call *
                                                            const char *format, ...);
 
 /* How long it has taken, in words. */
-const char *command_call_elapsed(const struct command_call *call, char text[WORDS_SPAN_BYTES]);
+const char *command_call_elapsed(const struct command_call *call,
+                                 char text[DISPLAY_DURATION_BYTES]);
 
 /* The registry of this name; NULL, a name, or the only one there is. NULL: there is none, and it is said. */
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name);

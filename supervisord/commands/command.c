@@ -20,11 +20,11 @@ static size_t match_row(const char *row, const struct line_command *command, boo
 
     while (*row != '\0') {
         const size_t length = strcspn(row, " ");
-        const size_t given = count < command->count ? strlen(command->words[count]) : 0;
+        const size_t given = count < command->count ? strlen(command->args[count]) : 0;
 
         /* A word of two letters has no short form, so "show g" is "show guard". */
         if (given == 0 || given > length || ((exact || length <= 2) && given < length) ||
-            strncmp(row, command->words[count], given) != 0)
+            strncmp(row, command->args[count], given) != 0)
             return 0;
         count++;
         row += length;
@@ -57,7 +57,7 @@ static const char *join_words(const struct line_command *command, size_t max_wor
     text[0] = '\0';
     for (size_t i = 0; i < command->count && i < max_words && used < COMMAND_LINE_TEXT_BYTES; i++)
         used += (size_t)snprintf(text + used, COMMAND_LINE_TEXT_BYTES - used, "%s%.40s",
-                                 i ? " " : "", command->words[i]);
+                                 i ? " " : "", command->args[i]);
     return text;
 }
 
@@ -234,7 +234,7 @@ static void log_command(struct command_call *call, int result)
 /* The command is over, unless it waits and has time left. */
 static int finish_command(struct command_call *call, int result)
 {
-    char duration[WORDS_SPAN_BYTES];
+    char duration[DISPLAY_DURATION_BYTES];
 
     if (result == COMMAND_PENDING && !monotime_reached(call->wait.deadline, call->now))
         return result;
@@ -261,12 +261,12 @@ static void set_words(struct command_call *call, const struct line_command *comm
     call->command.count = 0;
     call->json = false;
     for (size_t i = 0; i < command->count; i++) {
-        if (strcmp(command->words[i], "-j") == 0)
+        if (strcmp(command->args[i], "-j") == 0)
             call->json = true;
         else
-            call->command.words[call->command.count++] = words_clean(command->words[i]);
+            call->command.args[call->command.count++] = display_sanitize(command->args[i]);
     }
-    join_words(&call->command, LINE_WORDS, call->line_text);
+    join_words(&call->command, LINE_ARGS_MAX, call->line_text);
 }
 
 int command_run(struct command_call *call, const struct line_command *command, struct monotime now)
@@ -284,7 +284,7 @@ int command_run(struct command_call *call, const struct line_command *command, s
         return finish_command(call, WORLD_USAGE);
     const size_t words = word_count(call->row->name);
     call->argument_count = call->command.count - words;
-    call->arguments = call->command.words + words;
+    call->arguments = call->command.args + words;
     return finish_command(call, run_row(call));
 }
 

@@ -82,7 +82,7 @@ static int poll_condition(struct command_call *call)
 {
     const char *const keyword = call->arguments[1], *const name = call->arguments[2];
     const struct condition *condition = conditions;
-    char duration[WORDS_SPAN_BYTES];
+    char duration[DISPLAY_DURATION_BYTES];
     bool is_met = false;
 
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)

@@ -4,7 +4,7 @@
 #include "base/duration.h"
 #include "base/macro.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/console/field_table.h"
+#include "supervisord/console/format/field_table.h"
 #include "supervisord/core/gc_lead.h"
 
 #define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
@@ -139,7 +139,7 @@ int command_gc_run(struct command_call *call)
     } else if (gc_lead_start(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_WORDS_BYTES];
 
-        snprintf(text, sizeof(text), "nothing was deleted: %s", words_clean(err.text));
+        snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
         return write_result(call, WORLD_PRECONDITION, text, NULL);
     }
     return command_call_wait(call, poll_collection, GC_TIMEOUT_NS, "the collector is told");

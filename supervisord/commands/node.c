@@ -38,7 +38,7 @@ int command_node_ready(struct command_call *call)
 int command_node_pause(struct command_call *call)
 {
     int64_t until_ns = OPERATOR_FOR_EVER, duration_ns = 0;
-    char text[WORDS_TIME_BYTES];
+    char text[DISPLAY_TIME_BYTES];
 
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
@@ -51,7 +51,7 @@ int command_node_pause(struct command_call *call)
         until_ns = OPERATOR_FOR_EVER;
     core_operator_pause(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
-            until_ns != OPERATOR_FOR_EVER ? words_time(until_ns, text) : "it is resumed");
+            until_ns != OPERATOR_FOR_EVER ? display_time(until_ns, text) : "it is resumed");
     return wait_until_saved(call);
 }
 
@@ -156,7 +156,7 @@ static const struct world_router *find_failed(const struct world *world, struct 
 static int report_drained(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    char duration[WORDS_SPAN_BYTES], address[ADDRESS_TEXT_BYTES];
+    char duration[DISPLAY_DURATION_BYTES], address[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;

@@ -31,7 +31,7 @@ static int poll_restarted(struct command_call *call)
     const struct world *world = &call->context->core->world;
     const char *name = call->arguments[0];
     const struct world_registry *registry = world_find_registry(world, name);
-    char duration[WORDS_SPAN_BYTES];
+    char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry || !registry->wanted)
         return command_call_end(call, WORLD_PRECONDITION,
@@ -69,7 +69,7 @@ static int poll_state_change(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const struct world_registry *registry = world_find_registry(world, call->arguments[0]);
-    char duration[WORDS_SPAN_BYTES];
+    char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry)
         return command_call_end(call, WORLD_FAILED, "registry %s is gone", call->arguments[0]);

@@ -91,7 +91,7 @@ static void handle_request(void *owner, const struct requests_call *request, str
         memcpy(slot->line, request->body, request->body_bytes);
     slot->line[request->body_bytes] = '\0';
     log_command(remote, request, slot->line);
-    if (line_next(slot->line, request->body_bytes, &offset, &command) != LINE_GOOD ||
+    if (line_next(slot->line, request->body_bytes, &offset, &command) != LINE_OK ||
         offset < request->body_bytes || command.count == 0) {
         send_reply(remote, request->call, WORLD_USAGE, "that is not done for other nodes\n");
         return;

@@ -180,11 +180,11 @@ static struct monotime next_turn(const struct session *session)
 static void run_next(struct session *session, struct monotime now)
 {
     struct line_command command;
-    const enum line_mistake error =
+    const enum line_error error =
         line_next(session->input, session->line_bytes - 1, &session->line_offset, &command);
 
-    if (error != LINE_GOOD)
-        queue_error(session, line_mistake_text(error));
+    if (error != LINE_OK)
+        queue_error(session, line_error_text(error));
     if (command.count > 0)
         reply_if_done(session, command_run(&session->call, &command, now));
     if (!is_pending(session))

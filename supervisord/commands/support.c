@@ -38,10 +38,10 @@ static void write_all(const struct command_call *call, const struct command_row 
 {
     const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
-    bool is_written[SHOW_WHATS] = {false};
-    char time[WORDS_TIME_BYTES];
+    bool is_written[SHOW_TOPICS] = {false};
+    char time[DISPLAY_TIME_BYTES];
 
-    fprintf(out, "regha " REGHA_VERSION ", %s\n", words_time(world->wall_ns, time));
+    fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
         if (rows[i].run || is_written[rows[i].what])
             continue; /* another name of the same */

@@ -285,7 +285,7 @@ static int report_done(struct command_call *call, const struct world_router *rou
 {
     const struct world *world = &call->context->core->world;
     const char *to = world->nodes[router->handover.successor]->settings.name;
-    char duration[WORDS_SPAN_BYTES], group[GROUP_SUFFIX_BYTES];
+    char duration[DISPLAY_DURATION_BYTES], group[GROUP_SUFFIX_BYTES];
 
     command_call_elapsed(call, duration);
     if (!is_confirmed)

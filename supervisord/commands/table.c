@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields_errors.h"
-#include "supervisord/console/trouble.h"
+#include "supervisord/console/fields/errors.h"
+#include "supervisord/console/health/health.h"
 
 int command_table_show(struct command_call *call)
 {
@@ -88,11 +88,11 @@ static int run_exit_status(struct command_call *call)
 }
 
 /* Keeps the first one that is more than a note: the worst. */
-static void keep_worst(void *owner, const struct trouble *issue)
+static void keep_worst(void *owner, const struct health_issue *issue)
 {
-    struct trouble *first = owner;
+    struct health_issue *first = owner;
 
-    if (first->what[0] == '\0' && issue->level > TROUBLE_NOTE)
+    if (first->message[0] == '\0' && issue->level > HEALTH_NOTE)
         *first = *issue;
 }
 
@@ -100,16 +100,16 @@ static int run_nagios(struct command_call *call)
 {
     static const char *const state_names[] = {"OK", "WARNING", "CRITICAL"};
     const struct world *world = &call->context->core->world;
-    const int health = trouble_write(world, call->now, NULL);
-    struct trouble first = {.what = ""};
+    const int health = health_write(world, call->now, NULL);
+    struct health_issue first = {.message = ""};
     size_t active = 0;
 
-    trouble_list(world, call->now, keep_worst, &first);
+    health_list_issues(world, call->now, keep_worst, &first);
     for (size_t i = 0; i < world->router_count; i++)
         active += world->routers[i]->known && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                            state_names[health], world_role(world), first.what[0] ? ": " : "",
-                            first.what, active, world->router_count);
+                            state_names[health], world_role(world), first.message[0] ? ": " : "",
+                            first.message, active, world->router_count);
 }
 
 static int run_clear(struct command_call *call)
@@ -210,7 +210,8 @@ const struct command_row command_table_rows[] = {
      "delete from the storage what no image needs"},
     {"switchover", ON_ACTIVE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run),
      "hand a virtual router over to a node that was made ready"},
-    {"failover", ON_ACTIVE("VROUTER [to NODE] --force REASON", 3, LINE_WORDS, command_switch_force),
+    {"failover",
+     ON_ACTIVE("VROUTER [to NODE] --force REASON", 3, LINE_ARGS_MAX, command_switch_force),
      "the same at once, whether or not that node is well"},
     {"drain", ON_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
      "hand over what this node holds, and hold nothing"},

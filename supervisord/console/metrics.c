@@ -7,21 +7,21 @@
 #include <sys/resource.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields.h"
+#include "supervisord/console/fields/fields.h"
 
 void metrics_read_files(struct metrics_input *input)
 {
     struct rlimit limit = {0};
-    DIR *folder = opendir("/proc/self/fd");
+    DIR *dir = opendir("/proc/self/fd");
 
     input->open_files = 0;
-    while (folder && readdir(folder))
+    while (dir && readdir(dir))
         input->open_files++;
-    if (folder)
-        closedir(folder);
+    if (dir)
+        closedir(dir);
     input->open_files -= MIN(input->open_files, 3); /* ".", "..", the folder */
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
-        input->most_files = limit.rlim_cur;
+        input->max_files = limit.rlim_cur;
 }
 
 /* The series of one metric. */
@@ -41,47 +41,49 @@ static void write_value(struct field_walk *walk, const struct series *series,
 
     if (!value.is_known)
         return;
-    if (field->kind >= FIELD_KIND_SPAN)
+    if (field->kind >= FIELD_KIND_DURATION)
         metric_seconds(metric, labels, value.number);
     else if (field->kind < FIELD_KIND_COUNTS)
-        metric_count_of(metric, labels, series->label, value.text, 1);
+        metric_count_with_label(metric, labels, series->label, value.text, 1);
     else if (field->kind != FIELD_KIND_STATE)
         metric_count(metric, labels, (uint64_t)value.number);
     for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->end; state++)
-        metric_count_of(metric, labels, series->label, field->name(state), state == value.number);
+        metric_count_with_label(metric, labels, series->label, field->name(state),
+                                state == value.number);
 }
 
-static void write_counts(const struct field_of *of, const struct series *series,
+static void write_counts(const struct field_context *ctx, const struct series *series,
                          struct metric_labels *labels)
 {
     const struct field *field = series->field;
 
-    for (int which = field->first; which < field->end; which++)
-        metric_count_of(&series->metric, labels, series->label, field->name(which),
-                        field_count(of, field, which));
+    for (int counter_index = field->first; counter_index < field->end; counter_index++)
+        metric_count_with_label(&series->metric, labels, series->label, field->name(counter_index),
+                                field_count(ctx, field, counter_index));
 }
 
 static void write_object(struct field_walk *walk)
 {
     const struct series *series = walk->owner;
     const struct field *field = series->field;
-    const struct field_condition *own = &field->metric.known;
-    const bool has_own = own->holds || own->place.size_bytes > 0;
+    const struct field_condition *metric_condition = &field->metric.known;
+    const bool has_metric_condition =
+        metric_condition->holds || metric_condition->location.size_bytes > 0;
     struct metric_labels labels;
 
     labels.used = 0;
-    if (!field_is_known(&walk->of, field, has_own ? own : &field->known))
+    if (!field_is_known(&walk->ctx, field, has_metric_condition ? metric_condition : &field->known))
         return;
     if (field->metric.label)
-        field->metric.label(&walk->of, &labels);
+        field->metric.label(&walk->ctx, &labels);
     else if (series->table->label)
-        series->table->label(&walk->of, &labels);
-    if (field->metric.measure)
-        field->metric.measure(&series->metric, &labels, &walk->of);
+        series->table->label(&walk->ctx, &labels);
+    if (field->metric.emit)
+        field->metric.emit(&series->metric, &labels, &walk->ctx);
     else if (field->kind == FIELD_KIND_COUNTS || field->kind == FIELD_KIND_SUM)
-        write_counts(&walk->of, series, &labels);
+        write_counts(&walk->ctx, series, &labels);
     else if (field->kind == FIELD_KIND_QUANTILE)
-        metric_histogram(&series->metric, &labels, field_histogram(&walk->of, field));
+        metric_histogram(&series->metric, &labels, field_histogram(&walk->ctx, field));
     else
         write_value(walk, series, &labels);
 }
@@ -93,24 +95,24 @@ static void write_metric(struct field_walk *walk, struct series *series)
 
     series->metric.name = metric->name;
     series->label = label ? label + 1 : metric->labels;
-    metric_head(&series->metric, metric->type, series->field->help);
+    metric_header(&series->metric, metric->type, series->field->help);
     series->table->each(walk);
-    if (metric->measure_rest)
-        metric->measure_rest(&series->metric, &walk->of);
+    if (metric->emit_extra)
+        metric->emit_extra(&series->metric, &walk->ctx);
 }
 
 int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out)
 {
-    const struct field_of of = {.world = input->world,
-                                .now = input->now,
-                                .open_files = input->open_files,
-                                .most_files = input->most_files};
+    const struct field_context ctx = {.world = input->world,
+                                      .now = input->now,
+                                      .open_files = input->open_files,
+                                      .max_files = input->max_files};
     struct series series = {.metric = {out, openmetrics, NULL}};
     struct field_walk walk = {.visit = write_object, .owner = &series};
 
-    if (field_start(&walk, &of) < 0)
+    if (field_start(&walk, &ctx) < 0)
         return -ENOMEM;
-    for (size_t at = 0; (series.table = fields_at(at)) != NULL; at++) {
+    for (size_t i = 0; (series.table = fields_at(i)) != NULL; i++) {
         if (series.table->is_compat && !input->world->settings->metrics.compat)
             continue;
         for (series.field = series.table->fields; series.field->help; series.field++)

@@ -8,12 +8,12 @@
 #ifndef SUPERVISORD_METRICS_H
 #define SUPERVISORD_METRICS_H
 
-#include "supervisord/console/field.h"
+#include "supervisord/console/format/field.h"
 
 struct metrics_input {
     const struct world *world;
     struct monotime now;
-    uint64_t open_files, most_files; /* of reghad: metrics_read_files() */
+    uint64_t open_files, max_files; /* of reghad: metrics_read_files() */
 };
 
 /* Asks the kernel how many files this process has open, and may have. */

@@ -8,10 +8,10 @@
 
 #include "base/edit.h"
 #include "base/macro.h"
-#include "supervisord/console/field_table.h"
-#include "supervisord/console/fields.h"
-#include "supervisord/console/trouble.h"
-#include "supervisord/console/words.h"
+#include "supervisord/console/fields/fields.h"
+#include "supervisord/console/format/display.h"
+#include "supervisord/console/format/field_table.h"
+#include "supervisord/console/health/health.h"
 
 #define HISTORY_DEFAULT 20
 #define EVENTS_DEFAULT  50
@@ -40,12 +40,12 @@ static int write_config(const struct show *show, bool json, FILE *out, struct er
         return no_memory(err);
     }
     fputs("{\"config\":[", out);
-    for (char *at = text, *end; *at != '\0'; at = end) {
-        end = strchrnul(at, '\n');
+    for (char *line = text, *end; *line != '\0'; line = end) {
+        end = strchrnul(line, '\n');
         if (*end != '\0')
             *end++ = '\0';
-        fputs(at == text ? "" : ",\n ", out);
-        field_table_write_json_text(words_clean(at), out);
+        fputs(line == text ? "" : ",\n ", out);
+        field_table_write_json_text(display_sanitize(line), out);
     }
     fputs("]}", out);
     free(text);
@@ -59,7 +59,7 @@ static void write_health(const struct show *show, FILE *out)
         "degraded: this node serves, or could, with the troubles above\n",
         "down: what this node ought to serve is not served\n",
     };
-    const int worst = trouble_write(show->world, show->now, out);
+    const int worst = health_write(show->world, show->now, out);
 
     fputs(verdicts[worst], out);
 }
@@ -68,7 +68,7 @@ static int find_probe(const struct show *show, struct err *err)
 {
     const struct probe_set *probes = show->world->probes;
     const char *nearest = NULL;
-    size_t least = 4;
+    size_t min_distance = 4;
 
     if (probes && probe_set_find(probes, show->argument))
         return 0;
@@ -76,8 +76,8 @@ static int find_probe(const struct show *show, struct err *err)
         const char *name = probe_set_state(probes, i)->params.name;
         const size_t distance = edit_distance(show->argument, name);
 
-        if (distance < least) {
-            least = distance;
+        if (distance < min_distance) {
+            min_distance = distance;
             nearest = name;
         }
     }
@@ -87,13 +87,14 @@ static int find_probe(const struct show *show, struct err *err)
     return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", show->argument);
 }
 
-static int number_of(const char *text, uint64_t missing, uint64_t *ret_number, struct err *err)
+static int parse_line_count(const char *text, uint64_t default_count, uint64_t *ret_number,
+                            struct err *err)
 {
     char *end = NULL;
     unsigned long number;
 
     if (!text) {
-        *ret_number = missing;
+        *ret_number = default_count;
         return 0;
     }
     errno = 0;
@@ -106,9 +107,9 @@ static int number_of(const char *text, uint64_t missing, uint64_t *ret_number, s
     return 0;
 }
 
-static const struct field_table *const tables[SHOW_WHATS] = {
+static const struct field_table *const tables[SHOW_TOPICS] = {
     [SHOW_INFO] = &fields_info,
-    [SHOW_HEALTH] = &fields_trouble,
+    [SHOW_HEALTH] = &fields_health,
     [SHOW_NODES] = &fields_node,
     [SHOW_ROUTERS] = &fields_router,
     [SHOW_GUARD] = &fields_guard,
@@ -129,46 +130,49 @@ static const struct field_table *const tables[SHOW_WHATS] = {
     [SHOW_VERSION] = &fields_version,
 };
 
-static int write_table(const struct show *show, enum show_what what, enum field_table_form form,
-                       FILE *out, struct err *err)
+static int write_table(const struct show *show, enum show_topic topic,
+                       enum field_table_format format, FILE *out, struct err *err)
 {
-    struct field_of of = {.world = show->world, .now = show->now, .baseline = show->baseline};
+    struct field_context ctx = {.world = show->world, .now = show->now, .baseline = show->baseline};
     int result = 0;
 
-    if (what == SHOW_HISTORY || what == SHOW_EVENTS)
-        result = number_of(show->argument, what == SHOW_HISTORY ? HISTORY_DEFAULT : EVENTS_DEFAULT,
-                           &of.most, err);
-    if (what == SHOW_PROBES && show->argument)
+    if (topic == SHOW_HISTORY || topic == SHOW_EVENTS)
+        result = parse_line_count(show->argument,
+                                  topic == SHOW_HISTORY ? HISTORY_DEFAULT : EVENTS_DEFAULT,
+                                  &ctx.max_events, err);
+    if (topic == SHOW_PROBES && show->argument)
         result = find_probe(show, err);
     if (result < 0)
         return result;
-    of.only = what == SHOW_PROBES ? show->argument : NULL;
-    return field_table_write(tables[what], &of, form, out) < 0 ? no_memory(err) : 0;
+    ctx.name_filter = topic == SHOW_PROBES ? show->argument : NULL;
+    return field_table_write(tables[topic], &ctx, format, out) < 0 ? no_memory(err) : 0;
 }
 
-int show_write(const struct show *show, enum show_what what, bool json, FILE *out, struct err *err)
+int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
+               struct err *err)
 {
-    const bool is_alone =
-        what == SHOW_INFO || what == SHOW_VERSION || (what == SHOW_PROBES && show->argument);
+    const bool is_single_object =
+        topic == SHOW_INFO || topic == SHOW_VERSION || (topic == SHOW_PROBES && show->argument);
 
-    if (what == SHOW_CONFIG)
+    if (topic == SHOW_CONFIG)
         return write_config(show, json, out, err);
-    if (what == SHOW_HEALTH && !json) {
+    if (topic == SHOW_HEALTH && !json) {
         write_health(show, out);
         return 0;
     }
     if (json)
-        return write_table(show, what, is_alone ? FIELD_TABLE_JSON_SHEET : FIELD_TABLE_JSON, out,
-                           err);
-    return write_table(show, what, is_alone ? FIELD_TABLE_SHEET : FIELD_TABLE_ROWS, out, err);
+        return write_table(show, topic,
+                           is_single_object ? FIELD_TABLE_JSON_DETAIL : FIELD_TABLE_JSON, out, err);
+    return write_table(show, topic, is_single_object ? FIELD_TABLE_DETAIL : FIELD_TABLE_ROWS, out,
+                       err);
 }
 
-int show_write_html(const struct show *show, enum show_what what, FILE *out)
+int show_write_html(const struct show *show, enum show_topic topic, FILE *out)
 {
     struct err err;
 
-    fprintf(out, "<section>\n<h2>%s</h2>\n", tables[what]->title);
-    if (write_table(show, what, FIELD_TABLE_HTML, out, &err) < 0)
+    fprintf(out, "<section>\n<h2>%s</h2>\n", tables[topic]->title);
+    if (write_table(show, topic, FIELD_TABLE_HTML, out, &err) < 0)
         return -ENOMEM;
     fputs("</section>\n", out);
     return 0;
@@ -178,7 +182,7 @@ int show_write_status(const struct world *world, struct monotime now, FILE *out)
 {
     static const struct {
         const char *key;
-        enum show_what what;
+        enum show_topic topic;
     } parts[] = {
         {"info", SHOW_INFO},           {"health", SHOW_HEALTH},         {"routers", SHOW_ROUTERS},
         {"vips", SHOW_VIPS},           {"registries", SHOW_REGISTRIES}, {"probes", SHOW_PROBES},
@@ -190,7 +194,7 @@ int show_write_status(const struct world *world, struct monotime now, FILE *out)
 
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", parts[i].key);
-        if (show_write(&show, parts[i].what, true, out, &err) < 0)
+        if (show_write(&show, parts[i].topic, true, out, &err) < 0)
             return -ENOMEM;
     }
     fputs("}\n", out);

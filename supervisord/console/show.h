@@ -14,7 +14,7 @@
 
 #include "supervisord/world/world.h"
 
-enum show_what {
+enum show_topic {
     SHOW_INFO,
     SHOW_HEALTH,
     SHOW_NODES,
@@ -36,7 +36,7 @@ enum show_what {
     SHOW_ERRORS,
     SHOW_ENV,
     SHOW_VERSION,
-    SHOW_WHATS,
+    SHOW_TOPICS,
 };
 
 struct show_baseline;
@@ -52,10 +52,11 @@ struct show {
  * Returns 0; -ENOENT: `argument` names nothing there is, -EINVAL: it is no number; -ENOMEM. The
  * sentence is in `err`, and then nothing is written. JSON ends without a newline.
  */
-int show_write(const struct show *show, enum show_what what, bool json, FILE *out, struct err *err);
+int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
+               struct err *err);
 
 /* One of the tables as a section of the status page. Returns 0 or -ENOMEM. */
-int show_write_html(const struct show *show, enum show_what what, FILE *out);
+int show_write_html(const struct show *show, enum show_topic topic, FILE *out);
 
 /* Everything at once, one JSON object: /api/v1/status. Returns 0 or -ENOMEM. */
 int show_write_status(const struct world *world, struct monotime now, FILE *out);

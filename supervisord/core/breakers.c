@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker_ask.h"
 #include "supervisord/core/store_watch.h"
 #include "supervisord/policy/breaker.h"

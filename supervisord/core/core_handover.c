@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/core/holds.h"
 #include "supervisord/core/vip_ask.h"
 #include "supervisord/settings/router_family.h"
@@ -159,7 +159,7 @@ static void tell(struct core *core, struct world_router *router, enum handover_p
                                         handover_phase_name(handover->phase)};
     const int node = handover_to(handover);
     const char *to = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
-    char span[WORDS_SPAN_BYTES], again[WORDS_SPAN_BYTES] = "";
+    char span[DISPLAY_DURATION_BYTES], again[DISPLAY_DURATION_BYTES] = "";
     const char *why = handover->why;
 
     if (before == HANDOVER_VERIFIES && handover->phase == HANDOVER_DRAINS)
@@ -168,9 +168,9 @@ static void tell(struct core *core, struct world_router *router, enum handover_p
     if (before == HANDOVER_EMPTIES && handover->is_cut)
         why = "what is under way did not end in time and is cut";
     if (failed && router->is_emptied)
-        (void)words_span(monotime_since(now, handover_retry(handover)), again);
+        (void)display_duration(monotime_since(now, handover_retry(handover)), again);
     journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", to,
-                words_span(monotime_since(since, now), span), why[0] ? ": " : "", why,
+                display_duration(monotime_since(since, now), span), why[0] ? ": " : "", why,
                 again[0] ? "; tried again in " : "", again);
 }
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/policy/role_store.h"
 #include "supervisord/settings/router_family.h"
 #include "supervisord/world/world_lead.h"
@@ -447,13 +447,13 @@ static void say_probe(struct words *words, const char *name, const struct role_s
                       struct monotime now)
 {
     const struct monotime since = role_store_since(probe);
-    char span[WORDS_SPAN_BYTES];
+    char span[DISPLAY_DURATION_BYTES];
 
     if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
         return;
     say(words, " %s=%s", name, probe_health_name(probe->health));
     if (since.ns != 0)
-        say(words, "(%s)", words_span(monotime_since(since, now), span));
+        say(words, "(%s)", display_duration(monotime_since(since, now), span));
     if (probe->is_up_elsewhere && probe->health == PROBE_DOWN)
         say(words, "(elsewhere up)");
 }

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "base/cleanup.h"
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/core/gc_consent.h"
 #include "supervisord/core/gc_round.h"
 #include "supervisord/core/launcher.h"
@@ -78,7 +78,7 @@ static void take_report(struct gc_lead *lead, const struct gc_report *report, st
     const bool has_marked =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
-    words_clean(registry->gc.report.reason);
+    display_sanitize(registry->gc.report.reason);
     if (has_marked && report->garbage.blobs > 0)
         tell(world, registry, now);
 }
@@ -91,10 +91,10 @@ static void record_offender(struct gc_lead *lead, struct gc_offender *offender)
     log_warning("gc found a problem in the storage",
                 "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
                 lead->described.registry,
-                log_quote(words_clean(offender->repository), repository, sizeof(repository)),
-                log_quote(words_clean(offender->tag), tag, sizeof(tag)),
-                log_quote(words_clean(offender->problem), problem, sizeof(problem)),
-                log_quote(words_clean(offender->remedy), remedy, sizeof(remedy)));
+                log_quote(display_sanitize(offender->repository), repository, sizeof(repository)),
+                log_quote(display_sanitize(offender->tag), tag, sizeof(tag)),
+                log_quote(display_sanitize(offender->problem), problem, sizeof(problem)),
+                log_quote(display_sanitize(offender->remedy), remedy, sizeof(remedy)));
     if (lead->offenders.count < GC_LEAD_OFFENDERS_KEPT)
         lead->offenders.first[lead->offenders.count] = *offender;
     lead->offenders.count++;

@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/core/breakers.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/holds.h"
@@ -142,7 +142,8 @@ static void tell_rival(struct world *world, const struct vrrp_address_conflict *
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, rival->name, "",
                                         ""};
     const uint8_t *mac = rival->mac;
-    char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "", times[WORDS_SPAN_BYTES];
+    char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "",
+                                      times[DISPLAY_DURATION_BYTES];
 
     if (rival->source.family != 0)
         (void)address_format_host(&rival->source, source);
@@ -151,7 +152,7 @@ static void tell_rival(struct world *world, const struct vrrp_address_conflict *
                 address_format_host(&rival->address, address),
                 rival->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
                 mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, rival->interface,
-                words_times(rival->count, times));
+                display_times(rival->count, times));
 }
 
 /* Tell of another host at once, and of the same one again only after a while. */

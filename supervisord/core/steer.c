@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 #include "supervisord/core/core_handover.h"
 #include "supervisord/core/core_operator.h"
 #include "supervisord/core/core_preempt.h"
@@ -188,12 +188,13 @@ static void tell_decision(struct core *core, struct world_router *router,
         WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, role_cause_text(former->cause),
         role_cause_text(verdict->cause)};
-    char evidence[160], span[WORDS_SPAN_BYTES];
+    char evidence[160], span[DISPLAY_DURATION_BYTES];
 
     gather_describe(gather, now, evidence, sizeof(evidence));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s", which,
                 which[0] ? " " : "", verdict->candidate ? "yes" : "no", verdict->priority,
-                since.ns != 0 ? words_span(monotime_since(since, now), span) : "start", evidence);
+                since.ns != 0 ? display_duration(monotime_since(since, now), span) : "start",
+                evidence);
     router->decided = now;
 }
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "supervisord/commands/command.h"
-#include "supervisord/console/fields_errors.h"
+#include "supervisord/console/fields/errors.h"
 #include "tests/supervisord/core_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -54,10 +54,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     core_fixture_init();
     do {
         struct line_command command;
-        const enum line_mistake mistake = line_next(line, size, &at, &command);
+        const enum line_error mistake = line_next(line, size, &at, &command);
 
-        assert(at <= size && command.count <= LINE_WORDS);
-        assert(mistake == LINE_GOOD || command.count == 0);
+        assert(at <= size && command.count <= LINE_ARGS_MAX);
+        assert(mistake == LINE_OK || command.count == 0);
         if (command.count > 0)
             judge(&call, command_run(&call, &command, core_fixture.world.now));
         if (call.wait.is_done)

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "supervisord/console/fields.h"
+#include "supervisord/console/fields/fields.h"
 
 #define MARKER ".\\\" fields\n"
 #define WIDTH  60 /* a line of values is ended behind this column */
@@ -19,7 +19,7 @@ static const char *type_of(const struct field *field)
         return "boolean";
     if (field->kind == FIELD_KIND_TIME)
         return "time";
-    if (field->kind >= FIELD_KIND_SPAN)
+    if (field->kind >= FIELD_KIND_DURATION)
         return "seconds";
     return field->kind >= FIELD_KIND_SUM && field->kind <= FIELD_KIND_KIBIBYTES ? "number" : "text";
 }
@@ -30,10 +30,10 @@ static void print_labels(const struct field *field)
     int column = printf("More labels: %s", field->metric.labels);
 
     for (int value = field->first; value < field->end; value++) {
-        const char *before = value == field->first ? " (" : column > WIDTH ? ",\n" : ", ";
+        const char *separator = value == field->first ? " (" : column > WIDTH ? ",\n" : ", ";
 
-        column = before[1] == '\n' ? 0 : column;
-        column += printf("%s%s", before, field->name(value));
+        column = separator[1] == '\n' ? 0 : column;
+        column += printf("%s%s", separator, field->name(value));
     }
     puts(field->end > 0 ? ")." : ".");
 }
@@ -78,7 +78,7 @@ int main(int argc, char **argv)
     while (fgets(line, sizeof(line), page)) {
         if (strcmp(line, MARKER) != 0)
             fputs(line, stdout);
-        for (size_t at = 0; strcmp(line, MARKER) == 0 && (table = fields_at(at)) != NULL; at++)
+        for (size_t i = 0; strcmp(line, MARKER) == 0 && (table = fields_at(i)) != NULL; i++)
             print_table(table);
     }
     return fclose(page) == 0 && fflush(stdout) == 0 ? 0 : 1;

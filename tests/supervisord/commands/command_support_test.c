@@ -58,7 +58,7 @@ static char *dump(struct core *core)
     struct line_command command = {0};
     size_t at = 0;
 
-    assert_int_equal(line_next(line, strlen(line), &at, &command), LINE_GOOD);
+    assert_int_equal(line_next(line, strlen(line), &at, &command), LINE_OK);
     assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_DONE);
     return call.text;
 }

@@ -36,7 +36,7 @@ static void expect(const char *line, int result, const char *text)
 
     snprintf(copy, sizeof(copy), "%s", line ? line : "");
     if (line)
-        assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_GOOD);
+        assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);

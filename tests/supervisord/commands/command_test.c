@@ -9,7 +9,7 @@
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/console/fields_errors.h"
+#include "supervisord/console/fields/errors.h"
 #include "supervisord/core/core_operator.h"
 #include "tests/supervisord/core_fixture.h"
 
@@ -48,7 +48,7 @@ static int answer(const char *line)
     if (!line)
         return command_poll(&call, fixture->now);
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_GOOD);
+    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
     return command_run(&call, &command, fixture->now);
 }
 

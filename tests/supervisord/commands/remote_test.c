@@ -147,7 +147,7 @@ static int give(struct stage *stage, struct command_call *call, const char *line
     size_t at = 0;
 
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_GOOD);
+    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
     call->context = &stage->nodes[0].desk;
     call->uid = 1000;
     call->level = COMMAND_OPERATOR;

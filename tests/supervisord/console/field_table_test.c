@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "supervisord/console/field.h"
-#include "supervisord/console/field_table.h"
+#include "supervisord/console/format/field.h"
+#include "supervisord/console/format/field_table.h"
 
 struct part {
     uint8_t size;
@@ -34,12 +34,12 @@ static const char *color(int value)
     return names[value];
 }
 
-FIELD_NUMBER(half, thing, it->number < 0 ? FIELD_NONE : it->number / 2)
-FIELD_TEXT(write_words, thing, it->flag ? "a b" : "")
-FIELD_NUMBER(is_flagged, thing, it->flag)
-FIELD_PART(part_of, thing, it->part)
+FIELD_DEFINE_NUMBER(half, thing, it->number < 0 ? FIELD_NONE : it->number / 2)
+FIELD_DEFINE_TEXT(write_words, thing, it->flag ? "a b" : "")
+FIELD_DEFINE_NUMBER(is_flagged, thing, it->flag)
+FIELD_DEFINE_CONTAINER(part_of, thing, it->part)
 
-#define IS(kind, member) FIELD_IS(kind, thing, member)
+#define IS(kind, member) FIELD_VALUE(kind, thing, member)
 #define HELP             .help = "It is."
 
 static const struct field fields[] = {
@@ -48,7 +48,7 @@ static const struct field fields[] = {
     {"digest", "DIGEST", IS(DIGEST, digest), HELP},
     {"elsewhere", "ELSEWHERE", IS(TEXT, elsewhere), HELP},
     {"address", "ADDRESS", IS(ADDRESS, address), HELP},
-    {"word", "WORD", FIELD_WORD(thing, state, color), .known = FIELD_WHILE(thing, known), HELP},
+    {"word", "WORD", FIELD_ENUM(thing, state, color), .known = FIELD_IF_SET(thing, known), HELP},
     {"words", "WORDS", FIELD_WRITE(LIST, write_words), HELP},
     {"counts", "COUNTS", FIELD_COUNTS(COUNTS, thing, counts, color, 0, 3), HELP},
     {"sum", "SUM", FIELD_COUNTS(SUM, thing, counts, color, 1, 3), HELP},
@@ -57,14 +57,14 @@ static const struct field fields[] = {
     {"id", "ID", IS(ID, id), HELP},
     {"kibibytes", "KIB", IS(KIBIBYTES, bytes), HELP},
     {"flag", "FLAG", IS(FLAG, flag), HELP},
-    {"state", "STATE", FIELD_STATE(thing, state, color, 3), .known = FIELD_WHILE(thing, name),
+    {"state", "STATE", FIELD_STATE(thing, state, color, 3), .known = FIELD_IF_SET(thing, name),
      HELP},
-    {"span_seconds", "SPAN", IS(SPAN, span_ns), HELP},
+    {"span_seconds", "SPAN", IS(DURATION, span_ns), HELP},
     {"since_seconds", "SINCE", IS(SINCE, since_ns), HELP},
     {"ago_seconds", "AGO", IS(AGO, ago_ns), HELP},
     {"half_seconds", "HALF", FIELD_QUANTILE(thing, spans, 50), HELP},
-    {"time", "TIME", IS(TIME, wall_ns), .forever = "never", HELP},
-    {"size", "SIZE", FIELD_IS(NUMBER, part, size), .part = part_of, HELP},
+    {"time", "TIME", IS(TIME, wall_ns), .forever_text = "never", HELP},
+    {"size", "SIZE", FIELD_VALUE(NUMBER, part, size), .container = part_of, HELP},
     {"detail", NULL, "only alone", IS(NAME, name), HELP},
     {IS(NUMBER, number), HELP},
     {.help = NULL},
@@ -81,7 +81,7 @@ static void each_thing(struct field_walk *walk)
 }
 
 static const struct field_table table = {
-    .title = "Things", .empty = "no things", .fields = fields, .each = each_thing};
+    .title = "Things", .empty_message = "no things", .fields = fields, .each = each_thing};
 
 /* The first one has everything, and the second one nothing. */
 static int fill(void **state)
@@ -110,9 +110,9 @@ static int fill(void **state)
     return 0;
 }
 
-static void check(enum field_table_form form, const char *want)
+static void check(enum field_table_format form, const char *want)
 {
-    const struct field_of of = {.now = {202 * NS_PER_S}};
+    const struct field_context of = {.now = {202 * NS_PER_S}};
     char *text = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
@@ -162,27 +162,27 @@ static void test_sheet(void **state)
     (void)state;
     count = 1;
     things[0].name[0] = '\0';
-    check(FIELD_TABLE_SHEET, "called      \n"
-                             "TEXT        -\n"
-                             "DIGEST      0123456789ab\n"
-                             "ELSEWHERE   there\n"
-                             "ADDRESS     10.0.0.1\n"
-                             "WORD        blue\n"
-                             "WORDS       a b\n"
-                             "COUNTS      red=1 blue=3\n"
-                             "SUM         3\n"
-                             "NUMBER      -5\n"
-                             "ID          4711\n"
-                             "KIB         2\n"
-                             "FLAG        yes\n"
-                             "STATE       unknown\n"
-                             "SPAN        1.5 s\n"
-                             "SINCE       3 m 12 s\n"
-                             "AGO         3 m 12 s\n"
-                             "HALF        100 us\n"
-                             "TIME        2026-11-22 15:20:00.000\n"
-                             "SIZE        7\n"
-                             "only alone  \n");
+    check(FIELD_TABLE_DETAIL, "called      \n"
+                              "TEXT        -\n"
+                              "DIGEST      0123456789ab\n"
+                              "ELSEWHERE   there\n"
+                              "ADDRESS     10.0.0.1\n"
+                              "WORD        blue\n"
+                              "WORDS       a b\n"
+                              "COUNTS      red=1 blue=3\n"
+                              "SUM         3\n"
+                              "NUMBER      -5\n"
+                              "ID          4711\n"
+                              "KIB         2\n"
+                              "FLAG        yes\n"
+                              "STATE       unknown\n"
+                              "SPAN        1.5 s\n"
+                              "SINCE       3 m 12 s\n"
+                              "AGO         3 m 12 s\n"
+                              "HALF        100 us\n"
+                              "TIME        2026-11-22 15:20:00.000\n"
+                              "SIZE        7\n"
+                              "only alone  \n");
 }
 
 static void test_empty(void **state)

@@ -6,8 +6,8 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/console/html.h"
-#include "supervisord/console/http_page.h"
+#include "supervisord/console/format/html.h"
+#include "supervisord/console/http/page.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define WALL_NS (INT64_C(1795361700) * NS_PER_S)

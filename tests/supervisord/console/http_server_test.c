@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/console/http_server.h"
+#include "supervisord/console/http/server.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define PATIENCE_MS 10000
@@ -60,7 +60,7 @@ static int serve(int ready_fd)
         fprintf(stderr, "%s\n", err.text);
         return 1;
     }
-    http_server_set_limit(http, 400 * NS_PER_MS);
+    http_server_set_timeout(http, 400 * NS_PER_MS);
     if (write(ready_fd, "r", 1) != 1)
         return 1;
     return loop_run(loop);

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/console/line.h"
+#include "supervisord/commands/line.h"
 
 /* Commands as "word|word;word|" in order; a mistake as "!N". */
 static const char *cut(const char *text, size_t length, char shown[256])
@@ -20,12 +20,12 @@ static const char *cut(const char *text, size_t length, char shown[256])
     shown[0] = '\0';
     do {
         struct line_command command;
-        const enum line_mistake mistake = line_next(line, length, &at, &command);
+        const enum line_error mistake = line_next(line, length, &at, &command);
 
-        if (mistake != LINE_GOOD)
+        if (mistake != LINE_OK)
             used += (size_t)snprintf(shown + used, 256 - used, "!%d", mistake);
         for (size_t i = 0; i < command.count; i++)
-            used += (size_t)snprintf(shown + used, 256 - used, "%s|", command.words[i]);
+            used += (size_t)snprintf(shown + used, 256 - used, "%s|", command.args[i]);
         used += (size_t)snprintf(shown + used, 256 - used, ";");
         assert_true(at <= length);
     } while (at < length);
@@ -61,8 +61,8 @@ static void test_rows(void **state)
         assert_string_equal(cut(rows[i].line, strlen(rows[i].line), shown), rows[i].want);
     }
     assert_string_equal(cut("he\0lp", 5, shown), "!1;");
-    for (int i = LINE_CONTROL_CHARACTER; i <= LINE_TOO_MANY_WORDS; i++)
-        assert_true(strlen(line_mistake_text((enum line_mistake)i)) > 0);
+    for (int i = LINE_CONTROL_CHARACTER; i <= LINE_TOO_MANY_ARGS; i++)
+        assert_true(strlen(line_error_text((enum line_error)i)) > 0);
 }
 
 int main(void)

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields.h"
+#include "supervisord/console/fields/fields.h"
 #include "supervisord/console/metrics.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -195,7 +195,7 @@ MOVE(stalled_callback, fixture.world.processes[WORLD_NET].state.stalled[0].count
 MOVE(own_cpu, fixture.world.processes[WORLD_REGHAD].state.cpu_ns += NS_PER_S)
 MOVE(own_resident, fixture.world.processes[WORLD_REGHAD].state.resident_bytes++)
 MOVE(open_files, input.open_files++)
-MOVE(most_files, input.most_files++)
+MOVE(most_files, input.max_files++)
 MOVE(asked, fixture.requests.sent[REQUESTS_COMMAND][REQUESTS_DONE]++)
 MOVE(request_rejected, fixture.requests.rejected[REQUEST_FRAME_AUTH_FAILED]++)
 MOVE(started, fixture.world.started_wall_ns++)
@@ -598,7 +598,7 @@ static void test_files(void **state)
     metrics_read_files(&second);
     close(fd);
     assert_int_equal(second.open_files, first.open_files + 1);
-    assert_true(first.most_files > 0);
+    assert_true(first.max_files > 0);
 }
 
 int main(void)

@@ -9,13 +9,13 @@
 #include <json-c/json.h>
 
 #include "base/macro.h"
-#include "supervisord/console/fields_errors.h"
+#include "supervisord/console/fields/errors.h"
 #include "supervisord/console/show.h"
 #include "tests/supervisord/world_fixture.h"
 
 static struct world_fixture fixture;
 
-static char *shown(const struct show *show, enum show_what what, bool json, int want)
+static char *shown(const struct show *show, enum show_topic what, bool json, int want)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -32,7 +32,7 @@ static char *shown(const struct show *show, enum show_what what, bool json, int 
     return text;
 }
 
-static void check(const struct show *show, enum show_what what, const char *name)
+static void check(const struct show *show, enum show_topic what, const char *name)
 {
     char *text = shown(show, what, false, 0), *json = shown(show, what, true, 0), file[64];
     struct json_object *parsed = json_tokener_parse(json);
@@ -50,7 +50,7 @@ static void check(const struct show *show, enum show_what what, const char *name
 static void test_golden(void **state)
 {
     static const struct {
-        enum show_what what;
+        enum show_topic what;
         const char *name;
     } rows[] = {
         {SHOW_INFO, "info"},           {SHOW_HEALTH, "health"},
@@ -109,8 +109,8 @@ static void test_unknown(void **state)
     fixture.world.event_count = 0;
     fixture.world.probes = NULL;
     fixture.settings.self = SETTINGS_NO_NODE;
-    for (int what = 0; what < SHOW_WHATS; what++) {
-        text = shown(&show, (enum show_what)what, false, 0);
+    for (int what = 0; what < SHOW_TOPICS; what++) {
+        text = shown(&show, (enum show_topic)what, false, 0);
         assert_true(strlen(text) > 0);
         free(text);
     }
@@ -119,7 +119,7 @@ static void test_unknown(void **state)
 static void test_arguments(void **state)
 {
     static const struct {
-        enum show_what what;
+        enum show_topic what;
         const char *argument;
         int want;
         const char *sentence;

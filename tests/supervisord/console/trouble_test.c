@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/console/trouble.h"
+#include "supervisord/console/health/health.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define DAY_S (24 * 3600)
@@ -98,11 +98,11 @@ static void check_health(const char *golden, int want)
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
-    assert_int_equal(trouble_write(&fixture.world, fixture.now, out), want);
+    assert_int_equal(health_write(&fixture.world, fixture.now, out), want);
     fclose(out);
     golden_check(golden, text);
     free(text);
-    assert_int_equal(trouble_write(&fixture.world, fixture.now, NULL), want);
+    assert_int_equal(health_write(&fixture.world, fixture.now, NULL), want);
 }
 
 static void test_health(void **state)
@@ -126,7 +126,7 @@ static void expect_trouble(int want, const char *line)
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
-    assert_int_equal(trouble_write(&fixture.world, fixture.now, out), want);
+    assert_int_equal(health_write(&fixture.world, fixture.now, out), want);
     fclose(out);
     snprintf(said, sizeof(said), "%s", text);
     if (line)

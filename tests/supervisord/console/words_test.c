@@ -9,16 +9,16 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "supervisord/console/words.h"
+#include "supervisord/console/format/display.h"
 
 static void test_how_often(void **state)
 {
-    char text[WORDS_SPAN_BYTES];
+    char text[DISPLAY_DURATION_BYTES];
 
     (void)state;
-    assert_string_equal(words_times(0, text), "0 times");
-    assert_string_equal(words_times(1, text), "once");
-    assert_string_equal(words_times(2, text), "2 times");
+    assert_string_equal(display_times(0, text), "0 times");
+    assert_string_equal(display_times(1, text), "once");
+    assert_string_equal(display_times(2, text), "2 times");
 }
 
 static void test_spans(void **state)
@@ -42,22 +42,22 @@ static void test_spans(void **state)
         {86400 * NS_PER_S * 12 + 4 * 3600 * NS_PER_S, "12 d 4 h"},
         {INT64_MAX, "106751 d 23 h"},
     };
-    char text[WORDS_SPAN_BYTES];
+    char text[DISPLAY_DURATION_BYTES];
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_string_equal(words_span(rows[i].span_ns, text), rows[i].want);
+        assert_string_equal(display_duration(rows[i].span_ns, text), rows[i].want);
 }
 
 static void test_times(void **state)
 {
     const int64_t wall_ns = INT64_C(1795360800) * NS_PER_S + 7 * NS_PER_MS;
-    char text[WORDS_TIME_BYTES];
+    char text[DISPLAY_TIME_BYTES];
 
     (void)state;
     setenv("TZ", "CET-1", 1);
-    assert_string_equal(words_time(wall_ns, text), "2026-11-22 16:20:00.007");
-    assert_string_equal(words_time_utc(wall_ns, text), "2026-11-22T15:20:00.007Z");
+    assert_string_equal(display_time(wall_ns, text), "2026-11-22 16:20:00.007");
+    assert_string_equal(display_time_utc(wall_ns, text), "2026-11-22T15:20:00.007Z");
 }
 
 static void test_clean(void **state)
@@ -85,7 +85,7 @@ static void test_clean(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         snprintf(text, sizeof(text), "%s", rows[i].given);
         print_message("%s\n", rows[i].rule);
-        assert_string_equal(words_clean(text), rows[i].want);
+        assert_string_equal(display_sanitize(text), rows[i].want);
     }
 }
 

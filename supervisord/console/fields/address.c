@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "supervisord/console/fields/router.h"
+
+/* As regha-net has them; before it has reported, as they are configured. */
+static void each_address(struct field_walk *walk)
+{
+    for (size_t i = 0; i < walk->ctx.world->router_count; i++) {
+        const struct world_router *router = walk->ctx.world->routers[i];
+        const size_t count = router->kernel_known ? router->kernel.address_count
+                                                  : router->settings.params.address_count;
+
+        for (size_t index = 0; index < count; index++)
+            field_visit(walk, router, index);
+    }
+}
+
+static const struct address *address_of(const struct field_context *ctx)
+{
+    const struct world_router *router = ctx->object;
+
+    return router->kernel_known ? &router->kernel.addresses[ctx->index]
+                                : &router->settings.params.addresses[ctx->index];
+}
+
+static void write_address(const struct field_context *ctx, FILE *out)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    fputs(address_format(address_of(ctx), address), out);
+}
+
+static void label_address(const struct field_context *ctx, struct metric_labels *labels)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    fields_router_label(ctx, labels);
+    metric_label(labels, "vip", address_format(address_of(ctx), address));
+}
+
+/* Without its prefix. */
+static void label_host(const struct field_context *ctx, struct metric_labels *labels)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    fields_router_label(ctx, labels);
+    metric_label(labels, "vip", address_format_host(address_of(ctx), address));
+}
+
+/* Some values are the same for all addresses of a virtual router; their metric has one series. */
+FIELD_DEFINE_NUMBER(is_first, world_router, ctx->index == 0 && object->kernel_known)
+FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel.present[ctx->index])
+
+/* Another host that has the address, too; NULL: none was met. */
+FIELD_DEFINE_CONTAINER(conflict_of, world_router,
+                       object->kernel_known ? world_rival(object, address_of(ctx)) : NULL)
+
+static int64_t conflict_count(const struct field_context *ctx)
+{
+    const struct vrrp_address_conflict *conflict = conflict_of(ctx);
+
+    return conflict ? (int64_t)conflict->count : 0;
+}
+
+static void write_conflict_mac(const struct field_context *ctx, FILE *out)
+{
+    static const uint8_t unknown[KERNEL_MAC_BYTES];
+    const struct vrrp_address_conflict *conflict = conflict_of(ctx);
+
+    if (conflict && memcmp(conflict->mac, unknown, sizeof(unknown)) == 0)
+        fputs("unknown", out);
+    else if (conflict)
+        fields_router_write_mac_bytes(conflict->mac, out);
+}
+
+static const char *error_name(int error)
+{
+    return error ? strerror(error) : "";
+}
+
+#define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
+#define IN_KERNEL           FIELDS_ROUTER_IN_KERNEL
+
+static const struct field address_fields[] = {
+    {"address", "ADDRESS", FIELD_WRITE(NAME, write_address), .help = "The virtual address."},
+    {"router", "ROUTER", VALUE(NAME, settings.params.name),
+     .help = "Name of the virtual router that the address belongs to."},
+    {"interface", "INTERFACE", VALUE(NAME, kernel.interface), .known = IN_KERNEL,
+     .help = "Interface of the virtual router."},
+    {"present", "PRESENT", FIELD_GET(FLAG, is_present), .known = IN_KERNEL,
+     FIELD_GAUGE("regha_vip_present", "vip", .label = label_address),
+     .help = "Whether the kernel has the virtual address, whatever program added it."},
+    {"wanted", "WANTED", VALUE(FLAG, kernel.hold), .known = IN_KERNEL,
+     .help = "Whether this node is to hold the address."},
+    {"settled", "SETTLED", VALUE(FLAG, kernel.settled), .known = IN_KERNEL,
+     FIELD_GAUGE("regha_vip_settled", .known = FIELD_IF(is_first)),
+     .help = "Whether the kernel's addresses are those that this node is to hold."},
+    {"settled_seconds", "FOR", VALUE(SINCE, kernel.changed_ns), .known = IN_KERNEL,
+     .help = "Time since the kernel's addresses last settled."},
+    {"announcements", "ANNOUNCED", VALUE(NUMBER, kernel.announcements), .known = IN_KERNEL,
+     FIELD_COUNTER("regha_announcements_sent_total", .known = FIELD_IF(is_first)),
+     .help = "Gratuitous ARPs and neighbour advertisements sent."},
+    {"restored", "RESTORED", VALUE(NUMBER, kernel.restored), .known = IN_KERNEL,
+     FIELD_COUNTER("regha_address_restored_total", .known = FIELD_IF(is_first)),
+     .help = "Virtual addresses added again after another program had removed them."},
+    {"strays_removed", NULL, VALUE(NUMBER, kernel.removed_strays), .known = IN_KERNEL,
+     FIELD_COUNTER("regha_address_strays_removed_total", .known = FIELD_IF(is_first)),
+     .help = "Virtual addresses removed that an earlier run had left behind."},
+    {"conflicts", "CONFLICTS", FIELD_GET(NUMBER, conflict_count), .known = IN_KERNEL,
+     FIELD_COUNTER("regha_address_conflicts_total", "vip", .label = label_host),
+     .help = "Times that another host was seen to have the virtual address."},
+    {"conflict_mac", "CLAIMED BY", FIELD_WRITE(TEXT, write_conflict_mac),
+     .help = "MAC address of the other host that has the address."},
+    {"conflict_source", NULL, FIELD_VALUE(ADDRESS, vrrp_address_conflict, source),
+     .container = conflict_of,
+     .help = "Source of that host's neighbour advertisement; absent with ARP."},
+    {"conflict_seconds", NULL, FIELD_VALUE(SINCE, vrrp_address_conflict, at_ns),
+     .container = conflict_of, .help = "Time since that host was last seen with the address."},
+    {"virtual_mac", "VIRTUAL MAC", FIELD_WRITE(NAME, fields_router_write_mac),
+     .known = FIELDS_ROUTER_WITH_MAC,
+     .help = "Virtual MAC address that moves with the address, if it has one."},
+    {"device", "DEVICE", VALUE(TEXT, kernel.device), .known = IN_KERNEL,
+     .help = "Device that the address is on."},
+    {"error", "ERROR", FIELD_ENUM(world_router, kernel.error, error_name), .known = IN_KERNEL,
+     .help = "Error of the last change that the kernel refused."},
+    {.help = NULL},
+};
+
+const struct field_table fields_address = {
+    .title = "Virtual addresses in the kernel",
+    .command = "show vips",
+    .empty_message = "no virtual addresses",
+    .fields = address_fields,
+    .each = each_address,
+    .label = fields_router_label,
+    .labels = FIELDS_ROUTER_LABELS,
+};
+
+FIELD_DEFINE_NUMBER(is_guard_enabled, world_router,
+                    object->settings.params.guard_ns > 0 && object->kernel_known)
+FIELD_DEFINE_NUMBER(is_held, world_router, object->kernel_known && object->kernel.hold)
+FIELD_DEFINE_NUMBER(is_guarded, world_router, object->kernel_known && object->kernel.guarded)
+
+static void write_why_unguarded(const struct field_context *ctx, FILE *out)
+{
+    const struct world_router *router = ctx->object;
+
+    if (router->settings.params.guard_ns == 0)
+        fputs("guard.enabled is false", out);
+    else if (!router->kernel_known)
+        fputs("regha-net has not reported", out);
+    else if (!router->kernel.guarded)
+        fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
+}
+
+static const struct field guard_fields[] = {
+    {"router", "ROUTER", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
+    {"interface", "INTERFACE", VALUE(NAME, settings.params.interface),
+     .help = "Configured interface of the virtual router."},
+    {"held", "HELD", FIELD_GET(FLAG, is_held), .help = "Whether this node holds its addresses."},
+    {"guarded", "GUARDED", FIELD_GET(FLAG, is_guarded),
+     FIELD_GAUGE("regha_guard_active", .known = FIELD_IF(is_guard_enabled)),
+     .help = "Whether the kernel drops traffic from the addresses when adverts stop."},
+    {"timeout_seconds", "TIMEOUT", VALUE(DURATION, settings.params.guard_ns),
+     .known = FIELD_IF_SET(world_router, settings.params.guard_ns),
+     .help = "Time after the last advert until the kernel drops this traffic."},
+    {"advert_interval_seconds", "ADVERTS EACH", VALUE(DURATION, settings.params.advert_interval_ns),
+     .help = "Configured time from one advert to the next."},
+    {"rebuilt", "REBUILT", VALUE(NUMBER, kernel.guard_rebuilt),
+     FIELD_COUNTER("regha_guard_rebuilt_total", .known = IN_KERNEL),
+     .help = "Times that the guard's rules were removed by another program and added again."},
+    {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_why_unguarded),
+     .help = "Why the addresses are not guarded."},
+    {.help = NULL},
+};
+
+const struct field_table fields_guard = {
+    .title = "Guard",
+    .command = "show guard",
+    .empty_message = "no virtual routers",
+    .fields = guard_fields,
+    .each = fields_router_each,
+    .label = fields_router_label,
+    .labels = FIELDS_ROUTER_LABELS,
+};

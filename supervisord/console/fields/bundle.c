@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/fields/registry.h"
+#include "supervisord/console/format/display.h"
+
+FIELD_DEFINE_NUMBER(majority, world_registry, (int64_t)bundle_order_majority(object->bundle.nodes))
+FIELD_DEFINE_NUMBER(tolerated_losses, world_registry,
+                    object->bundle.nodes ? (int64_t)bundle_order_survives(object->bundle.nodes) : 0)
+FIELD_DEFINE_NUMBER(is_confirmed, world_registry,
+                    object->bundle.is_confirmed && object->bundle.generation > 0)
+FIELD_DEFINE_NUMBER(was_rolled_back, world_registry,
+                    object->bundle.differs &&
+                        (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_BACK ||
+                         object->bundle.trial.state == BUNDLE_ORDER_TRIAL_RETURNED))
+FIELD_DEFINE_NUMBER(is_voting, world_registry, object->bundle.can_agree && !object->bundle.is_blank)
+
+static void write_attempt(const struct field_context *ctx, FILE *out)
+{
+    const struct world_registry *registry = ctx->object;
+    const struct world_bundle_attempt *attempt = &registry->bundle.attempt;
+
+    if (attempt->number == 0)
+        return;
+    fprintf(out, "generation %llu ", (unsigned long long)attempt->generation);
+    if (attempt->is_running)
+        fputs("is being published", out);
+    else if (attempt->succeeded)
+        fputs("was published", out);
+    else
+        fprintf(out, "was not: %s", attempt->words);
+}
+
+static void write_trial(const struct field_context *ctx, FILE *out)
+{
+    static const char *const texts[BUNDLE_ORDER_TRIAL_STATES] = {
+        [BUNDLE_ORDER_TRIAL_NEW] = "has not served yet; else comes back",
+        [BUNDLE_ORDER_TRIAL_BACK] = "came back, has not served yet; did not serve",
+        [BUNDLE_ORDER_TRIAL_RETURNED] = "came back; did not serve",
+        [BUNDLE_ORDER_TRIAL_NEITHER] = "has not served; nor did",
+    };
+    const struct bundle_order_trial *trial =
+        &((const struct world_registry *)ctx->object)->bundle.trial;
+
+    if (trial->state < BUNDLE_ORDER_TRIAL_STATES && texts[trial->state])
+        fprintf(out, "%s generation %llu%s%s", texts[trial->state],
+                (unsigned long long)trial->other.generation, trial->reason[0] != '\0' ? ": " : "",
+                trial->reason);
+}
+
+static const char *offer_name(int result)
+{
+    return result == WORLD_BUNDLE_OFFER_FAILED
+               ? "failed"
+               : bundle_order_answer_name((enum bundle_order_answer)result);
+}
+
+static const char *source_name(int source)
+{
+    static const char *const names[WORLD_BUNDLE_PLACES] = {"offered", "fetched", "stored"};
+
+    return names[source];
+}
+
+#define VALUE(kind, member) FIELD_VALUE(kind, world_registry, member)
+#define REPORTED            FIELDS_REGISTRY_REPORTED
+
+static const struct field fields[] = {
+    {"registry", "REGISTRY", VALUE(NAME, settings.params.name), .help = "Name of the registry."},
+    {"generation", "GENERATION", VALUE(NUMBER, bundle.generation),
+     .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
+    {"state", "STATE", FIELD_WRITE(NAME, fields_registry_write_bundle),
+     .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
+    {FIELD_GET(FLAG, is_confirmed), FIELD_GAUGE("regha_bundle_confirmed", .known = REPORTED),
+     .help = "Whether a majority of the nodes confirms the current generation."},
+    {"digest", "DIGEST", VALUE(DIGEST, bundle.digest),
+     .help = "Digest of the bundle that the nodes agreed on."},
+    {"files", "FILES", VALUE(DIGEST, bundle.files),
+     .help = "Digest of the configuration files on this node."},
+    {"differs", "DIFFERS", VALUE(FLAG, bundle.differs),
+     .help = "Whether the files on this node differ from the agreed bundle."},
+    {"heard", "HEARD", VALUE(NUMBER, bundle.heard),
+     .help = "Nodes that take part in the agreement now, including this one."},
+    {"majority", "DECIDE", FIELD_GET(NUMBER, majority), .help = "Nodes that make a majority."},
+    {"nodes", "NODES", VALUE(NUMBER, bundle.nodes), .help = "Nodes in the configuration."},
+    {"survives", "MAY BE LOST", FIELD_GET(NUMBER, tolerated_losses),
+     .help = "Nodes that may lose their disks before the agreed bundle is lost."},
+    {"binary", "PROGRAM", VALUE(DIGEST, bundle.binary),
+     FIELD_INFO("regha_registry_binary_info", "digest", .known = REPORTED),
+     .help = "Digest of the registry's program on this node."},
+    {"other_binaries", "ELSEWHERE", VALUE(NUMBER, bundle.other_binaries),
+     FIELD_GAUGE("regha_registry_binary_differs", .known = REPORTED),
+     .help = "Nodes whose registry program differs from the one on this node."},
+    {"undecided", NULL, VALUE(NUMBER, bundle.undecided),
+     .help = "Generation whose agreement is not known yet; 0 if there is none."},
+    {"blank", NULL, VALUE(FLAG, bundle.is_blank),
+     .help = "Whether this node lost its record of former votes, and does not vote yet."},
+    {FIELD_GET(FLAG, is_voting), FIELD_GAUGE("regha_bundle_votes", .known = REPORTED),
+     .help = "Whether this node votes on which bundle is current."},
+    {FIELD_GET(FLAG, was_rolled_back), FIELD_GAUGE("regha_bundle_returned", .known = REPORTED),
+     .help = "Whether new files did not serve, and the former ones came back."},
+    {VALUE(NUMBER, bundle.strangers), FIELD_GAUGE("regha_bundle_strangers", .known = REPORTED),
+     .help = "Nodes ignored in votes because their configuration lists other nodes."},
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.offers, offer_name, 0, WORLD_BUNDLE_OFFERS),
+     FIELD_COUNTER("regha_bundle_offers_total", "result", .known = REPORTED),
+     .help = "Bundles that other nodes offered to this one, by result."},
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, source_name, 0, WORLD_BUNDLE_PLACES),
+     FIELD_COUNTER("regha_bundle_damaged_total", "where", .known = REPORTED),
+     .help = "Bundles refused because their content did not match their digest, by source."},
+    {"attempt", "LAST ATTEMPT", FIELD_WRITE(TEXT, write_attempt),
+     .help = "Result of the last attempt to publish a bundle."},
+    {"trial", "TRIAL", FIELD_WRITE(TEXT, write_trial),
+     .help = "Whether a new configuration has served, and which one comes or came back."},
+    {"trouble", "TROUBLE", VALUE(TEXT, bundle.trouble),
+     .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
+    {.help = NULL},
+};
+
+const struct field_table fields_bundle = {
+    .title = "Bundles",
+    .command = "show bundle",
+    .empty_message = "no registries",
+    .fields = fields,
+    .each = fields_registry_each,
+    .label = fields_registry_label,
+    .labels = "registry",
+};
+
+static void each_history_entry(struct field_walk *walk)
+{
+    for (size_t i = 0; i < walk->ctx.world->registry_count; i++) {
+        const struct world_registry *registry = walk->ctx.world->registries[i];
+
+        for (size_t index = 0; index < registry->bundle.history_count; index++)
+            field_visit(walk, registry, index);
+    }
+}
+
+FIELD_DEFINE_CONTAINER(history_entry, world_registry, &object->bundle.history[ctx->index])
+FIELD_DEFINE_NUMBER(is_current, world_registry,
+                    object->bundle.history[ctx->index].generation == object->bundle.generation)
+
+static void write_since(const struct field_context *ctx, FILE *out)
+{
+    const struct world_bundle_former *entry = history_entry(ctx);
+    char time[DISPLAY_TIME_BYTES];
+
+    fputs(display_time(entry->wall_ns, time), out);
+}
+
+static const struct field history_fields[] = {
+    {"registry", "REGISTRY", VALUE(NAME, settings.params.name), .help = "Name of the registry."},
+    {"generation", "GENERATION", FIELD_VALUE(NUMBER, world_bundle_former, generation),
+     .container = history_entry, .help = "Generation of the former bundle."},
+    {"digest", "DIGEST", FIELD_VALUE(DIGEST, world_bundle_former, digest),
+     .container = history_entry, .help = "Digest of the former bundle."},
+    {"since", "SINCE", FIELD_WRITE(NAME, write_since),
+     .help = "Local time when this node learnt of the bundle."},
+    {"in_force", "IN FORCE", FIELD_GET(FLAG, is_current),
+     .help = "Whether the bundle is the current one."},
+    {.help = NULL},
+};
+
+const struct field_table fields_bundle_history = {
+    .title = "Former bundles",
+    .command = "bundle history",
+    .empty_message = "nothing was published",
+    .fields = history_fields,
+    .each = each_history_entry,
+};

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/fields/registry.h"
+
+#define VALUE(kind, member) FIELD_VALUE(kind, world_registry, gc.member)
+#define LAST_RUN(kind, member)                                                                     \
+    VALUE(kind, report.member), .known = FIELD_IF_SET(world_registry, gc.report.phase)
+
+FIELD_DEFINE_NAMES(phase_name, gc_message_phase_name, gc_phase)
+FIELD_DEFINE_NUMBER(is_paused, world_registry,
+                    world_gc_is(&ctx->world->gc_close, object->settings.params.name,
+                                WORLD_GC_STOPPED | WORLD_GC_READONLY))
+FIELD_DEFINE_NUMBER(pause_remaining_ns, world_registry,
+                    is_paused(ctx) ? monotime_since(ctx->now, ctx->world->gc_close.until)
+                                   : FIELD_NONE)
+
+static void write_summary(const struct field_context *ctx, FILE *out)
+{
+    const struct world_registry *registry = ctx->object;
+    char summary[WORLD_GC_WORDS_BYTES];
+
+    fputs(world_gc_words(&registry->gc, summary), out);
+}
+
+static const struct field fields[] = {
+    {"registry", "REGISTRY", FIELD_VALUE(NAME, world_registry, settings.params.name),
+     .help = "Name of the registry."},
+    {"phase", "PHASE", FIELD_ENUM(world_registry, gc.report.phase, phase_name),
+     .help = "The latest phase: none, starting, marking, sweeping, done or failed."},
+    {"running", NULL, VALUE(FLAG, is_running), FIELD_GAUGE("regha_gc_running"),
+     .help = "Whether a collector runs on this node."},
+    {"dry_run", NULL, VALUE(FLAG, dry_run), .help = "Whether the latest collection is a dry run."},
+    {"closed", "CLOSED", FIELD_GET(FLAG, is_paused), FIELD_GAUGE("regha_gc_closed"),
+     .help = "Whether the registry is stopped or read-only here for the collector of any node."},
+    {"opens_in_seconds", "OPENS IN", FIELD_GET(DURATION, pause_remaining_ns),
+     .help = "Time until this node opens by itself."},
+    {"stored_blobs", NULL, LAST_RUN(NUMBER, stored.blobs),
+     .help = "Blobs that the latest collection found."},
+    {"stored_bytes", NULL, LAST_RUN(NUMBER, stored.bytes), FIELD_GAUGE("regha_gc_stored_bytes"),
+     .help = "Size of the blobs that the latest collection found."},
+    {"garbage_blobs", NULL, LAST_RUN(NUMBER, garbage.blobs),
+     .help = "Blobs that the latest collection found to be garbage."},
+    {"garbage_manifests", NULL, LAST_RUN(NUMBER, garbage.manifests),
+     .help = "Untagged manifests among the garbage."},
+    {"garbage_bytes", NULL, LAST_RUN(NUMBER, garbage.bytes), FIELD_GAUGE("regha_gc_garbage_bytes"),
+     .help = "Size of the garbage that the latest collection found."},
+    {"deleted_blobs", NULL, LAST_RUN(NUMBER, deleted.blobs),
+     .help = "Blobs that the latest collection deleted."},
+    {"deleted_bytes", NULL, LAST_RUN(NUMBER, deleted.bytes),
+     .help = "Size of the blobs that the latest collection deleted."},
+    {"spared_blobs", NULL, LAST_RUN(NUMBER, spared),
+     .help = "Blobs that no manifest names, kept for the grace."},
+    {"untagged_manifests", NULL, LAST_RUN(NUMBER, untagged),
+     .help = "Manifests that no tag leads to, and that were kept."},
+    {"requests", NULL, LAST_RUN(NUMBER, requests),
+     .help = "Requests of the latest collection to the storage."},
+    {"closes", NULL, LAST_RUN(NUMBER, closes),
+     .help = "Times that the latest collection closed the nodes."},
+    {"longest_close_seconds", NULL, LAST_RUN(DURATION, closed_ns),
+     FIELD_GAUGE("regha_gc_longest_close_seconds"),
+     .help = "Longest close of the latest collection, without the start of the registries."},
+    {FIELD_COUNTS(COUNTS, world_registry, gc.ends, phase_name, GC_PHASE_DONE, GC_PHASES),
+     FIELD_COUNTER("regha_gc_collections_total", "result"),
+     .help = "Collections on this node without dry runs, by result."},
+    {VALUE(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),
+     .help = "Size of the blobs that collections on this node deleted."},
+    {"last_success", "LAST SUCCESS", VALUE(TIME, done_wall_ns),
+     FIELD_GAUGE("regha_gc_last_success_timestamp_seconds"),
+     .help = "When a collection on this node last went well."},
+    {"next", "NEXT", VALUE(TIME, next_wall_ns),
+     .help = "When the Active node begins the next scheduled collection."},
+    {"postponed", "POSTPONED", VALUE(TEXT, postponed),
+     .help = "Why a collection that is due has not begun."},
+    {"text", "RESULT", FIELD_WRITE(TEXT, write_summary),
+     .help = "Progress or result of the latest collection."},
+    {.help = NULL},
+};
+
+const struct field_table fields_gc = {
+    .title = "Garbage collection",
+    .command = "show gc",
+    .empty_message = "no registries",
+    .fields = fields,
+    .each = fields_registry_each,
+    .label = fields_registry_label,
+    .labels = "registry",
+};

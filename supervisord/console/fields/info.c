@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include "supervisord/cluster/requests.h"
+#include "supervisord/console/fields/fields.h"
+#include "supervisord/console/health/health.h"
+#include "supervisord/world/redact.h"
+
+static void visit_world(struct field_walk *walk)
+{
+    field_visit(walk, walk->ctx.world, 0);
+}
+
+FIELD_DEFINE_CONTAINER(settings_of, world, object->settings)
+FIELD_DEFINE_CONTAINER(self_of, world,
+                       object->settings->self == SETTINGS_NO_NODE
+                           ? NULL
+                           : &object->settings->nodes[object->settings->self])
+FIELD_DEFINE_CONTAINER(requests_of, world, object->requests)
+FIELD_DEFINE_CONTAINER(lateness_of, world,
+                       object->probes ? probe_set_lateness(object->probes) : NULL)
+FIELD_DEFINE_CONTAINER(context_of, world, ctx)
+FIELD_DEFINE_TEXT(write_version, world, REGHA_VERSION)
+FIELD_DEFINE_TEXT(write_role, world, world_role(object))
+FIELD_DEFINE_TEXT(write_reload, world,
+                  object->reload.attempts == 0    ? "never asked for"
+                  : object->reload.last_succeeded ? "done"
+                                                  : "refused")
+FIELD_DEFINE_NUMBER(health_level_of, world, health_write(object, ctx->now, NULL))
+FIELD_DEFINE_NAMES(health_name, health_status_name, health_level)
+FIELD_DEFINE_NAMES(mode_name, operator_mode_name, operator_mode)
+FIELD_DEFINE_NAMES(drop_name, request_frame_drop_name, request_frame_drop)
+FIELD_DEFINE_NAMES(type_name, requests_type_name, requests_type)
+FIELD_DEFINE_NAMES(outcome_name, requests_outcome_name, requests_outcome)
+
+FIELD_DEFINE_NUMBER(mode_age_ns, world, object->wall_ns - object->operator.mode_wall_ns)
+FIELD_DEFINE_NUMBER(is_paused, world, operator_is_paused(&object->operator, object->wall_ns))
+
+FIELD_DEFINE_NUMBER(is_reloaded, world,
+                    object->reload.attempts == 0 || object->reload.last_succeeded)
+FIELD_DEFINE_NUMBER(count_probes, world,
+                    object->probes ? (int64_t)probe_set_count(object->probes) : 0)
+
+/* One that people disabled has a series, and the others have none. */
+static void emit_disabled(const struct metric *metric, struct metric_labels *labels,
+                          const struct field_context *ctx)
+{
+    const struct operator_state *state = &ctx->world->operator;
+
+    for (size_t i = 0; i < state->probe_count; i++)
+        metric_count_with_label(metric, labels, "probe", state->probes[i].name, 1);
+}
+
+static int64_t count_peers(const struct world *world, bool reachable)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        count += !world->nodes[i]->self && (!reachable || world->nodes[i]->reachable);
+    return count;
+}
+
+FIELD_DEFINE_NUMBER(expected_nodes, world, count_peers(object, false))
+FIELD_DEFINE_NUMBER(reachable_nodes, world, count_peers(object, true))
+
+static void write_processes(const struct field_context *ctx, FILE *out)
+{
+    int count = 0;
+
+    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+        count += ctx->world->processes[kind].connected;
+    fprintf(out, "%d of %d", count, WORLD_PROCESSES);
+}
+
+/* Every verb has a series for "done" from the start, the other results once they occurred. */
+static void emit_commands(const struct metric *metric, struct metric_labels *labels,
+                          const struct field_context *ctx)
+{
+    const struct world *world = ctx->world;
+
+    for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_RESULTS; i++) {
+        const int verb = i / WORLD_RESULTS, result = i % WORLD_RESULTS;
+        const bool is_unknown = verb == WORLD_COMMANDS_MAX - 1;
+        const uint64_t count = world->command_results[verb][result];
+
+        if ((!world->command_words[verb] && !is_unknown) ||
+            (count == 0 && (result != WORLD_DONE || is_unknown)))
+            continue;
+        labels->used = 0;
+        metric_label(labels, "verb", is_unknown ? "unknown" : world->command_words[verb]);
+        metric_count_with_label(metric, labels, "result",
+                                world_result_name((enum world_result)result), count);
+    }
+}
+
+/* A series for each type that was ever used, and each way it ended. */
+static void emit_side(const struct metric *metric, const char *side,
+                      const uint64_t counts[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES])
+{
+    for (int i = 0; i < (REQUESTS_TYPES + 1) * REQUESTS_OUTCOMES; i++) {
+        const int type = i / REQUESTS_OUTCOMES, outcome = i % REQUESTS_OUTCOMES;
+        struct metric_labels labels = {0};
+
+        if (counts[type][outcome] == 0 && outcome != REQUESTS_DONE)
+            continue;
+        metric_label(&labels, "side", side);
+        metric_label(&labels, "type", type_name(type));
+        metric_count_with_label(metric, &labels, "result", outcome_name(outcome),
+                                counts[type][outcome]);
+    }
+}
+
+static void emit_requests(const struct metric *metric, struct metric_labels *labels,
+                          const struct field_context *ctx)
+{
+    (void)labels; /* there are none yet */
+    emit_side(metric, "asked", ctx->world->requests->sent);
+    emit_side(metric, "served", ctx->world->requests->served);
+}
+
+#define VALUE(kind, member) FIELD_VALUE(kind, world, member)
+
+static const struct field info_fields[] = {
+    {"node", "node", FIELD_VALUE(TEXT, settings_node, name), .container = self_of,
+     .help = "Name of this node."},
+    {"cluster", "cluster", FIELD_VALUE(TEXT, settings, cluster.name), .container = settings_of,
+     .help = "Name of the cluster."},
+    {"version", "version", FIELD_WRITE(NAME, write_version),
+     FIELD_INFO("regha_build_info", "version"), .help = "Version of reghad."},
+    {"pid", "pid", VALUE(NUMBER, processes[WORLD_REGHAD].state.pid),
+     .help = "Process ID of reghad."},
+    {"role", "role", FIELD_WRITE(NAME, write_role),
+     .help = "State that all virtual routers here have, or mixed."},
+    {"health", "health", FIELD_GET(STATE, health_level_of), .name = health_name,
+     .end = HEALTH_DOWN + 1, FIELD_GAUGE("regha_health", "state"),
+     .help = "Health of this node, as in reghactl show health."},
+    {FIELD_GET(NUMBER, expected_nodes), FIELD_GAUGE("regha_peers_expected"),
+     .help = "Other nodes in the configuration."},
+    {FIELD_GET(NUMBER, reachable_nodes), FIELD_GAUGE("regha_peers_reachable"),
+     .help = "Other nodes that are heard."},
+    {"mode", "mode", FIELD_STATE(world, operator.mode, mode_name, OPERATOR_MODES),
+     FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
+    {"mode_seconds", "said, ago", FIELD_GET(DURATION, mode_age_ns),
+     .known = FIELD_IF_SET(world, operator.mode_wall_ns),
+     .help = "Time since an operator set the mode."},
+    {"mode_uid", "by uid", VALUE(NUMBER, operator.mode_uid),
+     .known = FIELD_IF_SET(world, operator.mode_wall_ns), .help = "User ID of that operator."},
+    {FIELD_GET(FLAG, is_paused), FIELD_GAUGE("regha_paused"),
+     .help = "Whether an operator paused automatic changes."},
+    {"paused_until", "paused until", VALUE(TIME, operator.paused_until_wall_ns),
+     .known = FIELD_IF(is_paused), .forever_text = "resumed",
+     .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
+    {"paused_uid", "paused by uid", VALUE(NUMBER, operator.paused_uid),
+     .known = FIELD_IF(is_paused), .help = "User ID of the operator who paused automatic changes."},
+    {"started", "started", VALUE(TIME, started_wall_ns), FIELD_GAUGE("process_start_time_seconds"),
+     .help = "Time when reghad was started."},
+    {"uptime_seconds", "running for", VALUE(SINCE, started),
+     .help = "Time since reghad was started."},
+    {"configuration", "configuration", VALUE(NAME, settings_path),
+     .help = "Path of the configuration file."},
+    {"last_reload", "last reload", FIELD_WRITE(NAME, write_reload),
+     .help = "Result of the last reload of the configuration."},
+    {FIELD_GET(FLAG, is_reloaded), FIELD_GAUGE("regha_reload_success"),
+     .help = "Whether the last reload was applied."},
+    {VALUE(NUMBER, reload.failures), FIELD_COUNTER("regha_reload_failures_total"),
+     .help = "Reloads that were refused."},
+    {"last_reload_time", "at", VALUE(TIME, reload.last_wall_ns),
+     .help = "Time of the last reload."},
+    {"routers", "virtual routers", VALUE(NUMBER, router_count),
+     .help = "Virtual routers; one with IPv4 and IPv6 counts twice."},
+    {"registries", "registries", VALUE(NUMBER, registry_count), .help = "Registries."},
+    {"probes", "probes", FIELD_GET(NUMBER, count_probes), .help = "Probes."},
+    {"probes_late_p99_seconds", "99 % asked late by", .kind = FIELD_KIND_QUANTILE, .percent = 99,
+     .container = lateness_of, FIELD_HISTOGRAM("regha_probe_lateness_seconds"),
+     .help = "Delay of probe attempts after the time they were due."},
+    {FIELD_GAUGE("regha_probe_disabled", "probe", .emit = emit_disabled),
+     .help = "Probes that an operator disabled; the others have no series."},
+    {"nodes", "nodes", VALUE(NUMBER, node_count),
+     .help = "Nodes in the configuration, including this one."},
+    {"processes", "processes here", FIELD_WRITE(NAME, write_processes),
+     .help = "Processes of regha on this node that run, out of all."},
+    {VALUE(NUMBER, breakers.peer_count), FIELD_GAUGE("regha_breaker_peers"),
+     .help = "Storage peers that the circuit breaker watches."},
+    {"events", "events", VALUE(NUMBER, event_count), FIELD_COUNTER("regha_events_total"),
+     .help = "Events of every kind."},
+    {"commands_done", "commands done", VALUE(NUMBER, commands[0]),
+     FIELD_COUNTER("regha_control_commands_total", "verb, result", .emit = emit_commands),
+     .help = "Commands on the control socket, by result."},
+    {"commands_refused", "commands refused", VALUE(NUMBER, commands[1]),
+     .help = "Commands on the control socket that were refused or failed."},
+    {.known = FIELD_IF_SET(world, requests),
+     FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),
+     .help = "Requests between this node and the others, by type and result."},
+    {FIELD_COUNTS(COUNTS, requests_counters, rejected, drop_name, REQUEST_FRAME_ACCEPTED + 1,
+                  REQUEST_FRAME_DROPS),
+     .container = requests_of, FIELD_COUNTER("regha_requests_rejected_total", "reason"),
+     .help = "Connections between nodes that were closed as invalid, by reason."},
+    {VALUE(DURATION, processes[WORLD_REGHAD].state.cpu_ns),
+     FIELD_COUNTER("process_cpu_seconds_total"), .help = "User and system time of reghad."},
+    {VALUE(NUMBER, processes[WORLD_REGHAD].state.resident_bytes),
+     FIELD_GAUGE("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
+    {FIELD_VALUE(NUMBER, field_context, open_files), .container = context_of,
+     FIELD_GAUGE("process_open_fds"), .help = "Files that reghad has open."},
+    {FIELD_VALUE(NUMBER, field_context, max_files), .container = context_of,
+     FIELD_GAUGE("process_max_fds"), .help = "Files that reghad may have open."},
+    {.help = NULL},
+};
+
+const struct field_table fields_info = {
+    .title = "This node", .command = "show info", .fields = info_fields, .each = visit_world};
+
+static void write_kernel(const struct field_context *ctx, FILE *out)
+{
+    struct utsname host;
+
+    (void)ctx; /* all programs of this host have the same */
+    if (uname(&host) == 0)
+        fprintf(out, "%s %s", host.sysname, host.release);
+}
+
+FIELD_DEFINE_TEXT(write_compiler, world, __VERSION__)
+
+static const struct field version_fields[] = {
+    {"reghad", "reghad", FIELD_WRITE(NAME, write_version), .help = "Version of reghad."},
+    {"regha_vrrp", "regha-vrrp", VALUE(TEXT, processes[WORLD_VRRP].state.version),
+     .help = "Version of regha-vrrp."},
+    {"regha_net", "regha-net", VALUE(TEXT, processes[WORLD_NET].state.version),
+     .help = "Version of regha-net."},
+    {"regha_launcher", "regha-launcher", VALUE(TEXT, processes[WORLD_LAUNCHER].state.version),
+     .help = "Version of regha-launcher."},
+    {"kernel", "kernel", FIELD_WRITE(TEXT, write_kernel),
+     .help = "Name and version of the kernel."},
+    {"compiler", "compiler", FIELD_WRITE(NAME, write_compiler),
+     .help = "The compiler that built reghad."},
+    {.help = NULL},
+};
+
+const struct field_table fields_version = {
+    .title = "Versions", .command = "show version", .fields = version_fields, .each = visit_world};
+
+static void each_variable(struct field_walk *walk)
+{
+    for (char **entry = environ; entry && *entry; entry++)
+        field_visit(walk, *entry, strcspn(*entry, "="));
+}
+
+static void write_variable_name(const struct field_context *ctx, FILE *out)
+{
+    fprintf(out, "%.*s", (int)ctx->index, (const char *)ctx->object);
+}
+
+static void write_variable_value(const struct field_context *ctx, FILE *out)
+{
+    const char *entry = ctx->object;
+
+    if (redact_is_secret(entry, ctx->index))
+        fputs(REDACT_HIDDEN, out);
+    else
+        fputs(entry[ctx->index] == '=' ? entry + ctx->index + 1 : "", out);
+}
+
+static const struct field environment_fields[] = {
+    {"name", "NAME", FIELD_WRITE(NAME, write_variable_name), .help = "Name of the variable."},
+    {"value", "VALUE", FIELD_WRITE(NAME, write_variable_value),
+     .help = "Its value, unless the name says that it may be a secret."},
+    {.help = NULL},
+};
+
+const struct field_table fields_environment = {.title = "Environment of reghad",
+                                               .command = "show env",
+                                               .empty_message = "the environment is empty",
+                                               .fields = environment_fields,
+                                               .each = each_variable};

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "supervisord/console/fields/fields.h"
+
+/* The event before this one that put the same object into the state it then left. */
+static const struct world_event *event_before(const struct world *world,
+                                              const struct world_event *event)
+{
+    for (uint64_t number = event->number - 1; number > 0; number--) {
+        const struct world_event *earlier = world_event_at(world, number);
+
+        if (!earlier)
+            return NULL;
+        number = earlier->number;
+        if (earlier->kind == event->kind && strcmp(earlier->object, event->object) == 0 &&
+            strcmp(earlier->to, event->from) == 0)
+            return earlier;
+    }
+    return NULL;
+}
+
+/* A probe's change belongs to the history if the probe is of the shared storage. */
+static bool is_storage_event(const struct world *world, const struct world_event *event)
+{
+    const struct probe_state *probe = NULL;
+
+    if (event->kind == WORLD_EVENT_PROBE && world->probes)
+        probe = probe_set_find(world->probes, event->object);
+    return probe && probe->params.scope == PROBE_SCOPE_SHARED;
+}
+
+static bool is_change(const struct world *world, const struct world_event *event)
+{
+    return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
+            event->kind == WORLD_EVENT_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
+            event->kind == WORLD_EVENT_GC || is_storage_event(world, event)) &&
+           event->to[0] != '\0';
+}
+
+/* The last events, as many as are asked for, the oldest one first. */
+static void visit_events(struct field_walk *walk, bool changes_only)
+{
+    const struct world *world = walk->ctx.world;
+    uint64_t first = world->event_count + 1, remaining = walk->ctx.max_events;
+
+    for (uint64_t number = world->event_count; number > 0 && remaining > 0; number--) {
+        const struct world_event *event = world_event_at(world, number);
+
+        if (!event)
+            break;
+        number = event->number;
+        if (changes_only && !is_change(world, event))
+            continue;
+        first = number;
+        remaining--;
+    }
+    for (uint64_t number = first; number <= world->event_count; number++) {
+        const struct world_event *event = world_event_at(world, number);
+
+        if (event->number == number && (!changes_only || is_change(world, event)))
+            field_visit(walk, event, 0);
+    }
+}
+
+static void each_change(struct field_walk *walk)
+{
+    visit_events(walk, true);
+}
+
+static void each_event(struct field_walk *walk)
+{
+    visit_events(walk, false);
+}
+
+static int64_t previous_state_ns(const struct field_context *ctx)
+{
+    const struct world_event *event = ctx->object, *before = event_before(ctx->world, event);
+
+    return before ? monotime_since(before->at, event->at) : FIELD_NONE;
+}
+
+FIELD_DEFINE_NAMES(kind_name, world_event_kind_name, world_event_kind)
+
+static const struct field history_fields[] = {
+    {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the change."},
+    {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name), .help = "Kind of the object."},
+    {"object", "NAME", FIELD_VALUE(NAME, world_event, object), .help = "Name of the object."},
+    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from), .help = "The former state."},
+    {"to", "TO", FIELD_VALUE(NAME, world_event, to), .help = "The new state."},
+    {"former_seconds", "AFTER", FIELD_GET(DURATION, previous_state_ns),
+     .help = "Duration of the former state."},
+    {"cause", "CAUSE", FIELD_VALUE(TEXT, world_event, text), .help = "Cause of the change."},
+    {.help = NULL},
+};
+
+const struct field_table fields_history = {
+    .title = "Last changes",
+    .command = "show history",
+    .empty_message = "nothing has happened yet",
+    .fields = history_fields,
+    .each = each_change,
+};
+
+static const struct field event_fields[] = {
+    {"number", "NUMBER", FIELD_VALUE(NUMBER, world_event, number),
+     .help = "Number of the event; reghad starts with 1."},
+    {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the event."},
+    {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name),
+     .help = "Kind of the object that the event is about."},
+    {"object", "NAME", FIELD_VALUE(TEXT, world_event, object), .help = "Name of the object."},
+    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from),
+     .help = "The former state, if the event is a change of state."},
+    {"to", "TO", FIELD_VALUE(TEXT, world_event, to), .help = "The new state."},
+    {"text", "TEXT", FIELD_VALUE(TEXT, world_event, text),
+     .help = "The event in words, with its cause."},
+    {.help = NULL},
+};
+
+const struct field_table fields_events = {
+    .title = "Last events",
+    .command = "show events",
+    .empty_message = "nothing has happened yet",
+    .fields = event_fields,
+    .each = each_event,
+};

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/fields/fields.h"
+
+static void each_node(struct field_walk *walk)
+{
+    for (size_t i = 0; i < walk->ctx.world->node_count; i++)
+        field_visit(walk, walk->ctx.world->nodes[i], i);
+}
+
+static void label_node(const struct field_context *ctx, struct metric_labels *labels)
+{
+    const struct world_node *node = ctx->object;
+
+    metric_label(labels, "node", node->settings.name);
+}
+
+FIELD_DEFINE_NUMBER(is_reachable, world_node, object->self || object->reachable)
+
+/* This node is not heard by itself. */
+FIELD_DEFINE_NUMBER(last_seen, world_node, object->self ? 0 : object->seen.ns)
+FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_NAMES(registry_name, registry_message_state_name, registry_state)
+
+/* The first frame of a node has all that it reports of itself. */
+FIELD_DEFINE_NUMBER(is_known, world_node, object->self || object->seen.ns != 0)
+
+static void write_mode(const struct field_context *ctx, FILE *out)
+{
+    const struct world_node *node = ctx->object;
+
+    fprintf(out, "%s%s", operator_mode_name((enum operator_mode)node->news.mode),
+            node->news.is_paused ? ", paused" : "");
+}
+
+/* This node counts frames of strangers: they came from addresses that are no node's. */
+static void emit_rejected(const struct metric *metric, struct metric_labels *labels,
+                          const struct field_context *ctx)
+{
+    const struct world_node *node = ctx->object;
+
+    for (int drop = VRRP_FRAME_ACCEPTED + 1; drop < VRRP_FRAME_DROPS; drop++)
+        if (node->self == (drop == VRRP_FRAME_STRANGER))
+            metric_count_with_label(metric, labels, "reason",
+                                    vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
+                                    node->rejected[drop]);
+}
+
+/* Its own status page: the port is the same on every node. */
+static void write_page_url(const struct field_context *ctx, FILE *out)
+{
+    const struct world_node *node = ctx->object;
+    const bool is_ipv6 = node->settings.address.family == AF_INET6;
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (ctx->world->settings->metrics.port != 0)
+        fprintf(out, "http://%s%s%s:%d/", is_ipv6 ? "[" : "",
+                address_format_host(&node->settings.address, address), is_ipv6 ? "]" : "",
+                ctx->world->settings->metrics.port);
+}
+
+static const struct field fields[] = {
+    {"name", "NAME", FIELD_VALUE(NAME, world_node, settings.name), .link = write_page_url,
+     .help = "Name of the node."},
+    {"address", "ADDRESS", FIELD_VALUE(ADDRESS, world_node, settings.address),
+     .help = "Address of the node."},
+    {"self", "SELF", FIELD_VALUE(FLAG, world_node, self),
+     .help = "Whether this is the node that answers."},
+    {"witness", "WITNESS", FIELD_VALUE(FLAG, world_node, settings.witness),
+     .help = "Whether the node is a witness, which never holds an address."},
+    {"reachable", "REACHED", FIELD_GET(FLAG, is_reachable),
+     .help = "Whether frames of the node arrive."},
+    {"seen_seconds", "SEEN, AGO", FIELD_GET(AGO, last_seen),
+     FIELD_GAUGE("regha_peer_last_seen_seconds"), .help = "Time since the last frame of the node."},
+    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason", .emit = emit_rejected),
+     .help = "Rejected frames of the node; for this node, frames from unknown addresses."},
+    {"mode", "MODE", FIELD_WRITE(NAME, write_mode), .known = FIELD_IF(is_known),
+     .help = "Mode that an operator set for the node, and whether it is paused."},
+    {"role", "ROLE", FIELD_ENUM(world_node, role, role_name), .known = FIELD_IF(is_known),
+     .help = "State of the node's first virtual router."},
+    {"registry", "REGISTRY", FIELD_ENUM(world_node, registry_state, registry_name),
+     .known = FIELD_IF(is_known), .help = "State of the node's first registry."},
+    {"digest", "FILES", FIELD_VALUE(TEXT, world_node, digest), .known = FIELD_IF(is_known),
+     .help = "Beginning of the digest of that registry's configuration."},
+    {"version", "VERSION", FIELD_VALUE(TEXT, world_node, version), .known = FIELD_IF(is_known),
+     .help = "Version of regha on the node."},
+    {.help = NULL},
+};
+
+const struct field_table fields_node = {
+    .title = "Nodes",
+    .command = "show nodes",
+    .empty_message = "no nodes",
+    .fields = fields,
+    .each = each_node,
+    .label = label_node,
+    .labels = "node",
+};

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "supervisord/console/fields/fields.h"
+
+static void each_process(struct field_walk *walk)
+{
+    for (size_t kind = 0; kind < WORLD_PROCESSES; kind++)
+        field_visit(walk, &walk->ctx.world->processes[kind], kind);
+}
+
+static const char *name_of(const struct field_context *ctx)
+{
+    return world_process_name((enum world_process_kind)ctx->index);
+}
+
+static void write_name(const struct field_context *ctx, FILE *out)
+{
+    fputs(name_of(ctx), out);
+}
+
+static void label_process(const struct field_context *ctx, struct metric_labels *labels)
+{
+    metric_label(labels, "process", name_of(ctx));
+}
+
+static struct histogram lag_of(const struct field_context *ctx)
+{
+    const struct world_process *process = ctx->object;
+    struct histogram histogram = {.count = process->state.lag_count,
+                                  .sum_ns = process->state.lag_sum_ns};
+
+    memcpy(histogram.counts, process->state.lag_counts, sizeof(histogram.counts));
+    return histogram;
+}
+
+static int64_t lag_p99_ns(const struct field_context *ctx)
+{
+    const struct histogram histogram = lag_of(ctx);
+
+    return field_quantile_ns(&histogram, 99);
+}
+
+static void emit_lag(const struct metric *metric, struct metric_labels *labels,
+                     const struct field_context *ctx)
+{
+    const struct histogram histogram = lag_of(ctx);
+
+    metric_histogram(metric, labels, &histogram);
+}
+
+static void emit_stalled(const struct metric *metric, struct metric_labels *labels,
+                         const struct field_context *ctx)
+{
+    const struct world_process *process = ctx->object;
+
+    for (int i = 0; i < process->state.stalled_count; i++)
+        metric_count_with_label(metric, labels, "callback", process->state.stalled[i].name,
+                                process->state.stalled[i].count);
+}
+
+static const struct field fields[] = {
+    {"name", "NAME", FIELD_WRITE(NAME, write_name), .help = "Name of the program."},
+    {"connected", "CONNECTED", FIELD_VALUE(FLAG, world_process, connected),
+     FIELD_GAUGE("regha_process_up"), .help = "Whether reghad is connected to the process."},
+    {"pid", "PID", FIELD_VALUE(NUMBER, world_process, state.pid), .help = "Process ID."},
+    {"run_seconds", "FOR", FIELD_VALUE(SINCE, world_process, state.started_ns),
+     .help = "Time since the process was started."},
+    {"restarts", "RESTARTS", FIELD_VALUE(NUMBER, world_process, restarts),
+     FIELD_COUNTER("regha_process_restarts_total"),
+     .help = "Times that the process was started again."},
+    {"cpu_seconds", "CPU", FIELD_VALUE(DURATION, world_process, state.cpu_ns),
+     FIELD_COUNTER("regha_process_cpu_seconds_total"),
+     .help = "User and system time of the process."},
+    {"resident_kibibytes", "RESIDENT KIB",
+     FIELD_VALUE(KIBIBYTES, world_process, state.resident_bytes),
+     FIELD_GAUGE("regha_process_resident_memory_bytes"), .help = "Resident memory of the process."},
+    {"lag_p99_seconds", "LAG 99 %", FIELD_GET(DURATION, lag_p99_ns),
+     FIELD_HISTOGRAM("regha_loop_lag_seconds", .emit = emit_lag),
+     .help = "Delay of timers in the event loop of the process."},
+    {"stalls", "STALLS", FIELD_VALUE(NUMBER, world_process, state.stalls),
+     FIELD_COUNTER("regha_loop_stalls_total"),
+     .help = "Callbacks that blocked the event loop for too long."},
+    {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback", .emit = emit_stalled),
+     .help = "Blocking callbacks by name, for the first eight of each process."},
+    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.worst_ns),
+     .help = "Duration of the longest blocking callback."},
+    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.worst_name),
+     .help = "Name of the longest blocking callback."},
+    {"version", "VERSION", FIELD_VALUE(TEXT, world_process, state.version),
+     .help = "Version of the program."},
+    {.help = NULL},
+};
+
+const struct field_table fields_process = {
+    .title = "Processes on this node",
+    .command = "show processes",
+    .fields = fields,
+    .each = each_process,
+    .label = label_process,
+    .labels = "process",
+};

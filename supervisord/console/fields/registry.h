@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* fields_registry - what the tables about registries and their bundles share. */
+#ifndef SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
+#define SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
+
+#include "supervisord/console/fields/fields.h"
+
+void fields_registry_each(struct field_walk *walk);
+void fields_registry_label(const struct field_context *ctx, struct metric_labels *labels);
+
+#define FIELDS_REGISTRY_REPORTED FIELD_IF_SET(world_registry, known) /* by regha-launcher */
+
+/* "confirmed", "unconfirmed", "own files", "awaited" */
+void fields_registry_write_bundle(const struct field_context *ctx, FILE *out);
+
+#endif

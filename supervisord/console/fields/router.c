@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/fields/router.h"
+
+#include <string.h>
+
+void fields_router_each(struct field_walk *walk)
+{
+    for (size_t i = 0; i < walk->ctx.world->router_count; i++)
+        field_visit(walk, walk->ctx.world->routers[i], i);
+}
+
+const char *fields_router_family(int family)
+{
+    return family == AF_INET6 ? "ipv6" : "ipv4";
+}
+
+void fields_router_label(const struct field_context *ctx, struct metric_labels *labels)
+{
+    const struct world_router *router = ctx->object;
+    char vrid[8];
+
+    snprintf(vrid, sizeof(vrid), "%u", router->settings.params.vrid);
+    metric_label(labels, "vrouter", router->settings.params.name);
+    metric_label(labels, "vrid", vrid);
+    metric_label(labels, "family", fields_router_family(router->settings.params.family));
+}
+
+static void write_addresses(const struct field_context *ctx, FILE *out)
+{
+    const struct world_router *router = ctx->object;
+    char address[ADDRESS_TEXT_BYTES];
+
+    for (int i = 0; i < router->settings.params.address_count; i++)
+        fprintf(out, "%s%s", i ? " " : "",
+                address_format(&router->settings.params.addresses[i], address));
+}
+
+FIELD_DEFINE_NAMES(state_name, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_NAMES(reason_name, vrrp_message_reason_name, vrrp_reason)
+FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
+FIELD_DEFINE_NAMES(phase_name, handover_phase_name, handover_phase)
+
+static const char *hook_name(int state)
+{
+    return registry_message_hook_name((unsigned)state);
+}
+
+static void label_interface(const struct field_context *ctx, struct metric_labels *labels)
+{
+    const struct world_router *router = ctx->object;
+
+    fields_router_label(ctx, labels);
+    metric_label(labels, "interface", router->status.interface);
+}
+
+/* Packets that belong to no virtual router. */
+static void emit_strays(const struct metric *metric, const struct field_context *ctx)
+{
+    for (size_t i = 0; i < ctx->world->stray_count; i++) {
+        const struct vrrp_strays *strays = &ctx->world->strays[i];
+        struct metric_labels labels = {0};
+
+        metric_label(&labels, "interface", strays->interface);
+        for (int drop = VRRP_ACCEPTED + 1; drop < VRRP_DROP_REASONS; drop++)
+            metric_count_with_label(metric, &labels, "reason", drop_name(drop),
+                                    strays->discarded[drop]);
+    }
+}
+
+/* Nearly none of them ever happens, so a series appears with its first change. */
+static void emit_transitions(const struct metric *metric, struct metric_labels *labels,
+                             const struct field_context *ctx)
+{
+    const struct world_router *router = ctx->object;
+    const uint64_t *counts = &router->transitions[0][0][0];
+
+    for (int i = 0; i < VRRP_STATES * VRRP_STATES * VRRP_REASONS; i++) {
+        struct metric_labels transition_labels;
+
+        if (counts[i] == 0)
+            continue;
+        transition_labels = *labels;
+        metric_label(&transition_labels, "from", state_name(i / VRRP_REASONS / VRRP_STATES));
+        metric_label(&transition_labels, "to", state_name(i / VRRP_REASONS % VRRP_STATES));
+        metric_count_with_label(metric, &transition_labels, "reason", reason_name(i % VRRP_REASONS),
+                                counts[i]);
+    }
+}
+
+/* The last hand-over from here; of a group the first virtual router has it. */
+FIELD_DEFINE_CONTAINER(handover_of, world_router,
+                       object->lead->handover.phase == HANDOVER_NONE ? NULL
+                                                                     : &object->lead->handover)
+
+static const void *successor_of(const struct field_context *ctx)
+{
+    const struct handover *handover = handover_of(ctx);
+
+    return handover && handover->successor >= 0 &&
+                   (size_t)handover->successor < ctx->world->node_count
+               ? ctx->world->nodes[handover->successor]
+               : NULL;
+}
+
+void fields_router_write_mac_bytes(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out)
+{
+    fprintf(out, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
+}
+
+void fields_router_write_mac(const struct field_context *ctx, FILE *out)
+{
+    const struct world_router *router = ctx->object;
+    uint8_t mac[KERNEL_MAC_BYTES];
+
+    kernel_message_virtual_mac(router->settings.params.family, router->settings.params.vrid, mac);
+    fields_router_write_mac_bytes(mac, out);
+}
+
+/* The device is there. */
+FIELD_DEFINE_NUMBER(is_on_device, world_router,
+                    object->settings.params.virtual_mac && object->kernel_known &&
+                        object->kernel.device_index != 0)
+
+static void label_device(const struct field_context *ctx, struct metric_labels *labels)
+{
+    const struct world_router *router = ctx->object;
+
+    fields_router_label(ctx, labels);
+    metric_label(labels, "device", router->kernel.device);
+}
+
+static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
+{
+    char text[128];
+
+    fputs(world_router_why_not(ctx->object, text), out);
+}
+
+#define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
+#define REPORTED            FIELD_IF_SET(world_router, known) /* by regha-vrrp */
+#define HAS_HOOK            FIELD_IF_SET(world_router, hook.name)
+
+static const struct field fields[] = {
+    {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
+    {"vrid", "VRID", VALUE(NUMBER, settings.params.vrid),
+     .help = "VRID, the number of the virtual router."},
+    {"family", "FAMILY", FIELD_ENUM(world_router, settings.params.family, fields_router_family),
+     .help = "ipv4 or ipv6; a virtual router of both is shown twice."},
+    {"state", "STATE", FIELD_STATE(world_router, status.state, state_name, VRRP_STATES),
+     .known = REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
+     .help = "State of the virtual router on this node."},
+    {"state_seconds", "FOR", VALUE(SINCE, status.since_ns), .known = REPORTED,
+     .help = "Time since the state last changed."},
+    {"priority", "PRIORITY", VALUE(NUMBER, status.priority), .known = REPORTED,
+     FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
+    {"active", "ACTIVE", VALUE(ADDRESS, status.active), .known = REPORTED,
+     .help = "Address of the Active router that this node hears."},
+    {"left_active_seconds", "WAS ACTIVE", VALUE(AGO, left_active),
+     FIELD_GAUGE("regha_vrrp_left_active_seconds"),
+     .help = "Time since this node stopped being Active; absent if it is, or never was."},
+    {"interface", "INTERFACE", VALUE(NAME, status.interface), .known = REPORTED,
+     .help = "Interface that adverts are sent and received on."},
+    {"advert_interval_seconds", NULL, VALUE(DURATION, status.advert_interval_ns), .known = REPORTED,
+     .help = "Time from one advert to the next, as the Active router has it."},
+    {"down_interval_seconds", NULL, VALUE(DURATION, status.down_interval_ns), .known = REPORTED,
+     .help = "Time without adverts after which this node takes over."},
+    {"orphaned", NULL, VALUE(FLAG, status.orphaned), .known = REPORTED,
+     FIELD_GAUGE("regha_orphaned"),
+     .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
+    {"gap", NULL, VALUE(FLAG, status.gap), .known = REPORTED, FIELD_GAUGE("regha_vrrp_gap"),
+     .help = "Whether only other virtual routers of the group hear an Active."},
+    {"adverts_sent", NULL, VALUE(NUMBER, counters.adverts_sent), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_adverts_sent_total"), .help = "Adverts sent."},
+    {"adverts_received", NULL, VALUE(NUMBER, counters.adverts_received), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_adverts_received_total"), .help = "Adverts received and accepted."},
+    {"adverts_late", NULL, VALUE(NUMBER, counters.adverts_late), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_advert_late_total"),
+     .help = "Adverts sent more than a tenth of the interval too late."},
+    {VALUE(NUMBER, counters.resignations_sent), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_resignations_sent_total"), .help = "Adverts with priority 0 sent."},
+    {VALUE(NUMBER, counters.resignations_received), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_resignations_received_total"),
+     .help = "Adverts with priority 0 received."},
+    {"packets_discarded", NULL,
+     FIELD_COUNTS(SUM, world_router, counters.discarded, drop_name, VRRP_ACCEPTED + 1,
+                  VRRP_DROP_REASONS),
+     .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_packets_discarded_total", "interface, reason",
+                   .label = label_interface, .emit_extra = emit_strays),
+     .help = "Discarded packets, by reason; one in 16 is counted for foreign VRIDs."},
+    {"send_errors", NULL, VALUE(NUMBER, counters.send_errors), .known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_send_errors_total"), .help = "Adverts that could not be sent."},
+    {.known = REPORTED,
+     FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason", .emit = emit_transitions),
+     .help = "Changes of state; a series appears with the first change."},
+    {FIELD_QUANTILE(world_router, failovers, 99), .known = REPORTED,
+     FIELD_HISTOGRAM("regha_failover_duration_seconds"),
+     .help = "Time from the last advert of the former Active until this node served."},
+    {"group", "GROUP", VALUE(TEXT, settings.params.group),
+     FIELD_GAUGE("regha_vrrp_group_info", "group"),
+     .help = "Group of virtual routers that move together."},
+    {"addresses", "ADDRESSES", FIELD_WRITE(LIST, write_addresses), .help = "Virtual addresses."},
+    {"eligible", "ELIGIBLE", VALUE(FLAG, eligible),
+     FIELD_GAUGE("regha_vrrp_eligible", .known = REPORTED),
+     .help = "Whether this node may become Active."},
+    {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_ineligible_reason),
+     .help = "Why this node may not become Active."},
+    {"handover", NULL, FIELD_ENUM(handover, phase, phase_name), .container = handover_of,
+     .help = "Phase of the last hand-over to another node."},
+    {"handover_to", NULL, FIELD_VALUE(TEXT, world_node, settings.name), .container = successor_of,
+     .help = "Node that the virtual router is handed over to."},
+    {"handover_phase_seconds", NULL, FIELD_VALUE(SINCE, handover, since), .container = handover_of,
+     .help = "Time since this phase began."},
+    {"handover_failed", NULL, FIELD_VALUE(TEXT, handover, why), .container = handover_of,
+     .help = "Why the hand-over failed."},
+    {"hook_state", NULL, FIELD_ENUM(world_router, hook.state, hook_name), .known = HAS_HOOK,
+     .help = "State that was last passed to the programs of on_transition."},
+    {"hook_running", NULL, VALUE(FLAG, hook.running), .known = HAS_HOOK,
+     .help = "Whether a program of on_transition is running."},
+    {VALUE(NUMBER, hook.runs), FIELD_COUNTER("regha_hook_runs_total", .known = REPORTED),
+     .help = "Programs of on_transition that were started."},
+    {"hook_failures", NULL, VALUE(NUMBER, hook.failures), .known = HAS_HOOK,
+     FIELD_COUNTER("regha_hook_failures_total", .known = REPORTED),
+     .help = "Programs of on_transition that failed, hung or could not be started."},
+    {"hook_error", NULL, VALUE(TEXT, hook.last_error), .known = HAS_HOOK,
+     .help = "Error of the last program of on_transition that failed."},
+    {"virtual_mac", NULL, FIELD_WRITE(TEXT, fields_router_write_mac),
+     .known = FIELDS_ROUTER_WITH_MAC,
+     FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac", .known = FIELD_IF(is_on_device),
+                 .label = label_device),
+     .help = "Virtual MAC address that moves with the addresses, if there is one."},
+    {"device", NULL, VALUE(TEXT, kernel.device), .known = FIELDS_ROUTER_IN_KERNEL,
+     .help = "Device that the addresses are on."},
+    {.help = NULL},
+};
+
+const struct field_table fields_router = {
+    .title = "Virtual routers",
+    .command = "show routers",
+    .empty_message = "no virtual routers",
+    .fields = fields,
+    .each = fields_router_each,
+    .label = fields_router_label,
+    .labels = FIELDS_ROUTER_LABELS,
+};

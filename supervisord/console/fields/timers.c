@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/console/fields/fields.h"
+#include "supervisord/settings/router_family.h"
+#include "vrrp/params.h"
+
+/* How long something that this node waits for may take: a bound, and no measurement. */
+struct timer {
+    const char *name, *object;
+    int64_t duration_ns;
+    const char *meaning;
+};
+
+static void add_row(struct field_walk *walk, const char *name, const char *object,
+                    int64_t duration_ns, const char *meaning)
+{
+    const struct timer timer = {name, object, duration_ns, meaning};
+
+    field_visit(walk, &timer, 0);
+}
+
+/* The Active router's interval once regha-vrrp has learnt it, before that the configured one. */
+static int64_t interval_ns(const struct world_router *router)
+{
+    return router->known ? router->status.advert_interval_ns
+                         : router->settings.params.advert_interval_ns;
+}
+
+static int64_t skew_ns(const struct world_router *router, int priority)
+{
+    return vrrp_params_skew_ns(router->settings.params.version, (uint8_t)priority,
+                               interval_ns(router));
+}
+
+/* The node that waits longest takes over when it is the last one left. */
+static int64_t takeover_ns(const struct settings *settings, const struct world_router *router)
+{
+    int64_t longest_ns = skew_ns(router, router->settings.params.priority);
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        const int64_t wait_ns =
+            node->witness ? 0 : skew_ns(router, *router_family_priority(&router->settings, node));
+
+        longest_ns = MAX(wait_ns, longest_ns);
+    }
+    return vrrp_params_patience_ns(interval_ns(router)) + longest_ns;
+}
+
+static void list_router(struct field_walk *walk, const struct settings *settings,
+                        const struct world_router *router)
+{
+    const struct vrrp_params *params = &router->settings.params;
+    const int64_t skew = skew_ns(router, params->priority);
+    const int64_t base_timeout_ns = vrrp_params_patience_ns(interval_ns(router));
+
+    add_row(walk, "advert", params->name, interval_ns(router), "from one advert to the next");
+    add_row(walk, "skew", params->name, skew, "this node's wait after a resignation");
+    add_row(walk, "down", params->name,
+            router->known ? router->status.down_interval_ns : base_timeout_ns + skew,
+            "without adverts until this node takes over");
+    if (params->guard_ns > 0)
+        add_row(walk, "guard", params->name, params->guard_ns,
+                "from the last advert until the kernel silences a node that stands still");
+    add_row(walk, "takeover", params->name, takeover_ns(settings, router),
+            "from the last advert until the last node that is left takes over");
+}
+
+/* One that runs everywhere need not be started. */
+static void list_registry(struct field_walk *walk, const struct world_registry *entry)
+{
+    const struct settings_registry *registry = &entry->settings;
+    const bool needs_start = registry->mode == RUN_MODE_ACTIVE_STANDBY;
+
+    add_row(walk, "start", registry->params.name, registry->start_timeout_ns,
+            "from its start until a failing probe counts against it");
+    add_row(walk, "drain", registry->params.name, registry->params.drain_ns,
+            "from the order to end until it is killed");
+    if (entry->follows)
+        add_row(walk, "service", registry->params.name,
+                takeover_ns(walk->ctx.world->settings, entry->follows) +
+                    (needs_start ? registry->start_timeout_ns : 0),
+                needs_start ? "takeover and start: until it serves, or counts as failed"
+                            : "takeover: it runs there already");
+}
+
+static void list_probes(struct field_walk *walk, const struct probe_set *probes)
+{
+    for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
+        const struct probe_params *params = &probe_set_state(probes, i)->params;
+
+        add_row(walk, "judged-down", params->name,
+                probe_schedule_worst_case_ns(params, params->fall),
+                "from when it begins to fail until it is down");
+        add_row(walk, "judged-up", params->name, probe_schedule_worst_case_ns(params, params->rise),
+                "from when it is well again until it is up");
+    }
+}
+
+static void list_breaker(struct field_walk *walk, const struct settings_breaker *breaker)
+{
+    if (breaker->watch_count == 0 || breaker->max_open == 0)
+        return;
+    add_row(walk, "breaker-connect", "", breaker->connect_timeout_ns,
+            "without a connection until a peer is in doubt");
+    add_row(walk, "breaker-silence", "", breaker->silence_ns,
+            "nothing heard of its host until that is silent");
+    add_row(
+        walk, "breaker-answer", "", breaker->answer_timeout_ns,
+        "without an answer until it is cut off though its host is heard; longer after slow answers");
+}
+
+static void each_timer(struct field_walk *walk)
+{
+    const struct world *world = walk->ctx.world;
+
+    for (size_t i = 0; i < world->router_count; i++)
+        list_router(walk, world->settings, world->routers[i]);
+    for (size_t i = 0; i < world->registry_count; i++)
+        list_registry(walk, world->registries[i]);
+    list_probes(walk, world->probes);
+    list_breaker(walk, &world->settings->breaker);
+}
+
+static const struct field fields[] = {
+    {"timer", "TIMER", FIELD_VALUE(NAME, timer, name), .help = "Name of the timer."},
+    {"object", "OF", FIELD_VALUE(TEXT, timer, object),
+     .help = "Virtual router, registry or probe that the timer belongs to."},
+    {"span_seconds", "AT MOST", FIELD_VALUE(DURATION, timer, duration_ns),
+     .help = "Longest time that it takes."},
+    {"meaning", "MEANING", FIELD_VALUE(NAME, timer, meaning), .help = "Meaning of the timer."},
+    {.help = NULL},
+};
+
+const struct field_table fields_timers = {
+    .title = "Timers",
+    .command = "show timers",
+    .empty_message = "nothing is waited for",
+    .fields = fields,
+    .each = each_timer,
+};

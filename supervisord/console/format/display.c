@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/format/display.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "base/monotime.h"
+
+#define MINUTE_S 60
+#define HOUR_S   (60 * MINUTE_S)
+#define DAY_S    (24 * HOUR_S)
+
+static const char *format_two_units(int64_t duration_s, char text[DISPLAY_DURATION_BYTES])
+{
+    static const struct {
+        int64_t major_s, minor_s;
+        const char *major, *minor;
+    } units[] = {
+        {DAY_S, HOUR_S, "d", "h"},
+        {HOUR_S, MINUTE_S, "h", "m"},
+        {MINUTE_S, 1, "m", "s"},
+    };
+    size_t i = 0;
+
+    while (duration_s < units[i].major_s)
+        i++;
+    snprintf(text, DISPLAY_DURATION_BYTES, "%lld %s %lld %s",
+             (long long)(duration_s / units[i].major_s), units[i].major,
+             (long long)(duration_s % units[i].major_s / units[i].minor_s), units[i].minor);
+    return text;
+}
+
+const char *display_duration(int64_t duration_ns, char text[DISPLAY_DURATION_BYTES])
+{
+    if (duration_ns >= MINUTE_S * NS_PER_S)
+        return format_two_units(duration_ns / NS_PER_S, text);
+    if (duration_ns >= 10 * NS_PER_S)
+        snprintf(text, DISPLAY_DURATION_BYTES, "%d s", (int)(duration_ns / NS_PER_S));
+    else if (duration_ns >= NS_PER_S)
+        snprintf(text, DISPLAY_DURATION_BYTES, "%d.%d s", (int)(duration_ns / NS_PER_S),
+                 (int)(duration_ns % NS_PER_S / (100 * NS_PER_MS)));
+    else if (duration_ns >= NS_PER_MS)
+        snprintf(text, DISPLAY_DURATION_BYTES, "%d ms", (int)(duration_ns / NS_PER_MS));
+    else if (duration_ns >= NS_PER_US)
+        snprintf(text, DISPLAY_DURATION_BYTES, "%d us", (int)(duration_ns / NS_PER_US));
+    else
+        snprintf(text, DISPLAY_DURATION_BYTES, "0 s");
+    return text;
+}
+
+const char *display_times(uint64_t count, char text[DISPLAY_DURATION_BYTES])
+{
+    snprintf(text, DISPLAY_DURATION_BYTES, "%llu times", (unsigned long long)count);
+    return count == 1 ? "once" : text;
+}
+
+static int milliseconds(int64_t wall_ns)
+{
+    return (int)(wall_ns % NS_PER_S / NS_PER_MS);
+}
+
+const char *display_time(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
+{
+    const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
+    struct tm calendar = {0};
+    size_t used;
+
+    localtime_r(&wall_s, &calendar);
+    used = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &calendar);
+    snprintf(text + used, DISPLAY_TIME_BYTES - used, ".%03d", milliseconds(wall_ns));
+    return text;
+}
+
+const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
+{
+    const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
+    struct tm calendar = {0};
+    size_t used;
+
+    gmtime_r(&wall_s, &calendar);
+    used = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &calendar);
+    snprintf(text + used, DISPLAY_TIME_BYTES - used, ".%03dZ", milliseconds(wall_ns));
+    return text;
+}
+
+/* How many bytes the character at `at` has; 0: it is none, or one that may steer a terminal. */
+static size_t character_bytes(const unsigned char *bytes)
+{
+    size_t continuation_bytes;
+
+    if (bytes[0] < 0x80)
+        return bytes[0] >= 0x20 && bytes[0] != 0x7f;
+    if (bytes[0] == 0xc2 && bytes[1] >= 0x80 &&
+        bytes[1] < 0xa0) /* C1: U+009B begins a sequence, too */
+        return 0;
+    if (bytes[0] >= 0xc2 && bytes[0] <= 0xdf)
+        continuation_bytes = 1;
+    else if (bytes[0] >= 0xe0 && bytes[0] <= 0xef)
+        continuation_bytes = 2;
+    else if (bytes[0] >= 0xf0 && bytes[0] <= 0xf4)
+        continuation_bytes = 3;
+    else
+        return 0;
+    /* RFC 3629 section 4: no overlong forms, no surrogates, nothing above U+10FFFF. */
+    if ((bytes[0] == 0xe0 && bytes[1] < 0xa0) || (bytes[0] == 0xed && bytes[1] > 0x9f) ||
+        (bytes[0] == 0xf0 && bytes[1] < 0x90) || (bytes[0] == 0xf4 && bytes[1] > 0x8f))
+        return 0;
+    for (size_t i = 1; i <= continuation_bytes; i++) {
+        if ((bytes[i] & 0xc0) != 0x80) /* a NUL ends the search here, too */
+            return 0;
+    }
+    return continuation_bytes + 1;
+}
+
+char *display_sanitize(char *text)
+{
+    size_t i = 0;
+
+    while (text[i] != '\0') {
+        const size_t bytes = character_bytes((const unsigned char *)text + i);
+
+        if (bytes == 0)
+            text[i++] = '?';
+        else
+            i += bytes;
+    }
+    return text;
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/format/metric.h"
+
+#include <string.h>
+
+#include "base/monotime.h"
+
+const char *metric_type_name(enum metric_type type)
+{
+    static const char *const names[] = {"counter", "gauge", "histogram", "info"};
+
+    return names[type];
+}
+
+/* OpenMetrics names the family without the suffix that the sample has. */
+static int family_length(const struct metric *metric, enum metric_type type)
+{
+    const size_t length = strlen(metric->name);
+
+    if (metric->openmetrics && type == METRIC_COUNTER)
+        return (int)(length - strlen("_total"));
+    if (metric->openmetrics && type == METRIC_INFO)
+        return (int)(length - strlen("_info"));
+    return (int)length;
+}
+
+void metric_header(const struct metric *metric, enum metric_type type, const char *help)
+{
+    const int length = family_length(metric, type);
+    const bool plain_info = type == METRIC_INFO && !metric->openmetrics;
+
+    fprintf(metric->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", length, metric->name, help, length,
+            metric->name, metric_type_name(plain_info ? METRIC_GAUGE : type));
+}
+
+void metric_end(FILE *out)
+{
+    fputs("# EOF\n", out);
+}
+
+static const char *escape_sequence(char character)
+{
+    switch (character) {
+    case '\\':
+        return "\\\\";
+    case '"':
+        return "\\\"";
+    case '\n':
+        return "\\n";
+    default:
+        return NULL;
+    }
+}
+
+void metric_label(struct metric_labels *labels, const char *name, const char *value)
+{
+    const size_t name_bytes = strlen(name);
+    char *const text = labels->text;
+    size_t length = labels->used;
+
+    if (value[0] == '\0' || length + name_bytes + 4 > METRIC_LABELS_BYTES)
+        return;
+    if (length > 0)
+        text[length++] = ',';
+    memcpy(text + length, name, name_bytes);
+    length += name_bytes;
+    text[length++] = '=';
+    text[length++] = '"';
+    for (; *value != '\0' && length + 3 < METRIC_LABELS_BYTES; value++) {
+        const char *escape = escape_sequence(*value);
+
+        if (escape)
+            text[length++] = escape[0];
+        text[length++] = escape ? escape[1] : *value;
+    }
+    if (*value != '\0')
+        return;
+    text[length++] = '"';
+    labels->used = length;
+}
+
+/*
+ * A thousand probes are 30,000 lines, so lines are put together from pieces: fprintf() takes three times
+ * as long. Nobody else writes to the stream.
+ */
+static void put_text(FILE *out, const char *text)
+{
+    (void)fputs_unlocked(text,
+                         out); /* a stream in memory: its end tells whether all of it fitted */
+}
+
+static void put_number(FILE *out, uint64_t number)
+{
+    char digits[24];
+    size_t i = sizeof(digits);
+
+    do
+        digits[--i] = (char)('0' + number % 10);
+    while ((number /= 10) > 0);
+    (void)fwrite_unlocked(digits + i, 1, sizeof(digits) - i, out);
+}
+
+static void write_sample_prefix(const struct metric *metric, const char *suffix,
+                                const struct metric_labels *labels)
+{
+    put_text(metric->out, metric->name);
+    put_text(metric->out, suffix);
+    if (labels && labels->used > 0) {
+        put_text(metric->out, "{");
+        (void)fwrite_unlocked(labels->text, 1, labels->used, metric->out);
+        put_text(metric->out, "}");
+    }
+    put_text(metric->out, " ");
+}
+
+void metric_count(const struct metric *metric, const struct metric_labels *labels, uint64_t value)
+{
+    write_sample_prefix(metric, "", labels);
+    put_number(metric->out, value);
+    put_text(metric->out, "\n");
+}
+
+void metric_count_with_label(const struct metric *metric, struct metric_labels *labels,
+                             const char *name, const char *value, uint64_t count)
+{
+    const size_t used = labels->used;
+
+    metric_label(labels, name, value);
+    metric_count(metric, labels, count);
+    labels->used = used;
+}
+
+/* All nanoseconds, without zeros at the end. */
+static void write_seconds(FILE *out, int64_t duration_ns)
+{
+    const uint64_t ns = duration_ns < 0 ? (uint64_t)-duration_ns : (uint64_t)duration_ns;
+    char fraction[] = ".000000000";
+    uint64_t rest = ns % (uint64_t)NS_PER_S;
+    size_t digits = sizeof(fraction) - 1;
+
+    for (size_t i = digits - 1; i > 0; i--, rest /= 10)
+        fraction[i] = (char)('0' + rest % 10);
+    while (digits > 0 && (fraction[digits - 1] == '0' || fraction[digits - 1] == '.'))
+        digits--;
+    if (duration_ns < 0)
+        put_text(out, "-");
+    put_number(out, ns / (uint64_t)NS_PER_S);
+    (void)fwrite_unlocked(fraction, 1, digits, out);
+}
+
+void metric_seconds(const struct metric *metric, const struct metric_labels *labels,
+                    int64_t duration_ns)
+{
+    write_sample_prefix(metric, "", labels);
+    write_seconds(metric->out, duration_ns);
+    put_text(metric->out, "\n");
+}
+
+static void write_bucket(const struct metric *metric, const struct metric_labels *labels,
+                         int64_t bound_ns, uint64_t count)
+{
+    put_text(metric->out, metric->name);
+    put_text(metric->out, "_bucket{");
+    if (labels && labels->used > 0) {
+        (void)fwrite_unlocked(labels->text, 1, labels->used, metric->out);
+        put_text(metric->out, ",");
+    }
+    put_text(metric->out, "le=\"");
+    if (bound_ns == INT64_MAX)
+        put_text(metric->out, "+Inf");
+    else
+        write_seconds(metric->out, bound_ns);
+    /* OpenMetrics: a bound is a float, "1.0". */
+    if (metric->openmetrics && bound_ns != INT64_MAX && bound_ns % NS_PER_S == 0)
+        put_text(metric->out, ".0");
+    put_text(metric->out, "\"} ");
+    put_number(metric->out, count);
+    put_text(metric->out, "\n");
+}
+
+void metric_histogram(const struct metric *metric, const struct metric_labels *labels,
+                      const struct histogram *histogram)
+{
+    uint64_t cumulative = 0;
+
+    for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
+        cumulative += histogram->counts[i];
+        write_bucket(metric, labels, histogram_bounds_ns[i], cumulative);
+    }
+    write_bucket(metric, labels, INT64_MAX, histogram->count);
+    write_sample_prefix(metric, "_sum", labels);
+    write_seconds(metric->out, histogram->sum_ns);
+    put_text(metric->out, "\n");
+    write_sample_prefix(metric, "_count", labels);
+    put_number(metric->out, histogram->count);
+    put_text(metric->out, "\n");
+}

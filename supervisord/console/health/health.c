@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/health.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisord/console/health/registry.h"
+#include "supervisord/console/health/router.h"
+#include "supervisord/world/world_ready.h"
+
+#define PEER_GRACE_NS          (10 * NS_PER_S)      /* after a start, for all to be heard */
+#define CLOCK_SKEW_NOTE_NS     (30 * NS_PER_S)      /* clocks that differ by less harm nobody */
+#define CLOCK_SKEW_DEGRADED_NS (10 * 60 * NS_PER_S) /* S3 refuses requests at 15 minutes */
+#define REJECTED_FRAME_REPORT_NS                                                                   \
+    (30 * NS_PER_S) /* since the last frame of another key; heartbeats may be 10 s apart */
+
+/* An operator's settings hold until they are taken back, and are easily forgotten. */
+static void check_operator_overrides(struct health_report *report)
+{
+    const struct operator_state *state = &report->world->operator;
+    char ago[DISPLAY_DURATION_BYTES], when[DISPLAY_TIME_BYTES];
+
+    if (state->mode != OPERATOR_READY)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl ready",
+                          "this node has been %s for %s, by uid %u: it takes no virtual address",
+                          state->mode == OPERATOR_DRAINED ? "drained" : "in maintenance",
+                          display_duration(report->world->wall_ns - state->mode_wall_ns, ago),
+                          (unsigned)state->mode_uid);
+    if (operator_is_paused(state, report->world->wall_ns))
+        health_report_add(report, HEALTH_DEGRADED, "reghactl resume",
+                          "paused for %s, by uid %u: nothing changes by itself until %s",
+                          display_duration(report->world->wall_ns - state->paused_wall_ns, ago),
+                          (unsigned)state->paused_uid,
+                          state->paused_until_wall_ns == OPERATOR_FOR_EVER
+                              ? "it is resumed"
+                              : display_time(state->paused_until_wall_ns, when));
+    for (size_t i = 0; i < state->probe_count; i++)
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghactl enable probe",
+            "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
+            state->probes[i].name, (unsigned)state->probes[i].uid,
+            display_duration(report->world->wall_ns - state->probes[i].wall_ns, ago));
+    if (report->world->operator_lost)
+        health_report_add(report, HEALTH_DEGRADED,
+                          "reghactl show history; say it again, or reghactl ready",
+                          "what operators said of this node before could not be read, so it takes "
+                          "part, whether or not it was drained");
+    if (report->world->operator_unsaved)
+        health_report_add(report, HEALTH_NOTE, "the disk of " PROCESS_STATE_DIR,
+                          "the operator's settings for this node are not saved on the disk");
+}
+
+/* The command leaves regha's tables out; as long as regha runs the kernel has them without the file. */
+static void check_saved_rules(struct health_report *report)
+{
+    const char *path = report->world->saved_rules.path;
+    char hint[120];
+
+    if (!path)
+        return;
+    snprintf(hint, sizeof(hint), "sed -i '/^table [a-z0-9]* regha/,/^}/d' %s", path);
+    health_report_add(report, HEALTH_DEGRADED, hint,
+                      "%s has regha's own rules: where one of their interfaces is missing when the "
+                      "host starts, nft refuses the whole file, and there is no packet filter",
+                      path);
+}
+
+/* With registries it is worse: the secret that they share is made of it. */
+static void check_cluster_key(struct health_report *report)
+{
+    const struct world *world = report->world;
+
+    if (world->has_no_key)
+        health_report_add(report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTE,
+                          world->settings->cluster.key_file,
+                          "this node has no cluster key: it neither hears the other nodes nor is "
+                          "heard by them; copy the key of another node, and restart reghad");
+}
+
+static void check_this_node(struct health_report *report)
+{
+    const struct world *world = report->world;
+    char text[DISPLAY_TIME_BYTES];
+
+    health_report_set_object(report, "node", "");
+    if (world->stopping)
+        health_report_add(report, HEALTH_DOWN, "journalctl -u reghad", "reghad is stopping");
+    if (world->waiting_for_address)
+        health_report_add(
+            report, HEALTH_DOWN, "ip address; nodes in the configuration",
+            "this host has none of the addresses in nodes, so it does not know which node it is");
+    if (world->reload.attempts > 0 && !world->reload.last_succeeded)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl configcheck",
+                          "the reload of %s was refused, the former configuration runs on",
+                          display_time(world->reload.last_wall_ns, text));
+    check_cluster_key(report);
+    check_operator_overrides(report);
+    check_saved_rules(report);
+    if (world->router_count == 0 && world->registry_count == 0)
+        health_report_add(
+            report, HEALTH_DEGRADED, "regha.conf(5)",
+            "the configuration has neither a virtual router nor a registry for this node");
+}
+
+/* The effect of a program that does not run. */
+struct impact {
+    enum health_level level;
+    const char *effect;
+};
+
+static struct impact impact_of(struct health_report *report, int kind)
+{
+    static const struct impact impacts[WORLD_PROCESSES] = {
+        [WORLD_VRRP] = {HEALTH_DOWN, "this node can neither take nor keep a virtual address"},
+        [WORLD_NET] = {HEALTH_DOWN, "no address can be taken, and those held here move after 3 s"},
+        [WORLD_LAUNCHER] = {HEALTH_DEGRADED,
+                            "registries run on, but are neither started nor stopped"},
+    };
+
+    for (size_t i = 0; kind == WORLD_LAUNCHER && i < report->world->registry_count; i++)
+        if (world_ready_is_lost(report->world, report->world->registries[i], report->now))
+            return (struct impact){
+                HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
+    return impacts[kind];
+}
+
+static void check_processes(struct health_report *report)
+{
+    for (int kind = WORLD_VRRP; kind < WORLD_PROCESSES; kind++) {
+        const struct world_process *process = &report->world->processes[kind];
+        const char *name = world_process_name((enum world_process_kind)kind);
+        const struct impact impact = impact_of(report, kind);
+        char ago[DISPLAY_DURATION_BYTES + 8], times[DISPLAY_DURATION_BYTES], hint[64];
+
+        health_report_set_object(report, "process", name);
+        snprintf(hint, sizeof(hint), "journalctl -u %s", name);
+        if (!process->connected)
+            health_report_add(report, impact.level, hint, "%s is away %s: %s", name,
+                              health_report_since(process->changed.ns, report->now, ago),
+                              impact.effect);
+        else if (process->restarts > 0)
+            health_report_add(report, HEALTH_NOTE, hint, "%s came back %s, last %s ago", name,
+                              display_times(process->restarts, times),
+                              display_duration(monotime_since(process->changed, report->now), ago));
+    }
+}
+
+/* Its frames arrive, but cannot be read. */
+static bool has_other_key(struct health_report *report, const struct world_node *node)
+{
+    return !node->self && !node->reachable && node->other_key.ns != 0 &&
+           monotime_since(node->other_key, report->now) < REJECTED_FRAME_REPORT_NS;
+}
+
+/* regha.conf is the same file on every node. */
+static void compare_settings(struct health_report *report, const struct world_node *node)
+{
+    const uint32_t peer_hash = node->news.settings_hash;
+
+    if (peer_hash != 0 && peer_hash != report->world->settings->text_hash)
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghad -t --dump and reghactl show info on both",
+            "node %s runs with another regha.conf than this one", node->settings.name);
+}
+
+/* The news are a second old at most, and a heartbeat under way. */
+static void compare_clocks(struct health_report *report, const struct world_node *node)
+{
+    const int64_t ahead_ns = node->clock_ahead_ns;
+    const int64_t skew_ns = ahead_ns < 0 ? -ahead_ns : ahead_ns;
+    char duration[DISPLAY_DURATION_BYTES];
+
+    if (skew_ns >= CLOCK_SKEW_NOTE_NS)
+        health_report_add(report, skew_ns < CLOCK_SKEW_DEGRADED_NS ? HEALTH_NOTE : HEALTH_DEGRADED,
+                          "timedatectl on both",
+                          "the clock of node %s is %s %s this node's: S3 refuses requests of a "
+                          "clock that is 15 minutes off",
+                          node->settings.name, display_duration(skew_ns, duration),
+                          ahead_ns < 0 ? "behind" : "ahead of");
+}
+
+/* The others' files, or this one's, lack a node. */
+static void check_unlisted_sender(struct health_report *report, const struct world_node *self)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (self->outsider_at.ns != 0 &&
+        monotime_since(self->outsider_at, report->now) < REJECTED_FRAME_REPORT_NS)
+        health_report_add(report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
+                          "%s speaks with our cluster key and is not in nodes: its frames are "
+                          "refused",
+                          address_format_host(&self->outsider, address));
+}
+
+/* The Active that a virtual router follows is this node: only the way of its frames is closed. */
+static bool receives_adverts_from(const struct world *world, const struct world_node *node)
+{
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct vrrp_status *status = &world->routers[i]->status;
+
+        if (world->routers[i]->known && status->state == VRRP_BACKUP &&
+            status->active.family != 0 && world_node_sends_from(node, &status->active))
+            return true;
+    }
+    return false;
+}
+
+static void report_unreachable_peer(struct health_report *report, const struct world_node *node,
+                                    const char *address)
+{
+    const int port = report->world->settings->cluster.port;
+    char ago[DISPLAY_DURATION_BYTES + 8], hint[128];
+
+    snprintf(hint, sizeof(hint), "firewalls on both; reghactl show health on that node");
+    if (receives_adverts_from(report->world, node)) {
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "node %s (%s) is heard by its adverts alone: UDP %d does not pass, or it "
+                          "has no cluster key",
+                          node->settings.name, address, port);
+        return;
+    }
+    snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
+    health_report_add(report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s",
+                      node->settings.name, address,
+                      health_report_since(node->seen.ns, report->now, ago));
+}
+
+static void check_peer(struct health_report *report, const struct world_node *node)
+{
+    const struct settings_cluster *cluster = &report->world->settings->cluster;
+    char address[ADDRESS_TEXT_BYTES], ago[DISPLAY_DURATION_BYTES + 8],
+        hint[SETTINGS_PATH_BYTES + 96];
+
+    health_report_set_object(report, "node", node->settings.name);
+    if (node->self)
+        check_unlisted_sender(report, node);
+    if (!node->self && node->reachable) {
+        compare_settings(report, node);
+        compare_clocks(report, node);
+    }
+    if (node->self || node->reachable)
+        return;
+    address_format_host(&node->settings.address, address);
+    snprintf(hint, sizeof(hint),
+             "reghactl key check %s on both, and restart reghad where it was changed",
+             cluster->key_file);
+    if (has_other_key(report, node))
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "node %s (%s) has another cluster key: its frames come and are refused",
+                          node->settings.name, address);
+    else if (node->leaving)
+        health_report_add(report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
+                          "regha on node %s (%s) was stopped in order, and has been silent %s",
+                          node->settings.name, address,
+                          health_report_since(node->seen.ns, report->now, ago));
+    else
+        report_unreachable_peer(report, node, address);
+}
+
+static void check_peers(struct health_report *report)
+{
+    const struct world *world = report->world;
+    size_t peer_count = 0, seen_count = 0;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        peer_count += !world->nodes[i]->self;
+        seen_count += !world->nodes[i]->self &&
+                      (world->nodes[i]->seen.ns != 0 || has_other_key(report, world->nodes[i]));
+    }
+    if (peer_count == 0 || world->has_no_key ||
+        monotime_since(world->started, report->now) < PEER_GRACE_NS)
+        return;
+    health_report_set_object(report, "node", "");
+    if (seen_count == 0)
+        health_report_add(
+            report, HEALTH_NOTE,
+            "journalctl -u reghad -u regha-vrrp; the cluster key; UDP between the nodes",
+            "no other node has been heard: plain VRRP goes on, but configurations are not compared");
+    for (size_t i = 0; seen_count > 0 && i < world->node_count; i++)
+        check_peer(report, world->nodes[i]);
+}
+
+static void check_all(struct health_report *report)
+{
+    const struct world *world = report->world;
+
+    check_this_node(report);
+    check_processes(report);
+    for (size_t i = 0; i < world->router_count; i++)
+        health_router_report(report, world->routers[i]);
+    for (size_t i = 0; i < world->share_count; i++)
+        health_router_report_share(report, &world->shares[i]);
+    health_registry_report(report);
+    health_registry_report_probes(report);
+    check_peers(report);
+    health_registry_report_breakers(report);
+}
+
+void health_list_issues(const struct world *world, struct monotime now,
+                        void (*add)(void *owner, const struct health_issue *issue), void *owner)
+{
+    for (int level = HEALTH_DOWN; level >= HEALTH_NOTE; level--) {
+        struct health_report report = {
+            .world = world, .now = now, .level = (enum health_level)level, add, owner};
+
+        check_all(&report);
+    }
+}
+
+const char *health_level_name(enum health_level level)
+{
+    static const char *const names[] = {"note", "degraded", "down"};
+
+    return names[level];
+}
+
+const char *health_status_name(enum health_level worst)
+{
+    return worst == HEALTH_NOTE ? "well" : health_level_name(worst);
+}
+
+struct writer {
+    FILE *out;
+    enum health_level worst;
+};
+
+static void write_line(void *owner, const struct health_issue *issue)
+{
+    struct writer *writer = owner;
+
+    if (issue->level > writer->worst)
+        writer->worst = issue->level;
+    if (!writer->out)
+        return;
+    fprintf(writer->out, "%s: %s", health_level_name(issue->level), issue->message);
+    if (issue->hint[0])
+        fprintf(writer->out, "; look at: %s", issue->hint);
+    fputc('\n', writer->out);
+}
+
+int health_write(const struct world *world, struct monotime now, FILE *out)
+{
+    struct writer writer = {out, HEALTH_NOTE};
+
+    health_list_issues(world, now, write_line, &writer);
+    return (int)writer.worst;
+}

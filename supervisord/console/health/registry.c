@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/registry.h"
+
+#include <string.h>
+
+#include "base/net/certificate.h"
+#include "supervisord/world/world_clients.h"
+#include "supervisord/world/world_ready.h"
+
+#define CONNECTION_GRACE_NS (60 * NS_PER_S) /* for connections to storage peers to be seen */
+#define PROBE_UNKNOWN_S     30
+
+/* The probe fails on every node that reports it, or no other node is heard. */
+static bool fails_everywhere(struct health_report *report, const char *probe_name)
+{
+    size_t peer_count = 0, down_count = 0;
+
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+        const struct peer_status_probe *peer_probe =
+            world_node_is_fresh(node, report->now) ? peer_status_probe(&node->news, probe_name)
+                                                   : NULL;
+
+        if (node->self || (!node->reachable && node->seen.ns != 0) ||
+            (node->settings.witness && !peer_probe))
+            continue;
+        if (peer_probe && peer_probe->health == PROBE_UP)
+            return false;
+        peer_count++;
+        down_count += peer_probe && peer_probe->health == PROBE_DOWN;
+    }
+    return peer_count == 0 || down_count > 0;
+}
+
+/* A page that only MinIO has says nothing of another store, whose bucket is seen to work. */
+static bool is_non_minio_storage(struct health_report *report,
+                                 const struct probe_state *minio_probe)
+{
+    const struct probe_set *probes = report->world->probes;
+
+    if (minio_probe->params.type != PROBE_TYPE_MINIO || minio_probe->reason != PROBE_REASON_CONTENT)
+        return false;
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const struct probe_state *state = probe_set_state(probes, i);
+
+        if (state->params.type == PROBE_TYPE_S3 && state->health == PROBE_UP)
+            return true;
+    }
+    return false;
+}
+
+/* No node that is heard can read from the storage that this probe, which is down, asks. */
+static bool is_unreadable(struct health_report *report, const struct probe_state *probe)
+{
+    const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
+                                 ? probe->readable != PROBE_ABILITY_YES
+                                 : probe->params.type == PROBE_TYPE_MINIO &&
+                                       probe->params.check == PROBE_CHECK_CLUSTER_READ;
+
+    return read_failed && probe->params.scope == PROBE_SCOPE_SHARED &&
+           fails_everywhere(report, probe->params.name);
+}
+
+static void check_probe(struct health_report *report, const struct probe_state *probe)
+{
+    char ago[DISPLAY_DURATION_BYTES + 8], hint[64];
+
+    if (world_clients_asked_by(report->world, probe->params.name))
+        return; /* told with its registry, by the word of all nodes */
+    health_report_set_object(report, "probe", probe->params.name);
+    snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
+    if (probe->health == PROBE_DOWN && is_unreadable(report, probe))
+        health_report_add(
+            report, HEALTH_DOWN, hint,
+            "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
+            health_report_since(probe->health_changed_at.ns, report->now, ago), probe->params.name,
+            probe->text);
+    else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ABILITY_NO &&
+             probe->readable == PROBE_ABILITY_YES)
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "pushes fail: %s; probe %s can read the storage, and not write to it %s",
+                          probe->text + probe->cause_offset, probe->params.name,
+                          health_report_since(probe->health_changed_at.ns, report->now, ago));
+    else if (probe->health == PROBE_DOWN)
+        health_report_add(
+            report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
+            probe_params_type_name((enum probe_type)probe->params.type),
+            probe_params_scope_name((enum probe_scope)probe->params.scope),
+            health_report_since(probe->health_changed_at.ns, report->now, ago), probe->text);
+    else if (probe->blocker != PROBE_BLOCKER_NONE)
+        health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
+                          probe->params.name, probe->text);
+    else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
+             monotime_since(report->world->started, report->now) > PROBE_UNKNOWN_S * NS_PER_S &&
+             !is_non_minio_storage(report, probe))
+        health_report_add(report, HEALTH_NOTE, hint, "probe %s has no clear result: %s",
+                          probe->params.name, probe->text);
+    if (probe->shallow && probe->health != PROBE_NOT_APPLICABLE)
+        health_report_add(
+            report, HEALTH_NOTE, hint,
+            "probe %s is shallow: the registry asks for credentials, so nothing is read from "
+            "storage (%s)",
+            probe->params.name, probe->text);
+}
+
+void health_registry_report_probes(struct health_report *report)
+{
+    const struct probe_set *probes = report->world->probes;
+
+    for (size_t i = 0; probes && i < probe_set_count(probes); i++)
+        check_probe(report, probe_set_state(probes, i));
+}
+
+/* A fresh process is not known to live yet, but a probe may have found it serving already. */
+static bool is_running(const struct world *world, const struct world_registry *registry)
+{
+    return registry->status.state == REGISTRY_RUNNING ||
+           (registry->status.state == REGISTRY_STARTING && world_ready_serves(world, registry));
+}
+
+/* A registry has its start timeout to serve, but not if it dies again and again. */
+static bool is_still_starting(const struct world_registry *registry, struct monotime now)
+{
+    const struct registry_status *status = &registry->status;
+    const int64_t since_ns = monotime_since((struct monotime){status->started_ns}, now);
+
+    return status->state == REGISTRY_STARTING && since_ns < registry->settings.start_timeout_ns;
+}
+
+/*
+ * The registry answers, and its storage fails. Twice is enough to say so, and once after a start: who
+ * pulls now gets an error.
+ */
+static bool do_reads_fail(const struct probe_state *ready_probe)
+{
+    return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
+           (ready_probe->fault == PROBE_FAULT_READ_FAILS ||
+            ready_probe->fault == PROBE_FAULT_READ_HANGS) &&
+           (ready_probe->health != PROBE_UP || ready_probe->streak > 1);
+}
+
+/* The storage's own word on it, if it has one, for the registry's is seldom more than "UNKNOWN". */
+static const char *cause_of(const struct health_report *report,
+                            const struct probe_state *ready_probe)
+{
+    const struct probe_state *storage_probe =
+        ready_probe->params.depends[0]
+            ? probe_set_find(report->world->probes, ready_probe->params.depends)
+            : NULL;
+    const struct probe_state *source =
+        storage_probe && storage_probe->outcome == PROBE_OUTCOME_FAILURE ? storage_probe
+                                                                         : ready_probe;
+
+    return source->text + source->cause_offset;
+}
+
+static void check_gc(struct health_report *report, const struct world_registry *registry)
+{
+    const struct world_gc_close *gc_pause = &report->world->gc_close;
+    const char *name = registry->settings.params.name;
+    char duration[DISPLAY_DURATION_BYTES];
+
+    if (world_gc_is(gc_pause, name, WORLD_GC_STOPPED))
+        health_report_add(report, HEALTH_NOTE, "reghactl show gc",
+                          "registry %s is closed for gc, and opens within %s", name,
+                          display_duration(monotime_since(report->now, gc_pause->until), duration));
+    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
+        health_report_add(report, HEALTH_NOTE, "reghactl show gc",
+                          "the last gc of registry %s failed", name);
+}
+
+/* A cache ends at its start if its remote does not answer, and the launcher sees only the status. */
+static const char *cache_hint(const struct world_registry *registry)
+{
+    return registry->settings.is_cache && registry->status.cause == REGISTRY_CAUSE_EXITED
+               ? "; a pull-through cache starts only while its proxy.remoteurl answers"
+               : "";
+}
+
+static void check_wanted_registry(struct health_report *report,
+                                  const struct world_registry *registry, const char *hint)
+{
+    const struct registry_status *status = &registry->status;
+    const struct probe_state *ready_probe = world_ready_probe(report->world, registry);
+    const char *name = registry->settings.params.name;
+    char ago[DISPLAY_DURATION_BYTES + 8];
+
+    if (is_running(report->world, registry) && do_reads_fail(ready_probe))
+        health_report_add(
+            report, HEALTH_DOWN, hint,
+            "reads fail: %s; registry %s answers, and its storage does not serve it %s",
+            cause_of(report, ready_probe), name,
+            health_report_since(ready_probe->failure_started.ns != 0
+                                    ? ready_probe->failure_started.ns
+                                    : registry->status.started_ns,
+                                report->now, ago));
+    else if (is_running(report->world, registry) && ready_probe &&
+             ready_probe->health == PROBE_DOWN)
+        health_report_add(report, HEALTH_DOWN, hint,
+                          "registry %s runs here and does not serve %s: probe %s: %s", name,
+                          health_report_since(ready_probe->health_changed_at.ns, report->now, ago),
+                          ready_probe->params.name, ready_probe->text);
+    else if (is_running(report->world, registry) && ready_probe &&
+             !world_ready_serves(report->world, registry))
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "registry %s runs here, and whether it serves is not known yet%s%s", name,
+                          ready_probe->text[0] != '\0' ? ": " : "", ready_probe->text);
+    else if (is_running(report->world, registry))
+        return;
+    else if (is_still_starting(registry, report->now))
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "registry %s has been started and does not serve yet", name);
+    else
+        health_report_add(report, HEALTH_DOWN, hint, "registry %s is to run here and is %s: %s%s",
+                          name, registry_message_state_name((enum registry_state)status->state),
+                          status->detail[0] ? status->detail : "it has not been started",
+                          cache_hint(registry));
+}
+
+/* An operator's settings hold until they are taken back, and are easily forgotten. */
+static void check_registry_override(struct health_report *report, const char *name)
+{
+    const struct operator_registry *override = operator_registry(&report->world->operator, name);
+    char hint[64];
+
+    if (!override)
+        return;
+    snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
+             override->run == OPERATOR_RUN_STOP ? "start" : "readwrite");
+    health_report_add(report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
+                      override->run == OPERATOR_RUN_STOP ? " stop" : "",
+                      override->write == OPERATOR_WRITE_READONLY    ? " readonly"
+                      : override->write == OPERATOR_WRITE_READWRITE ? " readwrite"
+                                                                    : "",
+                      (unsigned) override->uid);
+}
+
+/* A new configuration did not serve. Once the files are others, or it does, there is no trouble. */
+static void check_trial(struct health_report *report, const struct world_registry *registry)
+{
+    const struct bundle_order_trial *trial = &registry->bundle.trial;
+    const bool is_rolled_back =
+        trial->state == BUNDLE_ORDER_TRIAL_BACK || trial->state == BUNDLE_ORDER_TRIAL_RETURNED;
+    const char *name = registry->settings.params.name;
+
+    if (is_rolled_back && registry->bundle.differs)
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
+            "registry %s did not serve with generation %llu of its configuration, and "
+            "has the former one back: %s",
+            name, (unsigned long long)trial->other.generation, trial->reason);
+    if (trial->state == BUNDLE_ORDER_TRIAL_NEITHER)
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghactl bundle history",
+            "registry %s serves neither with generation %llu of its configuration nor "
+            "with the former one: %s",
+            name, (unsigned long long)trial->generation, trial->reason);
+}
+
+/* A registry that is not to run here now may still be unable to. */
+static void check_idle_registry(struct health_report *report, const struct world_registry *registry,
+                                const char *hint)
+{
+    const struct registry_status *status = &registry->status;
+    const char *name = registry->settings.params.name;
+
+    if (status->state == REGISTRY_FAILED)
+        health_report_add(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
+                          status->detail, cache_hint(registry));
+    else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_CAUSE_PORT_TAKEN ||
+                                                   status->cause == REGISTRY_CAUSE_REFUSED))
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "registry %s does not run here, and could not be started: %s", name,
+                          status->detail);
+}
+
+/* The registry answers at its address, and a pull gets no further. False: no node says so. */
+static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
+                               const struct probe_state *own_probe, enum world_clients served)
+{
+    const bool is_down = served == WORLD_CLIENTS_NONE;
+    const char *cause =
+        own_probe && own_probe->blocker != PROBE_BLOCKER_NONE ? own_probe->text : NULL;
+    const struct world_node *other =
+        cause ? NULL : world_clients_obstacle(report->world, registry, report->now, &cause);
+    char hint[128];
+
+    if (!cause)
+        return false;
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.clients,
+             other ? " on " : "", other ? other->settings.name : "");
+    health_report_add(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+                      "pulls from registry %s %s at its virtual address: %s",
+                      registry->settings.params.name, is_down ? "fail" : "may fail", cause);
+    return true;
+}
+
+/* The holder cannot see that its address reaches nobody; the others can. */
+static void check_clients(struct health_report *report, const struct world_registry *registry)
+{
+    const struct probe_state *own_probe =
+        report->world->probes ? probe_set_find(report->world->probes, registry->settings.clients)
+                              : NULL;
+    const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
+    char names[128], hint[80];
+    const enum world_clients served =
+        world_clients_judge(report->world, registry, report->now, names);
+
+    if (check_pull_blocker(report, registry, own_probe, served) && served == WORLD_CLIENTS_NONE)
+        return;
+    if (names[0] == '\0')
+        return;
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.clients,
+             fails_here ? "" : " on these nodes");
+    health_report_add(report, served == WORLD_CLIENTS_NONE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+                      "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
+                      registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
+                      served == WORLD_CLIENTS_SOME ? ", though it answers others" : "",
+                      fails_here ? ": " : "", fails_here ? own_probe->text : "");
+}
+
+/* Some weeks before, for people must renew it; from the day on no client trusts the registry. */
+static void check_certificate(struct health_report *report, const struct world_registry *registry)
+{
+    const int64_t expiry_s = registry->status.certificate_expiry_s;
+    const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
+    const char *name = registry->settings.params.name;
+    char duration[DISPLAY_DURATION_BYTES];
+
+    if (expiry_s == 0 || remaining_s >= CERTIFICATE_SOON_S)
+        return;
+    if (remaining_s < 0)
+        health_report_add(report, registry->wanted ? HEALTH_DOWN : HEALTH_DEGRADED,
+                          registry->settings.params.config,
+                          "the certificate of registry %s ended %s ago: clients refuse it", name,
+                          display_duration(-remaining_s * NS_PER_S, duration));
+    else
+        health_report_add(report, remaining_s < CERTIFICATE_LATE_S ? HEALTH_DEGRADED : HEALTH_NOTE,
+                          registry->settings.params.config,
+                          "the certificate of registry %s ends in %s", name,
+                          display_duration(remaining_s * NS_PER_S, duration));
+}
+
+static void check_registry(struct health_report *report, const struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+    const char *name = registry->settings.params.name;
+    char hint[128];
+
+    health_report_set_object(report, "registry", name);
+    snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
+    check_registry_override(report, name);
+    check_trial(report, registry);
+    if (registry->bundle.is_unwritable)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
+                          "this node cannot vote on the configuration of registry %s: %s", name,
+                          registry->bundle.trouble);
+    if (registry->known && registry->status.readonly)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
+                          "registry %s is read-only: pushes are refused", name);
+    if (registry->known && registry->wanted)
+        check_wanted_registry(report, registry, hint);
+    else if (registry->known)
+        check_idle_registry(report, registry, hint);
+    check_clients(report, registry);
+    check_certificate(report, registry);
+    check_gc(report, registry);
+    if (registry->known && status->capture_error[0])
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "what registry %s would start with cannot be read: %s", name,
+                          status->capture_error);
+    if (registry->facts_error[0])
+        health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config,
+                          "the configuration of registry %s cannot be understood: %s", name,
+                          registry->facts_error);
+    /* Without the cluster's key its secret is another one: that is told as what it is. */
+    if (registry->drifted && !report->world->has_no_key)
+        health_report_add(report, HEALTH_DEGRADED,
+                          registry->bundle.differs ? "reghactl bundle diff"
+                                                   : "reghactl show registries on every node",
+                          "registry %s is not configured identically: %s", name, registry->drift);
+}
+
+void health_registry_report(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->registry_count; i++)
+        check_registry(report, report->world->registries[i]);
+}
+
+/* Connections to a storage peer are seen some time after a start, so their lack is no trouble at once. */
+static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
+{
+    const struct breaker_view *view = &report->world->breakers;
+    const bool just_started =
+        monotime_since(report->world->started, report->now) < CONNECTION_GRACE_NS;
+    char text[DISPLAY_DURATION_BYTES + 8];
+
+    health_report_set_object(report, "breaker", peer->label);
+    if (peer->verdict.state == BREAKER_OPEN)
+        health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
+                          "storage peer %s (%s) does not answer and is cut off %s", peer->label,
+                          peer->node, health_report_since(peer->since.ns, report->now, text));
+    else if (peer->asked.ns != 0 && peer->verdict.is_doubted &&
+             monotime_since(peer->asked, report->now) >= HEALTH_REPORT_SETTLE_NS)
+        health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
+                          "storage peer %s (%s) does not answer %s and is not cut off: %s",
+                          peer->label, peer->node,
+                          health_report_since(peer->asked.ns, report->now, text),
+                          breaker_reason_name(peer->verdict.reason));
+    if (view->is_known && view->is_supported && !just_started && peer->answered.ns != 0 &&
+        !world_breaker_has_effect(view, peer))
+        health_report_add(
+            report, HEALTH_NOTE, "reghactl show breakers",
+            "no connection from here to storage peer %s is seen: cutting it off would have no "
+            "effect here",
+            peer->label);
+}
+
+void health_registry_report_breakers(struct health_report *report)
+{
+    const struct breaker_view *view = &report->world->breakers;
+
+    health_report_set_object(report, "breaker", "");
+    if (view->peer_count > 0 && view->is_known && !view->is_supported)
+        health_report_add(
+            report, HEALTH_DEGRADED, "journalctl -u regha-net",
+            "silent storage peers cannot be cut off on this kernel: a dead host stalls reads");
+    for (size_t i = 0; i < view->peer_count; i++)
+        check_breaker(report, &view->peers[i]);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * trouble_service - what is wrong with registries, probes and the storage behind them.
+ */
+#ifndef SUPERVISORD_CONSOLE_HEALTH_REGISTRY_H
+#define SUPERVISORD_CONSOLE_HEALTH_REGISTRY_H
+
+#include "supervisord/console/health/report.h"
+
+void health_registry_report(struct health_report *report);
+void health_registry_report_probes(struct health_report *report);
+void health_registry_report_breakers(struct health_report *report);
+
+#endif

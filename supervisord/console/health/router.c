@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/router.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+
+/* A host with our address is reported for this long after it was last seen. */
+#define CONFLICT_REPORT_NS (90 * NS_PER_S)
+/* And a standstill for this long. */
+#define STALL_REPORT_NS (600 * NS_PER_S)
+
+static void list_unsettled(const struct kernel_status *status, char *text, size_t size_bytes)
+{
+    size_t used = 0;
+
+    text[0] = '\0';
+    for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES; i++) {
+        char address[ADDRESS_TEXT_BYTES];
+
+        if (status->present[i] == status->hold || used >= size_bytes)
+            continue;
+        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", used ? ", " : "",
+                                 address_format(&status->addresses[i], address));
+    }
+}
+
+static void check_kernel_addresses(struct health_report *report, const struct world_router *router)
+{
+    const struct kernel_status *status = &router->kernel;
+    char addresses[256], hint[64];
+
+    if (!router->kernel_known || status->settled ||
+        monotime_since((struct monotime){status->changed_ns}, report->now) <
+            HEALTH_REPORT_SETTLE_NS)
+        return;
+    list_unsettled(status, addresses, sizeof(addresses));
+    snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
+             status->interface);
+    if (status->hold)
+        health_report_add(report, HEALTH_DOWN, hint,
+                          "virtual router %s is to hold %s on %s, but cannot: %s", status->name,
+                          addresses, status->interface,
+                          status->error ? strerror(status->error) : "not there yet");
+    else
+        health_report_add(
+            report, HEALTH_DEGRADED, hint,
+            "virtual router %s is not to hold %s on %s, but the address is still there: %s",
+            status->name, addresses, status->interface,
+            status->error ? strerror(status->error) : "somebody else may have put it there");
+}
+
+/* While an address moves, both nodes may seem to be Active for this long. */
+static int64_t split_brain_grace_ns(const struct world *world)
+{
+    return HEALTH_REPORT_SETTLE_NS + 3 * world->settings->cluster.heartbeat_ns;
+}
+
+/* The nodes hear each other's frames. If adverts passed, too, one of them would yield. */
+static void check_split_brain(struct health_report *report, const struct world_router *router,
+                              const struct world_node *node)
+{
+    const struct vrrp_params *params = &router->settings.params;
+    const struct monotime peer_since = world_node_active_since(node, params);
+    const struct monotime own_since = {router->status.since_ns};
+    const struct monotime both_since = monotime_later(peer_since, own_since);
+    char ago[DISPLAY_DURATION_BYTES + 8], hint[256];
+
+    if (router->status.state != VRRP_ACTIVE || peer_since.ns == 0 ||
+        monotime_since(both_since, report->now) < split_brain_grace_ns(report->world))
+        return;
+    snprintf(hint, sizeof(hint),
+             "%sIP protocol 112 %s on %s, at firewalls and switches; reghad -t says what to open",
+             params->virtual_mac ? "virtual_mac, for hypervisors drop MAC addresses that are not "
+                                   "the machine's; "
+                                 : "",
+             params->transport == VRRP_TRANSPORT_UNICAST ? "between the nodes"
+             : params->family == AF_INET6                ? "to ff02::12"
+                                                         : "to 224.0.0.18",
+             params->interface);
+    health_report_add(
+        report, HEALTH_DOWN, hint,
+        "virtual router %s is Active here and on node %s %s: both hold its addresses, "
+        "for adverts do not pass between them",
+        params->name, node->settings.name, health_report_since(both_since.ns, report->now, ago));
+}
+
+/* Another host answers for what is held here, or did: the last words of a former Active are over. */
+static void check_address_conflicts(struct health_report *report, const struct world_router *router)
+{
+    for (int i = 0; router->kernel_known && router->kernel.hold && i < router->kernel.address_count;
+         i++) {
+        const struct address *held = &router->kernel.addresses[i];
+        const struct vrrp_address_conflict *conflict = world_rival(router, held);
+        const bool persists = world_rival_stays(router, held, report->now);
+        char address[ADDRESS_TEXT_BYTES], ago[DISPLAY_DURATION_BYTES];
+
+        if (!conflict || !conflict->held ||
+            monotime_since((struct monotime){conflict->at_ns}, report->now) > CONFLICT_REPORT_NS)
+            continue;
+        health_report_add(
+            report, persists ? HEALTH_DOWN : HEALTH_NOTE,
+            "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
+            "another host %s %s, too, which is held here%s, last seen %s ago",
+            persists ? "has" : "had", address_format_host(held, address),
+            persists ? ": clients reach it or this node by chance" : "",
+            display_duration(monotime_since((struct monotime){conflict->at_ns}, report->now), ago));
+    }
+}
+
+static void check_duplicate_node_address(struct health_report *report,
+                                         const struct world_router *router)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    if (world_rival_stays(router, &router->status.source, report->now))
+        health_report_add(report, HEALTH_DOWN, "reghactl show events, for the other MAC address",
+                          "this node's address %s is used by two machines: was one cloned?",
+                          address_format_host(&router->status.source, address));
+}
+
+static void check_stall(struct health_report *report, const struct vrrp_status *status)
+{
+    const int64_t ago_ns = monotime_since((struct monotime){status->stood_still_ns}, report->now);
+    char ago[DISPLAY_DURATION_BYTES];
+
+    if (status->stood_still_ns != 0 && ago_ns < STALL_REPORT_NS)
+        health_report_add(report, HEALTH_NOTE,
+                          "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
+                          "virtual router %s stood still %s ago: was this machine paused?",
+                          status->name, display_duration(ago_ns, ago));
+}
+
+/* The guard is renewed shortly after a change of goal, interface or ruleset. */
+static void check_guard(struct health_report *report, const struct world_router *router)
+{
+    const struct kernel_status *status = &router->kernel;
+
+    if (!router->kernel_known || !status->hold || status->guarded ||
+        router->settings.params.guard_ns == 0 ||
+        monotime_since((struct monotime){status->changed_ns}, report->now) <
+            HEALTH_REPORT_SETTLE_NS)
+        return;
+    health_report_add(
+        report, HEALTH_DEGRADED, "reghactl show guard; journalctl -u regha-net -u regha-vrrp",
+        "virtual router %s holds its addresses on %s unguarded: if its processes stand still, two "
+        "nodes answer for them",
+        status->name, status->interface);
+}
+
+/* Rejected adverts that point to a mistake; with version 2 they can make two routers Active. */
+static const struct {
+    enum vrrp_drop drop, other_drop; /* VRRP_ACCEPTED is never counted */
+    const char *hint, *message;      /* "N adverts for VRID N ..." */
+} suspicious_drops[] = {
+    {VRRP_DROP_FOREIGN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
+     "came from no node and were ignored"},
+    {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; switch loops",
+     "came from this node's own address: another machine uses it, too, or a switch loops"},
+    {VRRP_DROP_CHECKSUM, VRRP_DROP_VERSION_MISMATCH, "reghactl show errors; version, checksum",
+     "had a wrong checksum or another version"},
+    {VRRP_DROP_AUTHENTICATION, VRRP_ACCEPTED, "reghactl show errors; legacy_password, auth_type",
+     "had another password than this node, or only one of both has one"},
+    {VRRP_DROP_INTERVAL_MISMATCH, VRRP_DROP_ADDRESSES, "reghactl show errors; advert_interval",
+     "had another interval or other addresses, which version 2 forbids"},
+};
+
+/* Only an Active advertises. A keepalived sends no frames, so nothing else shows the second holder. */
+static void check_mismatched_adverts(struct health_report *report,
+                                     const struct world_router *router)
+{
+    const int64_t report_for_ns =
+        HEALTH_REPORT_SETTLE_NS + 3 * router->settings.params.advert_interval_ns;
+
+    if (router->status.state == VRRP_ACTIVE && router->misfit_at.ns != 0 &&
+        monotime_since(router->misfit_at, report->now) < report_for_ns)
+        health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
+                          "virtual router %s is Active here and on a router whose adverts are "
+                          "refused: both may hold its addresses",
+                          router->status.name);
+}
+
+static void check_discards(struct health_report *report, const struct world_router *router)
+{
+    const uint64_t *discarded = router->counters.discarded;
+
+    for (size_t i = 0; i < ARRAY_SIZE(suspicious_drops); i++) {
+        const unsigned long long count =
+            discarded[suspicious_drops[i].drop] + discarded[suspicious_drops[i].other_drop];
+        if (count > 0)
+            health_report_add(report, HEALTH_NOTE, suspicious_drops[i].hint,
+                              "%llu advert%s for VRID %u %s", count, count == 1 ? "" : "s",
+                              router->status.vrid, suspicious_drops[i].message);
+    }
+}
+
+/* Where it shows why this node may not be Active. */
+static const char *const cause_hints[ROLE_CAUSES] = {
+    [ROLE_WELL] = "reghactl show history",
+    [ROLE_WITNESS] = "witness in regha.conf(5)",
+    [ROLE_RIVAL] = "systemctl status keepalived; regha-migrate(7)",
+    [ROLE_STARTING] = "reghactl show probes",
+    [ROLE_REQUIREMENT_DOWN] = "reghactl show probes",
+    [ROLE_STORAGE_DOWN] = "reghactl show probes",
+    [ROLE_STORAGE_LOST] = "reghactl show probes",
+    [ROLE_SERVICE_FAILED] = "reghactl show registries",
+    [ROLE_FAILED_EVERYWHERE] = "reghactl show registries on every node",
+    [ROLE_SERVICE_UNKNOWN] = "journalctl -u regha-launcher",
+    [ROLE_SERVICE_UNREADABLE] = "journalctl -u regha-launcher",
+    [ROLE_SERVICE_STOPPED] = "reghactl show registries",
+    [ROLE_ISOLATED] = "reghactl show nodes; the network",
+    [ROLE_ASTRAY] = "ip address; interface in regha.conf(5)",
+    [ROLE_DRAINED] = "reghactl ready",
+    [ROLE_MAINTENANCE] = "reghactl ready",
+    [ROLE_HANDS_OVER] = "reghactl show history",
+    [ROLE_STEPS_ASIDE] = "reghactl show history",
+    [ROLE_READS_FAIL] = "reghactl show probes",
+};
+
+/* Also where other nodes are not heard: this one cannot know better. */
+static bool is_held_anywhere(const struct health_report *report, const struct world_router *router)
+{
+    size_t reachable_count = 0;
+
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+
+        if (node->self || !node->reachable)
+            continue;
+        reachable_count++;
+        if (world_node_active_since(node, &router->settings.params).ns != 0)
+            return true;
+    }
+    return reachable_count == 0;
+}
+
+void health_router_report(struct health_report *report, const struct world_router *router)
+{
+    const struct vrrp_status *status = &router->status;
+    const char *name = router->settings.params.name;
+    char ago[DISPLAY_DURATION_BYTES + 8], hint[64], reason_buffer[128];
+
+    health_report_set_object(report, "router", name);
+    snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
+    if (!router->known) {
+        if (report->world->processes[WORLD_VRRP].connected &&
+            monotime_since(report->world->started, report->now) > HEALTH_REPORT_SETTLE_NS)
+            health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
+                              "regha-vrrp has not reported virtual router %s", name);
+        return;
+    }
+    const char *missing = world_router_lack(router, reason_buffer);
+    const bool is_held = is_held_anywhere(report, router);
+    if (status->state == VRRP_INITIALIZE)
+        health_report_add(report, is_held ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
+                          "virtual router %s takes no part in the election on %s %s%s%s%s", name,
+                          status->interface,
+                          health_report_since(status->since_ns, report->now, ago),
+                          is_held ? "" : ", and no node holds its addresses", missing ? ": " : "",
+                          missing ? missing : "");
+    else if (status->gap)
+        health_report_add(report, HEALTH_DEGRADED, hint,
+                          "virtual router %s hears no advert on %s, but others of its group do",
+                          name, status->interface);
+    else if (status->state == VRRP_BACKUP && status->active.family == 0 &&
+             monotime_since((struct monotime){status->since_ns}, report->now) >
+                 HEALTH_REPORT_SETTLE_NS)
+        health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
+                          "virtual router %s is Backup here, and no Active is heard", name);
+    if (router->cause == ROLE_READS_FAIL && status->state == VRRP_ACTIVE)
+        health_report_add(report, HEALTH_DOWN, cause_hints[router->cause],
+                          "virtual router %s stays here: %s", name, router->why);
+    else if (!router->eligible)
+        health_report_add(
+            report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
+            cause_hints[router->cause],
+            status->state == VRRP_ACTIVE
+                ? "virtual router %s should be Active on another node, but none takes over: %s"
+                : "virtual router %s may not become Active here: %s",
+            name, router->why);
+    if (status->orphaned)
+        health_report_add(
+            report, HEALTH_DEGRADED, "journalctl -u reghad",
+            "regha-vrrp had no reghad for too long and advertises virtual router %s with "
+            "priority %u",
+            name, status->priority);
+    for (size_t i = 0; i < report->world->node_count; i++)
+        check_split_brain(report, router, report->world->nodes[i]);
+    check_duplicate_node_address(report, router);
+    check_stall(report, status);
+    check_mismatched_adverts(report, router);
+    check_address_conflicts(report, router);
+    check_kernel_addresses(report, router);
+    check_guard(report, router);
+    check_discards(report, router);
+}
+
+/*
+ * why a node gets no connections of a shared port.
+ */
+
+/* A node that has booted has told of its ports, and answers, by then. */
+#define SHARE_SETTLE_NS (10 * NS_PER_S)
+
+/* A node that is not heard has a trouble of its own. */
+static void check_share_node(const struct health_report *report,
+                             const struct world_share_node *node, const char *port)
+{
+    const struct world_node *peer = node->node;
+
+    if (peer->self || peer->settings.witness || !peer->reachable ||
+        monotime_since(peer->since, report->now) < SHARE_SETTLE_NS)
+        return;
+    if (node->state == SHARE_UNREACHED)
+        health_report_add(report, HEALTH_DEGRADED,
+                          "checks of source addresses in switches or the cloud; output rules of "
+                          "both firewalls; SHARED PORTS in reghad(8)",
+                          "%s gets no connections of %s: packets with a client's source address do "
+                          "not get there and back",
+                          peer->settings.name, port);
+    if (node->state == SHARE_ABSENT && monotime_since(node->since, report->now) >= SHARE_SETTLE_NS)
+        health_report_add(report, HEALTH_NOTE, "its version, configuration and health",
+                          "%s gets no connections of %s: it does not share that port",
+                          peer->settings.name, port);
+}
+
+void health_router_report_share(struct health_report *report, const struct world_share *share)
+{
+    static const char *const failure_reasons[KERNEL_SHARE_STATES] = {
+        [KERNEL_SHARE_NO_ADDRESS] = "its interface has no address of its own in that network",
+        [KERNEL_SHARE_NO_ROUTES] = "the kernel refuses the routes",
+        [KERNEL_SHARE_NO_RULES] = "the kernel refuses the rules",
+    };
+    const char *failure = failure_reasons[share->status.state];
+    char port[2 * SETTINGS_NAME_BYTES];
+
+    snprintf(port, sizeof(port), "port %u of %s%s", share->settings.port, share->settings.router,
+             share->settings.family == AF_INET6 ? " (IPv6)" : "");
+    health_report_set_object(report, "share", share->settings.router);
+    if (failure)
+        health_report_add(report, HEALTH_NOTE, "journalctl -u regha-net; SHARED PORTS in reghad(8)",
+                          "%s is not shared out here, so this node serves it only while it is "
+                          "Active, and alone: %s",
+                          port, failure);
+    if (!monotime_reached(share->deaf.until, report->now))
+        health_report_add(report, HEALTH_NOTE,
+                          "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
+                          "this node takes no connections of %s for a while: the last %llu that it "
+                          "was handed got no answer",
+                          port, (unsigned long long)share->status.unanswered);
+    for (size_t i = 0; i < share->node_count && !failure; i++)
+        check_share_node(report, &share->nodes[i], port);
+}

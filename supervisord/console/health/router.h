@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * trouble_router - what is wrong with a virtual router, and with its addresses.
+ */
+#ifndef SUPERVISORD_CONSOLE_HEALTH_ROUTER_H
+#define SUPERVISORD_CONSOLE_HEALTH_ROUTER_H
+
+#include "supervisord/console/health/report.h"
+
+void health_router_report(struct health_report *report, const struct world_router *router);
+
+void health_router_report_share(struct health_report *report, const struct world_share *share);
+
+#endif

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/http/page.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/console/format/display.h"
+#include "supervisord/console/format/html.h"
+#include "supervisord/console/health/health.h"
+#include "supervisord/console/metrics.h"
+#include "supervisord/console/show.h"
+#include "supervisord/world/world.h"
+
+/*
+ * the status page: what show says, for a browser.
+ *
+ * One HTML document without scripts, images or anything else to fetch; it loads itself again every
+ * few seconds. All text in it is escaped.
+ */
+
+#define RELOAD_S 5
+
+/* Rows as tiles, each cell below its title: they wrap, so that nothing is cut off. $ is the table. */
+static const char tiles_css[] =
+    "$,$ tbody{display:block}\n"
+    "$ tr{display:grid;grid-template-columns:repeat(auto-fill,minmax(7.2rem,1fr));gap:.3rem .9rem;"
+    "padding:.5rem 0;border-top:1px solid var(--line)}\n"
+    "$ tr:first-child{display:none}\n"
+    "$ td{display:block;padding:0;border:0;text-align:left;min-width:0;overflow-wrap:anywhere}\n"
+    "$ td::before{content:attr(data-title);display:block;font-size:.68rem;font-weight:600;"
+    "color:var(--dim)}\n"
+    "$ td.long{grid-column:span 2}\n"
+    "$ td.long:last-child{grid-column:1/-1}\n"
+    "$ td.none:last-child{display:none}\n";
+
+static const char style[] =
+    ":root{color-scheme:light dark;--ink:#1d2733;--dim:#66727f;--paper:#f5f7f9;--card:#fff;"
+    "--line:#dfe5ea;--good:#1a7f4b;--fair:#a86500;--bad:#c02b2b;--calm:#4a6785}\n"
+    "@media(prefers-color-scheme:dark){:root{--ink:#e4e9ee;--dim:#8d99a6;--paper:#12171d;"
+    "--card:#1a2129;--line:#2b3540;--good:#4cc38a;--fair:#e2a336;--bad:#ff7b72;--calm:#8fb2d6}}\n"
+    "*{box-sizing:border-box}\n"
+    "body{margin:0;padding:2rem 1rem 3rem;background:var(--paper);color:var(--ink);"
+    "font:15px/1.5 system-ui,sans-serif}\n"
+    "main{max-width:110rem;margin:auto}\n"
+    "header{display:flex;flex-wrap:wrap;align-items:center;gap:.6rem 1rem;margin-bottom:1.2rem}\n"
+    "h1{font-size:1.5rem;margin:0}\n"
+    "h2{font-size:.8rem;letter-spacing:.08em;text-transform:uppercase;color:var(--dim);"
+    "margin:0 0 .5rem}\n"
+    ".badge{padding:.15rem .7rem;border:1px solid currentColor;border-radius:1rem;"
+    "font-weight:600;font-size:.85rem}\n"
+    "section{background:var(--card);border:1px solid var(--line);border-radius:.6rem;"
+    "padding:1rem 1.2rem;margin-bottom:1rem}\n"
+    "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
+    "th{font-size:.72rem;letter-spacing:.04em;color:var(--dim);font-weight:600}\n"
+    "th,td{text-align:left;padding:.3rem .9rem .3rem 0;vertical-align:top}\n"
+    "td.long{overflow-wrap:anywhere}\n"
+    "a{color:inherit}\n"
+    "td{border-top:1px solid var(--line)}\n"
+    ".number{text-align:right}\n"
+    ".good{color:var(--good)}.fair{color:var(--fair)}.bad{color:var(--bad)}"
+    ".calm{color:var(--calm)}\n"
+    "td.good,td.fair,td.bad,td.calm{font-weight:600}\n"
+    "p{margin:0}\n"
+    "footer,.dim{color:var(--dim);font-size:.85rem}\n";
+
+static const char *health_text(const struct world *world, struct monotime now)
+{
+    return health_status_name((enum health_level)health_write(world, now, NULL));
+}
+
+static const char *node_name(const struct world *world)
+{
+    const struct settings *settings = world->settings;
+
+    return settings->self == SETTINGS_NO_NODE ? "this node" : settings->nodes[settings->self].name;
+}
+
+static void write_badge(const char *state, FILE *out)
+{
+    fprintf(out, "<span class=\"badge %s\">", html_class(state));
+    html_write(state, out);
+    fputs("</span>\n", out);
+}
+
+static void write_tiles(const char *media, const char *table, FILE *out)
+{
+    fprintf(out, "@media(%s){\n", media);
+    for (const char *cursor = tiles_css; *cursor != '\0'; cursor++)
+        if (*cursor == '$')
+            fputs(table, out);
+        else
+            fputc(*cursor, out);
+    fputs("}\n", out);
+}
+
+static void write_style(FILE *out)
+{
+    fprintf(out, "<style>\n%s", style);
+    write_tiles("max-width:110rem", ".wide", out);
+    write_tiles("max-width:50rem", "table", out);
+    fputs("@media(max-width:50rem){td.none{display:none}}\n", out);
+    fputs("</style>\n", out);
+}
+
+static void write_header(const struct world *world, struct monotime now, FILE *out)
+{
+    fputs("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n", out);
+    fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", RELOAD_S);
+    fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
+    html_write(node_name(world), out);
+    fprintf(out, " %s, %s</title>\n", world_role(world), health_text(world, now));
+    write_style(out);
+    fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
+    html_write(node_name(world), out);
+    fputs("</h1>\n", out);
+    write_badge(world_role(world), out);
+    write_badge(health_text(world, now), out);
+    fputs("<span class=\"dim\">", out);
+    html_write(world->settings->cluster.name, out);
+    fputs("</span>\n</header>\n", out);
+}
+
+static void write_footer(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+{
+    char time[DISPLAY_TIME_BYTES], uptime[DISPLAY_DURATION_BYTES];
+
+    fprintf(
+        out,
+        "<footer>As reghad %s on this node saw it at %s; it has run for %s. Other nodes "
+        "are shown as they last reported. The page reloads every %d seconds; if this time stands "
+        "still, reghad has stopped or cannot be reached. "
+        "Programs read <a href=\"/metrics\">/metrics</a> and "
+        "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n"
+        "</main>\n</body>\n</html>\n",
+        REGHA_VERSION, display_time(wall_ns, time),
+        display_duration(monotime_since(world->started, now), uptime), RELOAD_S);
+}
+
+/* Returns 0 or -ENOMEM. `wall_ns`: CLOCK_REALTIME, to say how old the page is. */
+static int page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+{
+    static const enum show_topic parts[] = {
+        SHOW_HEALTH, SHOW_ROUTERS, SHOW_VIPS,      SHOW_SHARES,  SHOW_REGISTRIES,
+        SHOW_PROBES, SHOW_NODES,   SHOW_PROCESSES, SHOW_HISTORY,
+    };
+    const struct show show = {.world = world, .now = now};
+    int result = 0;
+
+    write_header(world, now, out);
+    for (size_t i = 0; result == 0 && i < ARRAY_SIZE(parts); i++)
+        if (parts[i] != SHOW_SHARES || world->share_count > 0)
+            result = show_write_html(&show, parts[i], out);
+    if (result < 0)
+        return result;
+    write_footer(world, now, wall_ns, out);
+    return 0;
+}
+
+/* Routing of requests. */
+
+#define BUFFER_BYTES     16384
+#define TYPE_TEXT        "text/plain; charset=utf-8"
+#define TYPE_HTML        "text/html; charset=utf-8"
+#define TYPE_JSON        "application/json"
+#define TYPE_METRICS     "text/plain; version=0.0.4; charset=utf-8"
+#define TYPE_OPENMETRICS "application/openmetrics-text; version=1.0.0; charset=utf-8"
+
+struct reply {
+    const struct world *world;
+    const struct http_page_request *request;
+    struct monotime now;
+    int64_t wall_ns;
+    FILE *out;
+    const char *type;
+};
+
+static unsigned write_metrics(struct reply *reply)
+{
+    const char *accept = reply->request->accept;
+    const bool openmetrics = accept && strstr(accept, "application/openmetrics-text");
+    struct metrics_input input = {.world = reply->world, .now = reply->now};
+
+    metrics_read_files(&input);
+    reply->type = openmetrics ? TYPE_OPENMETRICS : TYPE_METRICS;
+    return metrics_write(&input, openmetrics, reply->out) < 0 ? 500 : 200;
+}
+
+static unsigned write_page(struct reply *reply)
+{
+    reply->type = TYPE_HTML;
+    return page_write(reply->world, reply->now, reply->wall_ns, reply->out) < 0 ? 500 : 200;
+}
+
+static unsigned write_status(struct reply *reply)
+{
+    reply->type = TYPE_JSON;
+    return show_write_status(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
+}
+
+static unsigned write_check_result(struct reply *reply, bool is_ok, const char *state)
+{
+    fprintf(reply->out, "%s%s\n", is_ok ? "" : "not ", state);
+    return is_ok ? 200 : 503;
+}
+
+/* The router asked for, or any of them: is one in `wanted`, and, for Backup, none Active? */
+static unsigned write_role(struct reply *reply, enum vrrp_state wanted)
+{
+    const char *name = reply->request->vrouter;
+    size_t found = 0, in_state = 0, active = 0;
+
+    for (size_t i = 0; i < reply->world->router_count; i++) {
+        const struct world_router *router = reply->world->routers[i];
+
+        if (name && strcmp(name, router->settings.params.name) != 0)
+            continue;
+        found++;
+        in_state += router->known && router->status.state == wanted;
+        active += router->known && router->status.state == VRRP_ACTIVE;
+    }
+    if (name && found == 0) {
+        fputs("there is no such virtual router\n", reply->out);
+        return 404;
+    }
+    return write_check_result(reply, in_state > 0 && (wanted == VRRP_ACTIVE || active == 0),
+                              vrrp_message_state_name(wanted));
+}
+
+static unsigned write_active(struct reply *reply)
+{
+    return write_role(reply, VRRP_ACTIVE);
+}
+
+static unsigned write_backup(struct reply *reply)
+{
+    return write_role(reply, VRRP_BACKUP);
+}
+
+/* reghad sees and steers everything it is there for. */
+static bool is_ready(const struct world *world)
+{
+    bool ready = !world->stopping && !world->waiting_for_address;
+
+    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+        ready = ready && world->processes[kind].connected;
+    for (size_t i = 0; i < world->router_count; i++)
+        ready = ready && world->routers[i]->known;
+    return ready;
+}
+
+static unsigned write_ready(struct reply *reply)
+{
+    return write_check_result(reply, is_ready(reply->world), "ready");
+}
+
+static unsigned write_live(struct reply *reply)
+{
+    return write_check_result(reply, true, "live");
+}
+
+static unsigned write_health(struct reply *reply)
+{
+    return health_write(reply->world, reply->now, reply->out) < 2 ? 200 : 503;
+}
+
+struct route {
+    const char *path;
+    unsigned (*write)(struct reply *reply);
+    bool allows_options; /* answers OPTIONS, too: load balancers ask so */
+};
+
+static const struct route routes[] = {
+    {"/", write_page, false},
+    {"/metrics", write_metrics, false},
+    {"/api/v1/status", write_status, false},
+    {"/active", write_active, true},
+    {"/backup", write_backup, true},
+    {"/ready", write_ready, true},
+    {"/live", write_live, true},
+    {"/health", write_health, true},
+};
+
+static const struct route *find_route(const char *path)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(routes); i++) {
+        if (strcmp(routes[i].path, path) == 0)
+            return &routes[i];
+    }
+    return NULL;
+}
+
+static bool is_method(const struct http_page_request *request, const char *method)
+{
+    return strcmp(request->method, method) == 0;
+}
+
+static unsigned write_error(struct reply *reply, unsigned status, const char *message)
+{
+    fprintf(reply->out, "%s\n", message);
+    return status;
+}
+
+static unsigned write_response(struct reply *reply, const char **ret_allow)
+{
+    const struct http_page_request *request = reply->request;
+    const struct route *route = find_route(request->path);
+    const bool is_options = route && route->allows_options && is_method(request, "OPTIONS");
+
+    if (request->has_body)
+        return write_error(reply, 413, "a request must not have a body");
+    if (!is_method(request, "GET") && !is_method(request, "HEAD") && !is_options) {
+        *ret_allow = route && route->allows_options ? "GET, HEAD, OPTIONS" : "GET, HEAD";
+        return write_error(reply, 405, "only GET and HEAD are answered here");
+    }
+    if (!route)
+        return write_error(
+            reply, 404,
+            "there is no such page; there are /, /metrics, /api/v1/status, /active, /backup, /ready, "
+            "/live and /health");
+    if (is_options)
+        *ret_allow = "GET, HEAD, OPTIONS";
+    return route->write(reply);
+}
+
+/*
+ * A text that grows as it is written, of megabytes with a thousand probes: open_memstream() copies
+ * and clears all of it each time it has no room.
+ */
+struct text {
+    char *bytes; /* with room for a NUL behind them */
+    size_t used, capacity;
+};
+
+static ssize_t append_text(void *owner, const char *chunk, size_t bytes)
+{
+    struct text *text = owner;
+
+    if (text->capacity - text->used < bytes) {
+        const size_t capacity = 2 * (text->used + bytes);
+        char *const grown = realloc(text->bytes, capacity + 1);
+
+        if (!grown)
+            return 0;
+        text->bytes = grown;
+        text->capacity = capacity;
+    }
+    memcpy(text->bytes + text->used, chunk, bytes);
+    text->used += bytes;
+    text->bytes[text->used] = '\0';
+    return (ssize_t)bytes;
+}
+
+struct http_page_answer http_page_answer(const struct world *world,
+                                         const struct http_page_request *request,
+                                         struct monotime now, int64_t wall_ns)
+{
+    struct http_page_answer response = {.status = 500, .type = TYPE_TEXT};
+    struct reply reply = {world, request, now, wall_ns, NULL, TYPE_TEXT};
+    struct text text = {calloc(1, BUFFER_BYTES + 1), 0, BUFFER_BYTES};
+
+    reply.out = fopencookie(&text, "w", (cookie_io_functions_t){.write = append_text});
+    if (!reply.out || !text.bytes) {
+        if (reply.out)
+            fclose(reply.out);
+        free(text.bytes);
+        return response;
+    }
+    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES); /* without, it is only slower */
+    response.status = write_response(&reply, &response.allow);
+    response.type = reply.type;
+    const bool is_truncated = ferror(reply.out);
+    if (fclose(reply.out) != 0 || is_truncated) {
+        free(text.bytes);
+        return (struct http_page_answer){.status = 500, .type = TYPE_TEXT};
+    }
+    response.body = text.bytes;
+    response.body_bytes = text.used;
+    return response;
+}
