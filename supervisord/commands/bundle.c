@@ -4,7 +4,7 @@
 
 #include "supervisord/bundle/publish.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/core/launcher.h"
+#include "supervisord/core/state/launcher.h"
 
 #define PUBLISH_WAIT_NS (20 * NS_PER_S)
 /* The launcher gives a reading 2 s, and one that is under way is waited for. */

@@ -5,7 +5,7 @@
 #include "base/macro.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/format/field_table.h"
-#include "supervisord/core/gc_lead.h"
+#include "supervisord/core/gc/coordinator.h"
 
 #define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
@@ -43,7 +43,8 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
                                            options->remove_dangling_tags || options->untagged_ns));
 }
 
-static void write_offenders(const struct gc_lead_offenders *offenders, uint64_t count, FILE *out)
+static void write_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
+                            FILE *out)
 {
     for (size_t i = 0; i < MIN(count, GC_LEAD_OFFENDERS_KEPT); i++) {
         const struct gc_offender *offender = &offenders->first[i];
@@ -63,7 +64,7 @@ static void write_json_member(const char *prefix, const char *name, const char *
     field_table_write_json_text(value, out);
 }
 
-static void write_json_offenders(const struct gc_lead_offenders *offenders, uint64_t count,
+static void write_json_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
                                  FILE *out)
 {
     fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
@@ -79,7 +80,7 @@ static void write_json_offenders(const struct gc_lead_offenders *offenders, uint
 
 /* Writes the answer as text or JSON, and returns `result`. `offenders` may be NULL. */
 static int write_result(struct command_call *call, int result, const char *text,
-                        const struct gc_lead_offenders *offenders)
+                        const struct gc_coordinator_offenders *offenders)
 {
     const uint64_t count = offenders ? offenders->count : 0;
 
@@ -111,7 +112,7 @@ static int poll_collection(struct command_call *call)
     return write_result(
         call,
         options.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_DONE : WORLD_FAILED,
-        summary, gc_lead_offenders(call->context->core, registry->settings.params.name));
+        summary, gc_coordinator_offenders(call->context->core, registry->settings.params.name));
 }
 
 int command_gc_run(struct command_call *call)
@@ -135,8 +136,8 @@ int command_gc_run(struct command_call *call)
     if (options.stop && !registry->gc.is_running)
         return write_result(call, WORLD_PRECONDITION, "no collection runs on this node", NULL);
     if (options.stop) {
-        gc_lead_stop(core);
-    } else if (gc_lead_start(core, registry, job, call->now, &err) < 0) {
+        gc_coordinator_stop(core);
+    } else if (gc_coordinator_start(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_WORDS_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));

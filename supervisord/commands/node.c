@@ -4,9 +4,9 @@
 #include "base/duration.h"
 #include "base/macro.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/core/core_handover.h"
-#include "supervisord/core/core_operator.h"
-#include "supervisord/core/shares.h"
+#include "supervisord/core/handover/handover.h"
+#include "supervisord/core/operator.h"
+#include "supervisord/core/share/shares.h"
 
 #define SAVE_WAIT_NS    (3 * NS_PER_S)
 #define QUERY_WAIT_NS   (15 * NS_PER_S)
@@ -286,6 +286,6 @@ int command_node_maint(struct command_call *call)
         return start_drain(call, OPERATOR_MAINTENANCE, flags);
     if (!can_drain(call))
         return WORLD_PRECONDITION;
-    maint_ask_start(&core->maint_ask, core->world.settings, call->now);
+    maint_query_start(&core->maint_query, core->world.settings, call->now);
     return command_call_wait(call, poll_maint_query, QUERY_WAIT_NS, "MinIO is asked");
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "supervisord/commands/table.h"
-#include "supervisord/core/core_operator.h"
+#include "supervisord/core/operator.h"
 #include "supervisord/world/world_ready.h"
 
 #define RESTART_MARGIN_NS      (5 * NS_PER_S)
@@ -122,7 +122,7 @@ int command_registry_clear_failures(struct command_call *call)
 
     if (name && !command_call_find_registry(call, name))
         return WORLD_USAGE;
-    core_operator_forgive(core, name, call->uid);
+    core_operator_clear_failures(core, name, call->uid);
     return command_call_end(call, WORLD_DONE, "what failed here is forgotten%s",
                             operator_is_paused(&core->world.operator, core->world.wall_ns)
                                 ? "; this node is judged anew after the pause"

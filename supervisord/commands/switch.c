@@ -4,7 +4,7 @@
 #include "base/edit.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/core/core_handover.h"
+#include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/router_family.h"
 #include "supervisord/world/world_lead.h"
 #include "supervisord/world/world_taker.h"
@@ -175,7 +175,7 @@ static command_handler poll_handover;
 static int start_handover(struct command_call *call, struct world_router *router,
                           const struct switch_request *request, int target)
 {
-    const struct core_handover_order handover = {target, request->is_forced};
+    const struct core_handover_request handover = {target, request->is_forced};
     struct err err;
 
     if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)

@@ -8,24 +8,24 @@
 
 #include "base/log.h"
 #include "supervisord/bundle/agreement.h"
-#include "supervisord/core/vip_ask.h"
+#include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/router_family.h"
 #include "supervisord/world/world_lead.h"
 
 /* Free the objects of `world` that `kept` has not. A registry's environment may hold its secret. */
-static void free_others(const struct world *world, const struct world *kept)
+static void free_unused_objects(const struct world *world, const struct world *kept)
 {
-    for (size_t at = 0; at < world->router_count; at++) {
-        struct world_router *router = world->routers[at];
+    for (size_t i = 0; i < world->router_count; i++) {
+        struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
 
         if (world_find_router(kept, params->name, params->family) == router)
             continue;
-        vip_ask_end(router);
+        vip_probe_stop(router);
         free(router);
     }
-    for (size_t at = 0; at < world->registry_count; at++) {
-        struct world_registry *registry = world->registries[at];
+    for (size_t i = 0; i < world->registry_count; i++) {
+        struct world_registry *registry = world->registries[i];
 
         if (world_find_registry(kept, registry->settings.params.name) == registry)
             continue;
@@ -35,34 +35,34 @@ static void free_others(const struct world *world, const struct world *kept)
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
     }
-    for (size_t at = 0; at < world->node_count; at++)
-        if (world_find_node(kept, world->nodes[at]->settings.name) != world->nodes[at])
-            free(world->nodes[at]);
+    for (size_t i = 0; i < world->node_count; i++)
+        if (world_find_node(kept, world->nodes[i]->settings.name) != world->nodes[i])
+            free(world->nodes[i]);
     free(world->routers);
     free(world->registries);
     free(world->nodes);
 }
 
-static bool add_router(const struct world *world, const struct settings_router *wanted,
+static bool add_router(const struct world *world, const struct settings_router *configured,
                        struct world *next)
 {
     struct world_router *router =
-        world_find_router(world, wanted->params.name, wanted->params.family);
+        world_find_router(world, configured->params.name, configured->params.family);
 
     if (!router && (router = calloc(1, sizeof(*router))))
-        router->settings = *wanted;
+        router->settings = *configured;
     if (router)
         next->routers[next->router_count++] = router;
     return router;
 }
 
-static bool add_registry(const struct world *world, const struct settings_registry *wanted,
+static bool add_registry(const struct world *world, const struct settings_registry *configured,
                          struct world *next)
 {
-    struct world_registry *registry = world_find_registry(world, wanted->params.name);
+    struct world_registry *registry = world_find_registry(world, configured->params.name);
 
     if (!registry && (registry = calloc(1, sizeof(*registry)))) {
-        registry->settings = *wanted;
+        registry->settings = *configured;
         registry->agreement = agreement_new(registry);
     }
     if (registry)
@@ -70,13 +70,13 @@ static bool add_registry(const struct world *world, const struct settings_regist
     return registry && registry->agreement;
 }
 
-static bool add_node(const struct world *world, const struct settings_node *wanted,
+static bool add_node(const struct world *world, const struct settings_node *configured,
                      struct world *next)
 {
-    struct world_node *node = world_find_node(world, wanted->name);
+    struct world_node *node = world_find_node(world, configured->name);
 
     if (!node && (node = calloc(1, sizeof(*node))))
-        node->settings = *wanted;
+        node->settings = *configured;
     if (node)
         next->nodes[next->node_count++] = node;
     return node;
@@ -89,25 +89,25 @@ static void *pointers_new(size_t count)
 }
 
 /* The objects that `settings` name: those that are there already, as they are, and new ones. */
-static bool find_objects(const struct world *world, const struct settings *settings,
-                         struct world *next)
+static bool collect_objects(const struct world *world, const struct settings *settings,
+                            struct world *next)
 {
-    struct settings_router wanted;
+    struct settings_router configured;
     bool found;
 
     next->routers = pointers_new(ROUTER_FAMILIES * settings->router_count);
     next->registries = pointers_new(settings->registry_count);
     next->nodes = pointers_new(settings->node_count);
     found = next->routers && next->registries && next->nodes;
-    for (size_t at = 0; found && at < settings->router_count; at++)
+    for (size_t i = 0; found && i < settings->router_count; i++)
         for (size_t family = 0; found && family < ROUTER_FAMILIES; family++)
-            if (router_family_take(settings, &settings->routers[at], router_families[family],
-                                   &wanted))
-                found = add_router(world, &wanted, next);
-    for (size_t at = 0; found && at < settings->registry_count; at++)
-        found = add_registry(world, &settings->registries[at], next);
-    for (size_t at = 0; found && at < settings->node_count; at++)
-        found = add_node(world, &settings->nodes[at], next);
+            if (router_family_take(settings, &settings->routers[i], router_families[family],
+                                   &configured))
+                found = add_router(world, &configured, next);
+    for (size_t i = 0; found && i < settings->registry_count; i++)
+        found = add_registry(world, &settings->registries[i], next);
+    for (size_t i = 0; found && i < settings->node_count; i++)
+        found = add_node(world, &settings->nodes[i], next);
     return found;
 }
 
@@ -116,54 +116,54 @@ static bool has_same_nodes(const struct world *world, const struct world *next)
 {
     bool same = next->node_count == world->node_count;
 
-    for (size_t at = 0; same && at < next->node_count; at++)
-        same = next->nodes[at] == world->nodes[at];
+    for (size_t i = 0; same && i < next->node_count; i++)
+        same = next->nodes[i] == world->nodes[i];
     return same;
 }
 
 /* End a hand-over that the new settings have made meaningless. */
-static void forget_handover(struct world_router *router, const char *why)
+static void abort_handover(struct world_router *router, const char *reason)
 {
     struct handover *handover = &router->handover;
-    const bool is_under_way = handover_is_under_way(handover);
+    const bool in_progress = handover_is_under_way(handover);
 
     *handover = (struct handover){
-        .phase = is_under_way ? HANDOVER_FAILED : HANDOVER_NONE,
+        .phase = in_progress ? HANDOVER_FAILED : HANDOVER_NONE,
         .successor = -1,
         .since = handover->since,
         .begun = handover->begun,
     };
-    if (is_under_way)
-        snprintf(handover->why, sizeof(handover->why), "%s", why);
-    vip_ask_end(router);
+    if (in_progress)
+        snprintf(handover->why, sizeof(handover->why), "%s", reason);
+    vip_probe_stop(router);
 }
 
 /*
  * Nodes tell each other of virtual routers by VRID. A second one with the same VRID gets the
  * highest free number instead; all nodes with these settings find the same one.
  */
-static void find_aliases(const struct world *world)
+static void assign_aliases(const struct world *world)
 {
-    bool taken[UINT8_MAX + 1] = {false}, met[UINT8_MAX + 1] = {false};
+    bool taken[UINT8_MAX + 1] = {false}, seen[UINT8_MAX + 1] = {false};
     uint8_t last = UINT8_MAX;
 
-    for (size_t at = 0; at < world->router_count; at++)
-        taken[world->routers[at]->settings.params.vrid] = true;
-    for (size_t at = 0; at < world->router_count; at++) {
-        struct world_router *router = world->routers[at];
+    for (size_t i = 0; i < world->router_count; i++)
+        taken[world->routers[i]->settings.params.vrid] = true;
+    for (size_t i = 0; i < world->router_count; i++) {
+        struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
         const struct world_router *first = world_find_router(world, params->name, AF_UNSPEC);
 
         router->alias = 0;
         if (first != router) {
             router->alias = first->alias;
-        } else if (met[params->vrid]) {
+        } else if (seen[params->vrid]) {
             while (taken[last])
                 last--;
             taken[last] = true;
             router->alias = last;
         }
-        met[params->vrid] = true;
+        seen[params->vrid] = true;
     }
 }
 
@@ -171,10 +171,10 @@ static void find_aliases(const struct world *world)
  * The first of the virtual routers that move as one keeps their memory. If another one is first
  * now, it goes on with that.
  */
-static void carry_memories(const struct world *next)
+static void copy_leader_state(const struct world *next)
 {
-    for (size_t at = 0; at < next->router_count; at++) {
-        struct world_router *router = next->routers[at];
+    for (size_t i = 0; i < next->router_count; i++) {
+        struct world_router *router = next->routers[i];
 
         if (router->lead && router->lead != router)
             router->memory = router->lead->memory;
@@ -183,36 +183,36 @@ static void carry_memories(const struct world *next)
     }
 }
 
-static void set_routers(const struct settings *settings, struct world *next, bool has_other_nodes)
+static void set_routers(const struct settings *settings, struct world *next, bool nodes_changed)
 {
-    struct settings_router wanted;
+    struct settings_router configured;
     size_t count = 0;
 
-    for (size_t at = 0; at < settings->router_count; at++)
+    for (size_t i = 0; i < settings->router_count; i++)
         for (size_t family = 0; family < ROUTER_FAMILIES; family++)
-            if (router_family_take(settings, &settings->routers[at], router_families[family],
-                                   &wanted))
-                next->routers[count++]->settings = wanted;
+            if (router_family_take(settings, &settings->routers[i], router_families[family],
+                                   &configured))
+                next->routers[count++]->settings = configured;
     world_lead_find(next);
-    find_aliases(next);
-    for (size_t at = 0; at < next->router_count; at++) {
-        struct world_router *router = next->routers[at];
+    assign_aliases(next);
+    for (size_t i = 0; i < next->router_count; i++) {
+        struct world_router *router = next->routers[i];
 
-        if (has_other_nodes)
-            forget_handover(router, "the configuration names other nodes now");
+        if (nodes_changed)
+            abort_handover(router, "the configuration names other nodes now");
         if (router->lead != router)
-            forget_handover(router, "the configuration has it in another group now");
+            abort_handover(router, "the configuration has it in another group now");
     }
 }
 
 static void set_registries(const struct facts *facts, const struct settings *settings,
                            struct world *next)
 {
-    for (size_t at = 0; at < settings->registry_count; at++) {
-        struct world_registry *registry = next->registries[at];
-        const struct facts_entry *entry = facts_find(facts, settings->registries[at].params.config);
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        struct world_registry *registry = next->registries[i];
+        const struct facts_entry *entry = facts_find(facts, settings->registries[i].params.config);
 
-        registry->settings = settings->registries[at];
+        registry->settings = settings->registries[i];
         registry->facts_known = entry && entry->known;
         memset(registry->facts_error, 0, sizeof(registry->facts_error));
         if (entry)
@@ -222,11 +222,11 @@ static void set_registries(const struct facts *facts, const struct settings *set
 
 static void set_nodes(const struct settings *settings, struct world *next)
 {
-    for (size_t at = 0; at < settings->node_count; at++) {
-        struct world_node *node = next->nodes[at];
+    for (size_t i = 0; i < settings->node_count; i++) {
+        struct world_node *node = next->nodes[i];
 
-        node->settings = settings->nodes[at];
-        node->self = (int)at == settings->self;
+        node->settings = settings->nodes[i];
+        node->self = (int)i == settings->self;
         node->reachable = node->self || node->reachable;
     }
 }
@@ -235,14 +235,14 @@ static void set_nodes(const struct settings *settings, struct world *next)
  * Whether the settings list no node with this one's former name or address any more. A node whose
  * address has not come yet is still listed.
  */
-static bool is_left_out(const struct settings *former, const struct settings *settings)
+static bool is_self_removed(const struct settings *previous, const struct settings *settings)
 {
-    if (!former || former->self == SETTINGS_NO_NODE)
+    if (!previous || previous->self == SETTINGS_NO_NODE)
         return false;
-    const struct settings_node *self = &former->nodes[former->self];
-    for (size_t at = 0; at < settings->node_count; at++)
-        if (strcmp(settings->nodes[at].name, self->name) == 0 ||
-            address_is_same(&settings->nodes[at].address, &self->address))
+    const struct settings_node *self = &previous->nodes[previous->self];
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (strcmp(settings->nodes[i].name, self->name) == 0 ||
+            address_is_same(&settings->nodes[i].address, &self->address))
             return false;
     return true;
 }
@@ -250,9 +250,9 @@ static bool is_left_out(const struct settings *former, const struct settings *se
 /* regha-vrrp forgets its virtual routers, and says no more of them. */
 static void release_routers(const struct world *world)
 {
-    for (size_t at = 0; at < world->router_count; at++) {
-        world->routers[at]->status.state = VRRP_INITIALIZE;
-        world->routers[at]->status.active = (struct address){0};
+    for (size_t i = 0; i < world->router_count; i++) {
+        world->routers[i]->status.state = VRRP_INITIALIZE;
+        world->routers[i]->status.active = (struct address){0};
     }
 }
 
@@ -260,26 +260,25 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
 {
     struct world *world = &core->world;
     struct world next = {0};
-    int failed =
-        find_objects(world, settings, &next)
-            ? 0
-            : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
+    int r = collect_objects(world, settings, &next)
+                ? 0
+                : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
-    if (failed == 0)
-        failed = probe_set_apply(world->probes, settings->probes, settings->probe_count, err);
-    if (failed < 0) {
-        free_others(&next, world);
-        return failed;
+    if (r == 0)
+        r = probe_set_apply(world->probes, settings->probes, settings->probe_count, err);
+    if (r < 0) {
+        free_unused_objects(&next, world);
+        return r;
     }
-    carry_memories(&next);
+    copy_leader_state(&next);
     set_registries(&core->facts, settings, &next);
     set_routers(settings, &next, !has_same_nodes(world, &next));
     set_nodes(settings, &next);
-    core->is_taken_out = settings->self == SETTINGS_NO_NODE &&
-                         (core->is_taken_out || is_left_out(world->settings, settings));
-    if (core->is_taken_out)
+    core->is_removed = settings->self == SETTINGS_NO_NODE &&
+                       (core->is_removed || is_self_removed(world->settings, settings));
+    if (core->is_removed)
         release_routers(&next);
-    free_others(world, &next);
+    free_unused_objects(world, &next);
     settings_free(world->settings);
     facts_keep(&core->facts, settings);
     world->settings = settings;
@@ -299,7 +298,7 @@ void assemble_free(struct core *core)
     struct world *world = &core->world;
     const struct world none = {0};
 
-    free_others(world, &none);
+    free_unused_objects(world, &none);
     settings_free(world->settings);
     world->settings = NULL;
     world->routers = NULL;

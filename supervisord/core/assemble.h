@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_CORE_ASSEMBLE_H
 #define SUPERVISORD_CORE_ASSEMBLE_H
 
-#include "supervisord/core/core_state.h"
+#include "supervisord/core/state/state.h"
 
 /*
  * Replace the core's settings, which it takes, by `settings`; frees the former ones. On failure

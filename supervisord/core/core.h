@@ -9,13 +9,13 @@
 #ifndef SUPERVISORD_CORE_CORE_H
 #define SUPERVISORD_CORE_CORE_H
 
-#include "supervisord/core/core_state.h"
+#include "supervisord/core/state/state.h"
 
 /*
  * Read the settings, open channels and probes. Without a valid configuration there is nothing to
  * run: -EINVAL, with the mistakes on `mistakes`. Another negative errno: something else is missing.
  */
-int core_open(struct core *core, struct loop *loop, const char *path, FILE *mistakes);
+int core_open(struct core *core, struct loop *loop, const char *path, FILE *errors);
 void core_close(struct core *core);
 
 /* Read the file again; apply the difference, or refuse it whole and keep the old one. */
@@ -27,7 +27,7 @@ int core_reload(struct core *core, struct monotime now, struct err *err);
  * configuration as the registry's user; reghad never opens the file. A regha.conf, or a
  * file it includes, that has been edited since it was read waits for the reload.
  */
-void core_complete(struct core *core, struct monotime now);
+void core_rederive_settings(struct core *core, struct monotime now);
 
 /*
  * Judge the file as it is now; changes nothing. Writes mistakes, warnings, and what only root may

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "probes/message.h"
-#include "supervisord/core/core_state.h"
-#include "supervisord/core/launcher.h"
+#include "supervisord/core/state/launcher.h"
+#include "supervisord/core/state/state.h"
 
 /* The program is in the url, behind its scheme; its arguments follow. */
 static bool make_goal(const struct probe_params *params, uint32_t serial,
@@ -28,19 +28,19 @@ static bool make_goal(const struct probe_params *params, uint32_t serial,
     return true;
 }
 
-static int ask(void *owner, const struct probe_params *params, uint32_t serial)
+static int request_run(void *owner, const struct probe_params *params, uint32_t serial)
 {
     struct registry_exec_goal goal;
 
     if (!make_goal(params, serial, &goal))
         return -EMSGSIZE;
-    return launcher_ask(owner, &registry_message_exec_goal, &goal);
+    return launcher_send(owner, &registry_message_exec_goal, &goal);
 }
 
 void exec_probes_open(struct core *core)
 {
     probe_set_exec_runner(core->world.probes,
-                          (struct probe_exec_runner){.owner = core, .run = ask});
+                          (struct probe_exec_runner){.owner = core, .run = request_run});
 }
 
 int exec_probes_send(struct core *core)
@@ -49,9 +49,9 @@ int exec_probes_send(struct core *core)
     struct registry_exec_goal goal;
     int sent = 0;
 
-    for (size_t at = 0; at < probe_set_count(probes); at++) {
-        const struct probe_params *params = &probe_set_state(probes, at)->params;
-        const uint32_t serial = probe_set_exec_serial(probes, at);
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const struct probe_params *params = &probe_set_state(probes, i)->params;
+        const uint32_t serial = probe_set_exec_serial(probes, i);
 
         if (serial == 0 || !make_goal(params, serial, &goal))
             continue;
@@ -63,8 +63,8 @@ int exec_probes_send(struct core *core)
     return sent;
 }
 
-void exec_probes_take(struct core *core, const struct registry_exec_status *status,
-                      struct monotime now)
+void exec_probes_handle_status(struct core *core, const struct registry_exec_status *status,
+                               struct monotime now)
 {
     static const enum probe_exec_kind kinds[REGISTRY_EXEC_OUTCOMES] = {
         [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_STATUS,

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "supervisord/core/core_state.h"
+#include "supervisord/core/state/state.h"
 #include "supervisord/world/journal.h"
 
 _Static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HOOKS_MAX,
                "each virtual router may be of two families");
 
-static void append(struct registry_hook_goal *goal, const char *paths, size_t paths_bytes)
+static void append_programs(struct registry_hook_goal *goal, const char *paths, size_t paths_bytes)
 {
     if (paths_bytes > sizeof(goal->programs) - goal->programs_bytes)
         return; /* the settings' check has seen to it that there is room */
@@ -19,7 +19,7 @@ static void append(struct registry_hook_goal *goal, const char *paths, size_t pa
 }
 
 /* The two families of one virtual router are told as one. */
-static bool is_second(const struct world_router *router, const struct world *world)
+static bool is_second_family(const struct world_router *router, const struct world *world)
 {
     return world_find_router(world, router->settings.params.name, AF_UNSPEC) != router;
 }
@@ -29,9 +29,9 @@ static void add_addresses(const struct vrrp_params *params, char *text, size_t s
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    for (size_t at = 0; at < params->address_count; at++) {
+    for (size_t i = 0; i < params->address_count; i++) {
         const size_t used = strlen(text);
-        address_format_host(&params->addresses[at], address);
+        address_format_host(&params->addresses[i], address);
         if (used + 1 + strlen(address) >= size_bytes)
             return;
         snprintf(text + used, size_bytes - used, "%s%s", used > 0 ? " " : "", address);
@@ -46,17 +46,17 @@ static const char *node_name(const struct settings *settings)
 /*
  * Fill in the virtual router: the one that has the hooks, or that the registry with hooks follows.
  */
-static void describe(const struct world *world, const struct world_router *router,
-                     struct registry_hook_goal *goal)
+static void fill_router_fields(const struct world *world, const struct world_router *router,
+                               struct registry_hook_goal *goal)
 {
     const struct vrrp_params *params = &router->settings.params;
 
     /* The launcher may report a registry before regha-vrrp has reported the virtual router. */
     snprintf(goal->interface, sizeof(goal->interface), "%s",
              router->status.interface[0] != '\0' ? router->status.interface : params->interface);
-    for (size_t at = 0; at < world->router_count; at++)
-        if (strcmp(world->routers[at]->settings.params.name, params->name) == 0)
-            add_addresses(&world->routers[at]->settings.params, goal->addresses,
+    for (size_t i = 0; i < world->router_count; i++)
+        if (strcmp(world->routers[i]->settings.params.name, params->name) == 0)
+            add_addresses(&world->routers[i]->settings.params, goal->addresses,
                           sizeof(goal->addresses));
     goal->vrid = params->vrid;
     goal->priority = params->priority;
@@ -64,11 +64,11 @@ static void describe(const struct world *world, const struct world_router *route
     goal->timeout_ns = world->settings->hooks.timeout_ns;
 }
 
-static void set_turn(struct registry_hook_goal *goal, const struct turn *turn)
+static void set_hook_state(struct registry_hook_goal *goal, const struct turn *state)
 {
-    goal->state = turn->state;
-    goal->previous_state = turn->former;
-    goal->since_ns = turn->since_ns;
+    goal->state = state->state;
+    goal->previous_state = state->former;
+    goal->since_ns = state->since_ns;
 }
 
 /* False: it has no hooks. */
@@ -78,10 +78,10 @@ static bool make_goal(const struct core *core, const struct world_router *router
     const struct settings *settings = core->world.settings;
 
     memset(ret_goal, 0, sizeof(*ret_goal)); /* compared as a whole */
-    describe(&core->world, router, ret_goal);
-    set_turn(ret_goal, &router->hooks.turn);
-    append(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
-    append(ret_goal, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    fill_router_fields(&core->world, router, ret_goal);
+    set_hook_state(ret_goal, &router->hooks.turn);
+    append_programs(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
+    append_programs(ret_goal, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", router->settings.params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              vrrp_message_reason_name(router->last_reason));
@@ -96,10 +96,10 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
 
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (router)
-        describe(world, router, ret_goal);
+        fill_router_fields(world, router, ret_goal);
     ret_goal->is_registry = true;
-    set_turn(ret_goal, &registry->hooks.turn);
-    append(ret_goal, settings->on_transition, settings->on_transition_bytes);
+    set_hook_state(ret_goal, &registry->hooks.turn);
+    append_programs(ret_goal, settings->on_transition, settings->on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              registry_message_cause_name(registry->status.cause));
@@ -107,16 +107,16 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
 }
 
 /* How many: one or none; -1: the channel is lost. */
-static int send_one(struct core *core, const struct registry_hook_goal *goal,
-                    struct world_hooks *memory, bool all)
+static int send_goal(struct core *core, const struct registry_hook_goal *goal,
+                     struct world_hooks *hooks, bool all)
 {
-    if (!all && memory->is_sent && memcmp(goal, &memory->sent, sizeof(*goal)) == 0)
+    if (!all && hooks->is_sent && memcmp(goal, &hooks->sent, sizeof(*goal)) == 0)
         return 0;
     if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) <
         0)
         return -1;
-    memory->sent = *goal;
-    memory->is_sent = true;
+    hooks->sent = *goal;
+    hooks->is_sent = true;
     return 1;
 }
 
@@ -124,20 +124,20 @@ static int send_registries(struct core *core, bool all)
 {
     int sent = 0;
 
-    for (size_t at = 0; at < core->world.registry_count; at++) {
-        struct world_registry *registry = core->world.registries[at];
-        struct world_hooks *memory = &registry->hooks;
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+        struct world_hooks *hooks = &registry->hooks;
         struct registry_hook_goal goal;
 
         if (registry->known)
-            turn_take_registry(&memory->turn, (enum registry_state)registry->status.state,
+            turn_take_registry(&hooks->turn, (enum registry_state)registry->status.state,
                                registry->status.started_ns);
-        const int more = make_registry_goal(&core->world, registry, &goal)
-                             ? send_one(core, &goal, memory, all)
-                             : 0;
-        if (more < 0)
+        const int added = make_registry_goal(&core->world, registry, &goal)
+                              ? send_goal(core, &goal, hooks, all)
+                              : 0;
+        if (added < 0)
             return -1;
-        sent += more;
+        sent += added;
     }
     return sent;
 }
@@ -146,23 +146,23 @@ int hooks_send(struct core *core, bool all)
 {
     int sent = send_registries(core, all);
 
-    for (size_t at = 0; sent >= 0 && at < core->world.router_count; at++) {
-        struct world_router *router = core->world.routers[at];
-        struct world_hooks *memory = &router->hooks;
+    for (size_t i = 0; sent >= 0 && i < core->world.router_count; i++) {
+        struct world_router *router = core->world.routers[i];
+        struct world_hooks *hooks = &router->hooks;
         struct registry_hook_goal goal;
 
-        if (is_second(router, &core->world))
+        if (is_second_family(router, &core->world))
             continue; /* it moves with the first, and they are told as one */
-        turn_take(&memory->turn, router->status.state, router->status.since_ns, router->is_decided);
-        const int more = make_goal(core, router, &goal) ? send_one(core, &goal, memory, all) : 0;
-        sent = more < 0 ? -1 : sent + more;
+        turn_take(&hooks->turn, router->status.state, router->status.since_ns, router->is_decided);
+        const int added = make_goal(core, router, &goal) ? send_goal(core, &goal, hooks, all) : 0;
+        sent = added < 0 ? -1 : sent + added;
     }
     return sent;
 }
 
 /* Where the status of this one's hooks is kept; NULL: it is gone. */
-static struct registry_hook_status *find(struct world *world,
-                                         const struct registry_hook_status *status)
+static struct registry_hook_status *find_hook_status(struct world *world,
+                                                     const struct registry_hook_status *status)
 {
     struct world_router *router = world_find_router(world, status->name, AF_UNSPEC);
     struct world_registry *registry = world_find_registry(world, status->name);
@@ -172,15 +172,16 @@ static struct registry_hook_status *find(struct world *world,
     return router ? &router->hook : NULL;
 }
 
-void hooks_take(struct core *core, const struct registry_hook_status *status, struct monotime now)
+void hooks_handle_status(struct core *core, const struct registry_hook_status *status,
+                         struct monotime now)
 {
     const struct journal_entry entry = {
         status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
         status->name, "", registry_message_hook_name(status->state)};
-    struct registry_hook_status *kept = find(&core->world, status);
+    struct registry_hook_status *stored = find_hook_status(&core->world, status);
 
-    if (kept && status->failures > kept->failures)
+    if (stored && status->failures > stored->failures)
         journal_add(&core->world, now, &entry, "a hook failed: %s", status->last_error);
-    if (kept)
-        *kept = *status;
+    if (stored)
+        *stored = *status;
 }

@@ -16,6 +16,7 @@ struct core;
 int hooks_send(struct core *core, bool all);
 
 /* The launcher reports on the hooks of a virtual router or registry. */
-void hooks_take(struct core *core, const struct registry_hook_status *status, struct monotime now);
+void hooks_handle_status(struct core *core, const struct registry_hook_status *status,
+                         struct monotime now);
 
 #endif

@@ -18,34 +18,34 @@ static bool has_changed(const struct settings *settings)
     return has_changed;
 }
 
-static void look(struct core *core)
+static void scan_networks(struct core *core)
 {
-    core->is_stale |= has_changed(core->world.settings);
+    core->settings_stale |= has_changed(core->world.settings);
 }
 
-static void handle_look(struct loop_timer *timer, struct monotime now)
+static void handle_scan_timer(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    look(timer->owner);
+    scan_networks(timer->owner);
 }
 
 void host_watch_open(struct core *core)
 {
-    loop_timer_init(&core->look, "networks of this host", handle_look, core);
+    loop_timer_init(&core->network_scan_timer, "networks of this host", handle_scan_timer, core);
 }
 
 void host_watch_close(struct core *core)
 {
-    loop_timer_cancel(core->loop, &core->look);
+    loop_timer_cancel(core->loop, &core->network_scan_timer);
 }
 
-void host_watch_note(struct core *core, struct monotime now)
+void host_watch_schedule_scan(struct core *core, struct monotime now)
 {
-    (void)loop_timer_set(core->loop, &core->look, monotime_add(now, SETTLE_NS));
+    (void)loop_timer_set(core->loop, &core->network_scan_timer, monotime_add(now, SETTLE_NS));
 }
 
 void host_watch_tick(struct core *core)
 {
     if (core->world.settings->awaits_address)
-        look(core);
+        scan_networks(core);
 }

@@ -10,13 +10,13 @@
 #ifndef SUPERVISORD_CORE_HOST_WATCH_H
 #define SUPERVISORD_CORE_HOST_WATCH_H
 
-#include "supervisord/core/core_state.h"
+#include "supervisord/core/state/state.h"
 
 void host_watch_open(struct core *core);
 void host_watch_close(struct core *core);
 
 /* Something has changed. */
-void host_watch_note(struct core *core, struct monotime now);
+void host_watch_schedule_scan(struct core *core, struct monotime now);
 
 /* Each second, while the node waits for its address: regha-net may not be there to say that it came. */
 void host_watch_tick(struct core *core);

@@ -11,7 +11,7 @@
 #ifndef SUPERVISORD_PEERS_H
 #define SUPERVISORD_PEERS_H
 
-#include "supervisord/core/core_state.h"
+#include "supervisord/core/state/state.h"
 
 /*
  * Read the cluster key and keep the subkey for frames. Without a readable key there are no frames,
@@ -20,15 +20,16 @@
 void peers_read_key(struct core *core);
 
 /* Make the goal for regha-vrrp's peer frames. False: there is no key, and so no frames. */
-bool peers_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now);
+bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now);
 
 /* regha-vrrp reports another node. */
-void peers_take(struct core *core, const struct vrrp_peer_state *state, struct monotime now);
+void peers_handle_state(struct core *core, const struct vrrp_peer_state *state,
+                        struct monotime now);
 
 /*
  * Fill in our own row of the nodes, and what differs between them, once it has for some seconds.
  * Returns when to look again.
  */
-struct monotime peers_compare(struct core *core, struct monotime now);
+struct monotime peers_check_drift(struct core *core, struct monotime now);
 
 #endif

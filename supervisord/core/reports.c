@@ -7,20 +7,20 @@
 #include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/format/display.h"
-#include "supervisord/core/breakers.h"
+#include "supervisord/core/breaker/breakers.h"
+#include "supervisord/core/evidence/store_watch.h"
 #include "supervisord/core/exec_probes.h"
-#include "supervisord/core/holds.h"
+#include "supervisord/core/handover/holds.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/peers.h"
-#include "supervisord/core/shares.h"
-#include "supervisord/core/store_watch.h"
+#include "supervisord/core/share/shares.h"
 #include "supervisord/world/journal.h"
 
 /* Between two words about the same foreign host. */
-#define RIVAL_EVERY_NS (60 * 10 * NS_PER_S)
+#define CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
 /* 3 s for regha-net to miss regha-vrrp, 9 s that a guarded address lives, and some more. */
-#define LAST_WORD_NS (15 * NS_PER_S)
+#define STATUS_EXPIRY_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_states[] = {
     &process_state_layout,          &vrrp_message_status,     &vrrp_message_transition,
@@ -37,8 +37,8 @@ const struct wire_layout *const reports_launcher_states[] = {
     &process_state_layout,    &registry_message_hook_status, &registry_message_exec_status,
     &registry_message_status, &registry_message_bundle,      NULL};
 
-static void take_process(struct core *core, enum world_process_kind kind,
-                         const struct process_state *state, struct monotime now)
+static void handle_process_state(struct core *core, enum world_process_kind kind,
+                                 const struct process_state *state, struct monotime now)
 {
     struct world_process *process = &core->world.processes[kind];
 
@@ -56,15 +56,16 @@ static void take_process(struct core *core, enum world_process_kind kind,
 /* regha-vrrp. */
 
 /* Another node is Active: what the former one answered clients says nothing of it. */
-static void ask_as_client(struct core *core, const struct world_router *router, struct monotime now)
+static void run_client_probes(struct core *core, const struct world_router *router,
+                              struct monotime now)
 {
-    for (size_t at = 0; at < core->world.registry_count; at++)
-        if (core->world.registries[at]->follows == router)
-            probe_set_run_now(core->world.probes, core->world.registries[at]->settings.clients,
-                              now);
+    for (size_t i = 0; i < core->world.registry_count; i++)
+        if (core->world.registries[i]->follows == router)
+            probe_set_run_now(core->world.probes, core->world.registries[i]->settings.clients, now);
 }
 
-static void take_status(struct core *core, const struct vrrp_status *status, struct monotime now)
+static void handle_router_status(struct core *core, const struct vrrp_status *status,
+                                 struct monotime now)
 {
     struct world_router *router = world_find_router(&core->world, status->name, status->family);
 
@@ -77,13 +78,13 @@ static void take_status(struct core *core, const struct vrrp_status *status, str
     /* A regha-vrrp that was restarted tells later whether it resumes. */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
-        ask_as_client(core, router, now);
+        run_client_probes(core, router, now);
     router->status = *status;
     router->known = true;
     core->is_dirty = true;
 }
 
-static void take_transition(struct core *core, const struct vrrp_transition *transition)
+static void handle_transition(struct core *core, const struct vrrp_transition *transition)
 {
     struct world_router *router =
         world_find_router(&core->world, transition->name, transition->family);
@@ -104,30 +105,30 @@ static void take_transition(struct core *core, const struct vrrp_transition *tra
                 vrrp_message_reason_name(transition->reason));
 }
 
-static void take_strays(struct world *world, const struct vrrp_strays *strays)
+static void handle_strays(struct world *world, const struct vrrp_strays *strays)
 {
-    const size_t room = ARRAY_SIZE(world->strays);
-    size_t at = 0;
+    const size_t capacity = ARRAY_SIZE(world->strays);
+    size_t i = 0;
 
-    while (at < world->stray_count && strcmp(world->strays[at].interface, strays->interface) != 0)
-        at++;
-    if (at == room)
+    while (i < world->stray_count && strcmp(world->strays[i].interface, strays->interface) != 0)
+        i++;
+    if (i == capacity)
         return;
-    world->strays[at] = *strays;
-    if (at == world->stray_count)
+    world->strays[i] = *strays;
+    if (i == world->stray_count)
         world->stray_count++;
 }
 
 /* Where this address is counted; the one that was met longest ago makes room. */
 static struct world_conflict *find_conflict(struct world_router *router,
-                                            const struct vrrp_address_conflict *rival)
+                                            const struct vrrp_address_conflict *host)
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
-    for (size_t at = 0; at < WORLD_CONFLICTS; at++) {
-        struct world_conflict *conflict = &router->conflicts[at];
+    for (size_t i = 0; i < WORLD_CONFLICTS; i++) {
+        struct world_conflict *conflict = &router->conflicts[i];
 
-        if (address_is_same(&conflict->rival.address, &rival->address))
+        if (address_is_same(&conflict->rival.address, &host->address))
             return conflict;
         if (conflict->rival.at_ns < oldest->rival.at_ns)
             oldest = conflict;
@@ -136,65 +137,64 @@ static struct world_conflict *find_conflict(struct world_router *router,
     return oldest;
 }
 
-static void tell_rival(struct world *world, const struct vrrp_address_conflict *rival,
-                       struct monotime now)
+static void log_conflict(struct world *world, const struct vrrp_address_conflict *host,
+                         struct monotime now)
 {
-    const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, rival->name, "",
-                                        ""};
-    const uint8_t *mac = rival->mac;
+    const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, host->name, "", ""};
+    const uint8_t *mac = host->mac;
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "",
                                       times[DISPLAY_DURATION_BYTES];
 
-    if (rival->source.family != 0)
-        (void)address_format_host(&rival->source, source);
+    if (host->source.family != 0)
+        (void)address_format_host(&host->source, source);
     journal_add(world, now, &entry,
                 "another host has %s, which %s: %02x:%02x:%02x:%02x:%02x:%02x%s%s on %s, %s",
-                address_format_host(&rival->address, address),
-                rival->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
-                mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, rival->interface,
-                display_times(rival->count, times));
+                address_format_host(&host->address, address),
+                host->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
+                mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, host->interface,
+                display_times(host->count, times));
 }
 
 /* Tell of another host at once, and of the same one again only after a while. */
-static void take_rival(struct world *world, const struct vrrp_address_conflict *rival,
-                       struct monotime now)
+static void handle_conflict(struct world *world, const struct vrrp_address_conflict *host,
+                            struct monotime now)
 {
-    struct world_router *router = world_find_router(world, rival->name, rival->family);
+    struct world_router *router = world_find_router(world, host->name, host->family);
     struct world_conflict *conflict;
 
-    if (!router || rival->address.family == 0)
+    if (!router || host->address.family == 0)
         return;
-    conflict = find_conflict(router, rival);
-    const bool known = memcmp(conflict->rival.mac, rival->mac, sizeof(rival->mac)) == 0;
-    const bool again = conflict->rival.at_ns == rival->at_ns; /* told on connect */
-    if (!again)
+    conflict = find_conflict(router, host);
+    const bool is_same_host = memcmp(conflict->rival.mac, host->mac, sizeof(host->mac)) == 0;
+    const bool is_duplicate = conflict->rival.at_ns == host->at_ns; /* told on connect */
+    if (!is_duplicate)
         conflict->former_ns = conflict->rival.at_ns;
-    conflict->rival = *rival;
-    if (again ||
-        (known && conflict->told.ns != 0 && monotime_since(conflict->told, now) < RIVAL_EVERY_NS))
+    conflict->rival = *host;
+    if (is_duplicate || (is_same_host && conflict->told.ns != 0 &&
+                         monotime_since(conflict->told, now) < CONFLICT_LOG_INTERVAL_NS))
         return;
     conflict->told = now;
-    tell_rival(world, rival, now);
+    log_conflict(world, host, now);
 }
 
-void reports_take_vrrp(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_vrrp(void *owner, struct channel_message *state, struct monotime now)
 {
     struct core *core = owner;
 
     if (state->layout == &process_state_layout) {
-        take_process(core, WORLD_VRRP, state->value, now);
+        handle_process_state(core, WORLD_VRRP, state->value, now);
     } else if (state->layout == &vrrp_message_status) {
-        take_status(core, state->value, now);
+        handle_router_status(core, state->value, now);
     } else if (state->layout == &vrrp_message_transition) {
-        take_transition(core, state->value);
+        handle_transition(core, state->value);
     } else if (state->layout == &vrrp_message_peer) {
-        peers_take(core, state->value, now);
+        peers_handle_state(core, state->value, now);
     } else if (state->layout == &vrrp_message_address_conflict) {
-        take_rival(&core->world, state->value, now);
+        handle_conflict(&core->world, state->value, now);
     } else if (state->layout == &vrrp_message_ring_state) {
-        shares_take_ring(core, state->value);
+        shares_handle_ring(core, state->value);
     } else if (state->layout == &vrrp_message_strays) {
-        take_strays(&core->world, state->value);
+        handle_strays(&core->world, state->value);
     } else if (state->layout == &vrrp_message_counters) {
         const struct vrrp_counters *counters = state->value;
         struct world_router *router =
@@ -206,8 +206,8 @@ void reports_take_vrrp(void *owner, struct channel_message *state, struct monoti
 
 /* regha-net. */
 
-static void tell_kernel_change(struct world *world, const struct kernel_status *before,
-                               const struct kernel_status *status, struct monotime now)
+static void log_kernel_change(struct world *world, const struct kernel_status *before,
+                              const struct kernel_status *status, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
@@ -227,44 +227,44 @@ static void tell_kernel_change(struct world *world, const struct kernel_status *
                     strerror(status->error));
 }
 
-static void take_kernel_status(struct world *world, const struct kernel_status *status,
-                               struct monotime now)
+static void handle_kernel_status(struct world *world, const struct kernel_status *status,
+                                 struct monotime now)
 {
     struct world_router *router = world_find_router(world, status->name, status->family);
 
     if (!router)
         return;
     if (router->kernel_known)
-        tell_kernel_change(world, &router->kernel, status, now);
+        log_kernel_change(world, &router->kernel, status, now);
     router->kernel = *status;
     router->kernel_known = true;
 }
 
-static void take_link(struct world *world, const struct kernel_link *link)
+static void handle_link(struct world *world, const struct kernel_link *link)
 {
-    for (size_t at = 0; at < world->router_count; at++)
-        if (strcmp(world->routers[at]->settings.params.interface, link->interface) == 0)
-            world->routers[at]->link = *link;
+    for (size_t i = 0; i < world->router_count; i++)
+        if (strcmp(world->routers[i]->settings.params.interface, link->interface) == 0)
+            world->routers[i]->link = *link;
 }
 
-void reports_take_net(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_net(void *owner, struct channel_message *state, struct monotime now)
 {
     struct core *core = owner;
 
     if (state->layout == &process_state_layout)
-        take_process(core, WORLD_NET, state->value, now);
+        handle_process_state(core, WORLD_NET, state->value, now);
     else if (state->layout == &kernel_message_status)
-        take_kernel_status(&core->world, state->value, now);
+        handle_kernel_status(&core->world, state->value, now);
     else if (state->layout == &kernel_message_breaker_status)
-        breakers_take(core, state->value);
+        breakers_handle_status(core, state->value);
     else if (state->layout == &kernel_message_hold_status)
-        holds_take(core, state->value);
+        holds_handle_status(core, state->value);
     else if (state->layout == &kernel_message_share_status)
-        shares_take_status(core, state->value, now);
+        shares_handle_status(core, state->value, now);
     else if (state->layout == &kernel_message_link)
-        take_link(&core->world, state->value);
+        handle_link(&core->world, state->value);
     else if (state->layout == &kernel_message_macs)
-        host_watch_note(core, now);
+        host_watch_schedule_scan(core, now);
 }
 
 /* regha-launcher. */
@@ -283,8 +283,8 @@ static bool has_died(const struct registry_status *before, const struct registry
 }
 
 /* How it ended says nothing of why it is started again, or for the first time. */
-static void explain(const struct world_registry *registry, const struct registry_status *status,
-                    char *text, size_t size_bytes)
+static void describe_change(const struct world_registry *registry,
+                            const struct registry_status *status, char *text, size_t size_bytes)
 {
     const bool is_start =
         status->state == REGISTRY_STARTING && !has_died(&registry->status, status);
@@ -300,8 +300,8 @@ static void explain(const struct world_registry *registry, const struct registry
 }
 
 /* `registry` is as it was before. */
-static void tell_registry_change(struct world *world, const struct world_registry *registry,
-                                 const struct registry_status *status, struct monotime now)
+static void log_registry_change(struct world *world, const struct world_registry *registry,
+                                const struct registry_status *status, struct monotime now)
 {
     const struct registry_status *before = &registry->status;
     char text[sizeof(status->detail)];
@@ -312,26 +312,26 @@ static void tell_registry_change(struct world *world, const struct world_registr
     if (before->state == status->state && before->pid == status->pid &&
         strcmp(before->detail, status->detail) == 0)
         return;
-    explain(registry, status, text, sizeof(text));
+    describe_change(registry, status, text, sizeof(text));
     journal_add(world, now, &entry, "%s", text);
 }
 
-static void take_registry(struct core *core, const struct registry_status *status,
-                          struct monotime now)
+static void handle_registry_status(struct core *core, const struct registry_status *status,
+                                   struct monotime now)
 {
     struct world_registry *registry = world_find_registry(&core->world, status->name);
 
     if (!registry)
         return;
     if (registry->status.name[0] != '\0') /* it may have changed while the launcher was away */
-        tell_registry_change(&core->world, registry, status, now);
+        log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
     registry->known = true;
     core->is_dirty = true;
 }
 
-static void take_capture(struct core *core, const struct registry_bundle *capture, int fd,
-                         struct monotime now)
+static void handle_capture(struct core *core, const struct registry_bundle *capture, int fd,
+                           struct monotime now)
 {
     struct world_registry *registry = world_find_registry(&core->world, capture->name);
     struct world *world = &core->world;
@@ -349,46 +349,47 @@ static void take_capture(struct core *core, const struct registry_bundle *captur
     } else {
         registry->facts_known = true;
         registry->facts_error[0] = '\0';
-        core->is_stale |= changed > 0;
+        core->settings_stale |= changed > 0;
     }
     bundles_capture(registry, capture, fd);
 }
 
-void reports_take_launcher(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_launcher(void *owner, struct channel_message *state, struct monotime now)
 {
     struct core *core = owner;
 
     if (state->layout == &process_state_layout)
-        take_process(core, WORLD_LAUNCHER, state->value, now);
+        handle_process_state(core, WORLD_LAUNCHER, state->value, now);
     else if (state->layout == &registry_message_status)
-        take_registry(core, state->value, now);
+        handle_registry_status(core, state->value, now);
     else if (state->layout == &registry_message_hook_status)
-        hooks_take(core, state->value, now);
+        hooks_handle_status(core, state->value, now);
     else if (state->layout == &registry_message_exec_status)
-        exec_probes_take(core, state->value, now);
+        exec_probes_handle_status(core, state->value, now);
     else if (state->layout == &registry_message_bundle)
-        take_capture(core, state->value, state->fd, now);
+        handle_capture(core, state->value, state->fd, now);
 }
 
 /* Probes. */
 
 /* The failovers that this registry ends. */
-static void end_failovers(struct core *core, const char *name, struct monotime ready, bool counts)
+static void end_failovers(struct core *core, const char *name, struct monotime ready,
+                          bool is_measurable)
 {
-    for (size_t at = 0; at < core->world.router_count; at++) {
-        struct world_router *router = core->world.routers[at];
+    for (size_t i = 0; i < core->world.router_count; i++) {
+        struct world_router *router = core->world.routers[i];
 
         if (router->former_heard_ns == 0 || strcmp(router->settings.params.name, name) != 0)
             continue;
-        if (counts)
+        if (is_measurable)
             histogram_add(&router->failovers, ready.ns - router->former_heard_ns);
         router->former_heard_ns = 0;
     }
 }
 
 /* The first success after a start: how long it took, and how long the failover. */
-static void note_ready(struct core *core, struct world_registry *registry,
-                       const struct probe_state *state)
+static void record_ready(struct core *core, struct world_registry *registry,
+                         const struct probe_state *state)
 {
     if (strcmp(registry->settings.ready, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
@@ -398,18 +399,19 @@ static void note_ready(struct core *core, struct world_registry *registry,
      * When a registry became ready that ran before the failover, or before this reghad, is not
      * known.
      */
-    const bool counts = registry->ready_pid != registry->status.pid &&
-                        registry->status.started_ns >= core->world.started.ns;
+    const bool is_measurable = registry->ready_pid != registry->status.pid &&
+                               registry->status.started_ns >= core->world.started.ns;
     if (registry->ready_pid != registry->status.pid)
-        store_watch_ready(core, registry, state->ended);
+        store_watch_handle_ready(core, registry, state->ended);
     registry->ready_pid = registry->status.pid;
-    if (counts)
+    if (is_measurable)
         histogram_add(&registry->ready, state->ended.ns - registry->status.started_ns);
-    end_failovers(core, registry->settings.follows, state->ended, counts);
+    end_failovers(core, registry->settings.follows, state->ended, is_measurable);
 }
 
 /* Find the former health in the journal; "": it was not told, or too long ago. */
-static void find_former(const struct world *world, const char *probe, char *to, size_t size_bytes)
+static void find_previous_health(const struct world *world, const char *probe, char *to,
+                                 size_t size_bytes)
 {
     const struct world_event *event;
 
@@ -423,35 +425,35 @@ static void find_former(const struct world *world, const char *probe, char *to, 
         }
 }
 
-void reports_take_probe(void *owner, const struct probe_state *state, bool health_changed,
-                        struct monotime now)
+void reports_handle_probe(void *owner, const struct probe_state *state, bool health_changed,
+                          struct monotime now)
 {
     struct core *core = owner;
-    char former[48];
+    char previous[48];
 
-    for (size_t at = 0; at < core->world.registry_count; at++)
-        note_ready(core, core->world.registries[at], state);
-    store_watch_probe(core, state, now);
+    for (size_t i = 0; i < core->world.registry_count; i++)
+        record_ready(core, core->world.registries[i], state);
+    store_watch_handle_result(core, state, now);
     /* Its health does not change, so nothing else would tell. A store need not be MinIO. */
-    const bool is_helpless = state->misconfigured_streak > 0 &&
-                             state->misconfigured_streak == state->params.fall &&
-                             state->reason != PROBE_REASON_CONTENT;
-    if (!health_changed && !is_helpless)
+    const bool is_inconclusive = state->misconfigured_streak > 0 &&
+                                 state->misconfigured_streak == state->params.fall &&
+                                 state->reason != PROBE_REASON_CONTENT;
+    if (!health_changed && !is_inconclusive)
         return;
-    find_former(&core->world, state->params.name, former, sizeof(former));
+    find_previous_health(&core->world, state->params.name, previous, sizeof(previous));
     const struct journal_entry entry = {
         WORLD_EVENT_PROBE,
-        state->health == PROBE_DOWN || is_helpless ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-        state->params.name, health_changed ? former : "",
+        state->health == PROBE_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        state->params.name, health_changed ? previous : "",
         health_changed ? probe_health_name(state->health) : ""};
     core->world.probe_changes += health_changed;
     core->is_dirty |= health_changed;
-    journal_add(&core->world, now, &entry, "%s%s", is_helpless ? "needs attention: " : "",
+    journal_add(&core->world, now, &entry, "%s%s", is_inconclusive ? "needs attention: " : "",
                 state->text);
 }
 
-void reports_process(struct core *core, enum world_process_kind kind, bool connected,
-                     struct monotime now)
+void reports_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
+                            struct monotime now)
 {
     struct world_process *process = &core->world.processes[kind];
     const struct journal_entry entry = {
@@ -460,20 +462,20 @@ void reports_process(struct core *core, enum world_process_kind kind, bool conne
 
     process->connected = connected;
     process->changed = now;
-    breakers_process(core, kind, connected, now);
+    breakers_handle_channel(core, kind, connected, now);
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");
     /* An Active may be resumed; one that comes back says what it is. */
-    for (size_t at = 0; at < core->world.router_count && kind == WORLD_VRRP; at++)
-        if (connected || core->world.routers[at]->status.state == VRRP_ACTIVE)
-            core->world.routers[at]->is_decided = false;
+    for (size_t i = 0; i < core->world.router_count && kind == WORLD_VRRP; i++)
+        if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
+            core->world.routers[i]->is_decided = false;
     if (connected)
         return;
-    for (size_t at = 0; at < core->world.router_count && kind == WORLD_NET; at++)
-        core->world.routers[at]->kernel_known = false;
-    for (size_t at = 0; at < core->world.registry_count && kind == WORLD_LAUNCHER; at++)
-        core->world.registries[at]->known = false;
+    for (size_t i = 0; i < core->world.router_count && kind == WORLD_NET; i++)
+        core->world.routers[i]->kernel_known = false;
+    for (size_t i = 0; i < core->world.registry_count && kind == WORLD_LAUNCHER; i++)
+        core->world.registries[i]->known = false;
 }
 
 /*
@@ -485,17 +487,17 @@ void reports_expire(struct core *core, struct monotime now)
     const struct world_process *process = &core->world.processes[WORLD_VRRP];
 
     if (process->connected || process->changed.ns == 0 ||
-        monotime_since(process->changed, now) < LAST_WORD_NS)
+        monotime_since(process->changed, now) < STATUS_EXPIRY_NS)
         return;
-    for (size_t at = 0; at < core->world.router_count; at++) {
-        struct vrrp_status status = core->world.routers[at]->status;
+    for (size_t i = 0; i < core->world.router_count; i++) {
+        struct vrrp_status status = core->world.routers[i]->status;
 
-        if (!core->world.routers[at]->known || core->world.routers[at]->is_decided)
+        if (!core->world.routers[i]->known || core->world.routers[i]->is_decided)
             continue;
         status.state = VRRP_INITIALIZE;
         status.active = (struct address){0};
         status.since_ns = now.ns;
-        take_status(core, &status, now);
-        core->world.routers[at]->is_decided = true;
+        handle_router_status(core, &status, now);
+        core->world.routers[i]->is_decided = true;
     }
 }

@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "supervisord/bundle/publish.h"
-#include "supervisord/core/core_handover.h"
-#include "supervisord/core/launcher.h"
+#include "supervisord/core/handover/handover.h"
+#include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/replace.h"
 
 REPLACE(core_reload);
 REPLACE(core_check);
 REPLACE(core_handover_begin);
-REPLACE(maint_ask_start);
+REPLACE(maint_query_start);
 REPLACE(launcher_read_files);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_forget);
@@ -59,7 +59,7 @@ int __wrap_core_check(struct core *core, FILE *out)
 }
 
 int __wrap_core_handover_begin(struct core *core, struct world_router *router,
-                               const struct core_handover_order *order, struct monotime now,
+                               const struct core_handover_request *order, struct monotime now,
                                struct err *err)
 {
     (void)core;
@@ -72,8 +72,8 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-void __wrap_maint_ask_start(struct maint_ask *ask, const struct settings *settings,
-                            struct monotime now)
+void __wrap_maint_query_start(struct maint_query *ask, const struct settings *settings,
+                              struct monotime now)
 {
     (void)ask;
     (void)settings;

@@ -10,7 +10,7 @@
 #include "supervisord/commands/command.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/console/fields/errors.h"
-#include "supervisord/core/core_operator.h"
+#include "supervisord/core/operator.h"
 #include "tests/supervisord/core_fixture.h"
 
 static struct world_fixture *const fixture = &core_fixture.world;

@@ -20,7 +20,7 @@
 #include "base/macro.h"
 #include "supervisord/commands/control.h"
 #include "supervisord/commands/session.h"
-#include "supervisord/core/core_operator.h"
+#include "supervisord/core/operator.h"
 #include "tests/supervisord/replace.h"
 #include "tests/supervisord/world_fixture.h"
 

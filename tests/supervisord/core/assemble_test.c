@@ -238,24 +238,24 @@ static void a_node_that_is_left_out_knows(void **slot)
     stage->node_names = "abc";
     stage->self = 2;
     apply(stage, 0, "");
-    assert_false(stage->core.is_taken_out);
+    assert_false(stage->core.is_removed);
     stage->self = SETTINGS_NO_NODE;
     apply(stage, 1, "");
-    assert_false(stage->core.is_taken_out);
+    assert_false(stage->core.is_removed);
     stage->self = 2;
     apply(stage, 0, "");
     stage->node_names = "ab";
     stage->self = SETTINGS_NO_NODE;
     stage->core.world.routers[0]->status.state = VRRP_ACTIVE;
     apply(stage, 1, "");
-    assert_true(stage->core.is_taken_out);
+    assert_true(stage->core.is_removed);
     assert_int_equal(stage->core.world.routers[0]->status.state, VRRP_INITIALIZE);
     apply(stage, 0, ""); /* read again */
-    assert_true(stage->core.is_taken_out);
+    assert_true(stage->core.is_removed);
     stage->node_names = "abc";
     stage->self = 2;
     apply(stage, 1, "");
-    assert_false(stage->core.is_taken_out);
+    assert_false(stage->core.is_removed);
 }
 
 int main(void)

@@ -10,19 +10,19 @@
 
 #include <cmocka.h>
 
-#include "supervisord/core/breaker_ask.h"
+#include "supervisord/core/breaker/probe.h"
 
 #define PATIENCE_NS (10 * NS_PER_S)
 
 struct bench {
     struct loop *loop;
-    struct breaker_ask ask;
+    struct breaker_probe ask;
     struct loop_timer end, look;
     int listener;
     struct loop_io accepting;
     const char *answer; /* NULL: none; "": an end */
     unsigned changes, accepted;
-    int kept[4 * BREAKER_ASK_MAX]; /* what was accepted stays open: an end is an answer */
+    int kept[4 * BREAKER_PROBE_MAX]; /* what was accepted stays open: an end is an answer */
 };
 
 static void handle_changed(void *owner, struct monotime now)
@@ -85,9 +85,9 @@ static void start(struct bench *bench, const char *answer)
     bench->ask.loop = bench->loop;
     bench->ask.address = address_from_ipv4(own.sin_addr);
     bench->ask.port = ntohs(own.sin_port);
-    bench->ask.changed = handle_changed;
+    bench->ask.on_response = handle_changed;
     bench->ask.owner = bench;
-    breaker_ask_init(&bench->ask);
+    breaker_probe_init(&bench->ask);
     loop_timer_init(&bench->end, "end", handle_end, bench);
     loop_timer_init(&bench->look, "look", handle_look, bench);
     assert_int_equal(
@@ -113,7 +113,7 @@ static void stop_listening(struct bench *bench)
 
 static void finish(struct bench *bench)
 {
-    breaker_ask_fini(&bench->ask);
+    breaker_probe_fini(&bench->ask);
     stop_listening(bench);
     for (unsigned at = 0; at < bench->accepted; at++)
         close(bench->kept[at]);
@@ -127,14 +127,14 @@ static void check_answered(const char *answer)
     struct bench bench;
 
     start(&bench, answer);
-    breaker_ask_begin(&bench.ask, monotime_now());
+    breaker_probe_start(&bench.ask, monotime_now());
     if (bench.changes == 0)
         assert_int_equal(loop_run(bench.loop), 0);
-    assert_true(bench.ask.seen.answered.ns >= bench.ask.seen.answered_begun.ns);
-    assert_true(bench.ask.seen.answered_begun.ns > 0);
-    assert_int_equal(bench.ask.seen.asked.ns, 0);
-    assert_int_equal(bench.ask.seen.asked_count, 0);
-    assert_int_equal(bench.ask.seen.refused.ns, 0);
+    assert_true(bench.ask.results.answered_at.ns >= bench.ask.results.answered_probe_start.ns);
+    assert_true(bench.ask.results.answered_probe_start.ns > 0);
+    assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
+    assert_int_equal(bench.ask.results.attempt_count, 0);
+    assert_int_equal(bench.ask.results.refused_at.ns, 0);
     finish(&bench);
 }
 
@@ -153,12 +153,12 @@ static void test_refused(void **state)
     (void)state;
     start(&bench, "");
     stop_listening(&bench);
-    breaker_ask_begin(&bench.ask, monotime_now());
+    breaker_probe_start(&bench.ask, monotime_now());
     if (bench.changes == 0)
         assert_int_equal(loop_run(bench.loop), 0);
-    assert_true(bench.ask.seen.refused.ns > 0);
-    assert_int_equal(bench.ask.seen.answered.ns, 0);
-    assert_int_equal(bench.ask.seen.asked.ns, 0);
+    assert_true(bench.ask.results.refused_at.ns > 0);
+    assert_int_equal(bench.ask.results.answered_at.ns, 0);
+    assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
     finish(&bench);
 }
 
@@ -170,29 +170,30 @@ static void test_mute(void **state)
 
     (void)state;
     start(&bench, NULL);
-    for (unsigned at = 0; at < BREAKER_ASK_MAX + 3; at++) {
+    for (unsigned at = 0; at < BREAKER_PROBE_MAX + 3; at++) {
         const struct monotime now = monotime_now();
 
-        breaker_ask_begin(&bench.ask, now);
+        breaker_probe_start(&bench.ask, now);
         if (at == 0)
             first = now;
-        while (bench.accepted <= at || bench.ask.seen.connected.ns == 0)
+        while (bench.accepted <= at || bench.ask.results.connected_at.ns == 0)
             look(&bench);
     }
-    assert_int_equal(bench.ask.seen.asked.ns, first.ns);
-    assert_int_equal(bench.ask.seen.asked_count, BREAKER_ASK_MAX + 3);
-    assert_true(bench.ask.seen.asked_two.ns > first.ns);
-    assert_true(bench.ask.seen.connected.ns > 0);
-    assert_int_equal(bench.ask.seen.answered.ns, 0);
+    assert_int_equal(bench.ask.results.unanswered_since.ns, first.ns);
+    assert_int_equal(bench.ask.results.attempt_count, BREAKER_PROBE_MAX + 3);
+    assert_true(bench.ask.results.second_attempt_at.ns > first.ns);
+    assert_true(bench.ask.results.connected_at.ns > 0);
+    assert_int_equal(bench.ask.results.answered_at.ns, 0);
     /* The first of them is the one that may still be answered. */
     bool is_there = false;
-    for (size_t at = 0; at < BREAKER_ASK_MAX; at++)
-        is_there |= bench.ask.tries[at].io.fd >= 0 && bench.ask.tries[at].begun.ns == first.ns;
+    for (size_t at = 0; at < BREAKER_PROBE_MAX; at++)
+        is_there |=
+            bench.ask.attempts[at].io.fd >= 0 && bench.ask.attempts[at].started_at.ns == first.ns;
     assert_true(is_there);
-    breaker_ask_restart(&bench.ask, monotime_now());
-    assert_int_equal(bench.ask.seen.asked_count, 1);
-    assert_int_equal(bench.ask.seen.connected.ns, 0);
-    assert_true(bench.ask.seen.asked.ns > first.ns);
+    breaker_probe_restart(&bench.ask, monotime_now());
+    assert_int_equal(bench.ask.results.attempt_count, 1);
+    assert_int_equal(bench.ask.results.connected_at.ns, 0);
+    assert_true(bench.ask.results.unanswered_since.ns > first.ns);
     finish(&bench);
 }
 
@@ -205,13 +206,13 @@ static void test_our_own_trouble(void **state)
     start(&bench, "");
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
         bench.ask.address = (struct address){.family = AF_INET6, .bytes[15] = 1};
-        breaker_ask_begin(&bench.ask, monotime_now());
-        assert_int_equal(bench.ask.seen.asked.ns, 0);
-        assert_int_equal(bench.ask.seen.asked_count, 0);
-        assert_int_equal(bench.ask.begun.ns, 0);
+        breaker_probe_start(&bench.ask, monotime_now());
+        assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
+        assert_int_equal(bench.ask.results.attempt_count, 0);
+        assert_int_equal(bench.ask.last_attempt_at.ns, 0);
         bench.ask.address = (struct address){.family = AF_INET, .bytes = {10, 0, 0, 1}};
-        breaker_ask_begin(&bench.ask, monotime_now()); /* no route: in vain */
-        assert_int_equal(bench.ask.seen.asked_count, 1);
+        breaker_probe_start(&bench.ask, monotime_now()); /* no route: in vain */
+        assert_int_equal(bench.ask.results.attempt_count, 1);
     }
     assert_int_equal(bench.changes, 0);
     finish(&bench);

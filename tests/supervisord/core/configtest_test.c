@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/core/configtest.h"
+#include "supervisord/configtest/configtest.h"
 
 #define RIGHT_ROUTERS "virtual_routers = ( { vrid = 51; addresses = ( \"198.51.100.100\" ); } );\n"
 #define RIGHT         "nodes = ( { name = \"here\"; address = \"198.51.100.77\"; } );\n" RIGHT_ROUTERS

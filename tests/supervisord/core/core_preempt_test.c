@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "supervisord/core/core_handover.h"
-#include "supervisord/core/core_preempt.h"
+#include "supervisord/core/handover/handover.h"
+#include "supervisord/core/handover/preempt.h"
 #include "tests/supervisord/replace.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -39,7 +39,7 @@ int __wrap_core_handover_choose(const struct core *core, const struct world_rout
 }
 
 int __wrap_core_handover_begin(struct core *core, struct world_router *router,
-                               const struct core_handover_order *order, struct monotime now,
+                               const struct core_handover_request *order, struct monotime now,
                                struct err *err)
 {
     (void)core;
@@ -64,7 +64,7 @@ static int setup(void **slot)
     stage->core.world = fixture->world;
     stage->core.key_count = 1;
     assert_int_equal(loop_new(NS_PER_S, &stage->core.loop, &err), 0);
-    loop_timer_init(&stage->core.again, "again", NULL, &stage->core);
+    loop_timer_init(&stage->core.recheck_timer, "again", NULL, &stage->core);
     *slot = stage;
     return 0;
 }
@@ -73,7 +73,7 @@ static int teardown(void **slot)
 {
     struct stage *stage = *slot;
 
-    loop_timer_cancel(stage->core.loop, &stage->core.again);
+    loop_timer_cancel(stage->core.loop, &stage->core.recheck_timer);
     loop_free(stage->core.loop);
     free(stage);
     return 0;
@@ -85,7 +85,7 @@ static bool gives(struct stage *stage, int64_t after_ns)
     const struct monotime now = monotime_add(stage->fixture.now, after_ns);
     const struct handover *handover = &stage->fixture.routers[0].handover;
 
-    core_preempt_judge(&stage->core, &stage->fixture.routers[0], now);
+    core_preempt_evaluate(&stage->core, &stage->fixture.routers[0], now);
     return handover_is_under_way(handover) && handover->asked == 0;
 }
 
@@ -94,7 +94,7 @@ static void it_is_given_after_the_delay(void **slot)
     struct stage *stage = *slot;
 
     assert_false(gives(stage, 0));
-    assert_int_equal(stage->core.again.deadline.ns, stage->fixture.now.ns + DELAY_NS);
+    assert_int_equal(stage->core.recheck_timer.deadline.ns, stage->fixture.now.ns + DELAY_NS);
     assert_false(gives(stage, DELAY_NS - 1));
     assert_true(gives(stage, DELAY_NS));
 }

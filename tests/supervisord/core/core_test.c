@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What is refused of a configuration is neither applied nor taken for the one that runs. */
 #include "supervisord/core/core.h"
-#include "supervisord/core/core_operator.h"
+#include "supervisord/core/operator.h"
 #include "supervisord/world/world_event.h"
 
 #include <setjmp.h>
@@ -66,9 +66,10 @@ static void refuse(struct core *core, size_t at)
     assert_true(core_reload(core, monotime_now(), &err) < 0);
     if (!strstr(core->world.reload.mistakes, rows[at].said))
         fail_msg("%s: said %s", rows[at].rule, core->world.reload.mistakes);
-    core_complete(core, monotime_now());
-    if (core->world.settings->text_hash != FORMER || !strstr(core->postponed, rows[at].postponed))
-        fail_msg("%s: a registry's change applies it: %s", rows[at].rule, core->postponed);
+    core_rederive_settings(core, monotime_now());
+    if (core->world.settings->text_hash != FORMER ||
+        !strstr(core->postponed_reason, rows[at].postponed))
+        fail_msg("%s: a registry's change applies it: %s", rows[at].rule, core->postponed_reason);
     check(core, at);
 }
 

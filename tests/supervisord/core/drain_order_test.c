@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lines of /proc/PID/cgroup, as systemd, docker and podman make them. */
-#include "supervisord/core/drain_order.h"
+#include "supervisord/configtest/drain_order.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,15 +48,15 @@ static void test_drop_ins(void **state)
         "Before=x.service\n\nAfter=docker.service";
 
     (void)state;
-    assert_true(drain_order_has(text, "my-minio.service"));
-    assert_true(drain_order_has(text, "minio@data.service"));
-    assert_true(drain_order_has(text, "docker.service"));
-    assert_false(drain_order_has(text, "minio.service"));
-    assert_false(drain_order_has(text, "minio@data"));
-    assert_false(drain_order_has(text, "x.service"));
-    assert_false(drain_order_has(text, "other.service"));
-    assert_false(drain_order_has("After=", "x.service"));
-    assert_false(drain_order_has("", "x.service"));
+    assert_true(drain_order_lists_unit(text, "my-minio.service"));
+    assert_true(drain_order_lists_unit(text, "minio@data.service"));
+    assert_true(drain_order_lists_unit(text, "docker.service"));
+    assert_false(drain_order_lists_unit(text, "minio.service"));
+    assert_false(drain_order_lists_unit(text, "minio@data"));
+    assert_false(drain_order_lists_unit(text, "x.service"));
+    assert_false(drain_order_lists_unit(text, "other.service"));
+    assert_false(drain_order_lists_unit("After=", "x.service"));
+    assert_false(drain_order_lists_unit("", "x.service"));
 }
 
 int main(void)

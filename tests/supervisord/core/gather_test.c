@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/gather.h"
+#include "supervisord/core/evidence/gather.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define BOTH (ROLE_STORE_READ | ROLE_STORE_WRITE)

@@ -14,15 +14,15 @@
 #include "base/bundle.h"
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
-#include "supervisord/core/gc_consent.h"
-#include "supervisord/core/gc_lead.h"
-#include "supervisord/core/gc_round.h"
-#include "supervisord/core/holds.h"
-#include "supervisord/core/launcher.h"
+#include "supervisord/core/gc/coordinator.h"
+#include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/gc/round.h"
+#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/core_fixture.h"
 #include "tests/supervisord/replace.h"
 
-REPLACE(launcher_ask_with);
+REPLACE(launcher_send_with_fd);
 
 #define CLOSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
 #define WAITS  "(waits)"
@@ -36,8 +36,8 @@ static struct monotime now;
 static char said[ERR_TEXT_BYTES], folder[32], note[48];
 static int collectors; /* that the launcher was asked for */
 
-int __wrap_launcher_ask_with(struct core *asker, const struct wire_layout *layout, const void *goal,
-                             int fd)
+int __wrap_launcher_send_with_fd(struct core *asker, const struct wire_layout *layout,
+                                 const void *goal, int fd)
 {
     (void)asker;
     (void)layout;
@@ -64,7 +64,7 @@ static const char *give(enum gc_order_kind kind)
 {
     order.kind = (uint8_t)kind;
     take_result(NULL, WAITS);
-    gc_gate_order(gate, &order, (struct gc_gate_asker){take_answer, NULL, 0}, now);
+    gc_gate_handle_order(gate, &order, (struct gc_gate_client){take_answer, NULL, 0}, now);
     return said;
 }
 
@@ -85,7 +85,8 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
-    core->has_begun = registry->settings.drains = registry->is_sent = registry->sent.run = true;
+    core->may_send_goals = registry->settings.drains = registry->is_sent = registry->sent.run =
+        true;
     snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
     snprintf(folder, sizeof(folder), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(folder));
@@ -94,14 +95,14 @@ static int set_up(void **state)
     now = monotime_now();
     gate = gc_gate_new(core, folder, now);
     order = (struct gc_order){.token = 7, .span_ns = NS_PER_HOUR};
-    gc_consent_describe(world, registry, &order);
+    gc_precondition_fill_order(world, registry, &order);
     return 0;
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    gc_lead_free(core);
+    gc_coordinator_free(core);
     gc_gate_free(gate);
     loop_free(core->loop);
     unlink(note);
@@ -115,7 +116,7 @@ static void end_registry(void)
     assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
     step(NS_PER_MS);
     assert_int_equal(world->gc_close.effects, WORLD_GC_HELD);
-    core->holds = (struct holds){.status.held = true, .asked = now};
+    core->holds = (struct holds){.status.held = true, .confirmed_goal_at = now};
     step(0);
     step(100 * NS_PER_MS);
     assert_int_equal(world->gc_close.effects, CLOSED);
@@ -286,11 +287,11 @@ static void a_round_needs_every_node(void **state)
                 {WORLD_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
-    struct gc_round_asker asker = {.done = take_result};
+    struct gc_round_client asker = {.done = take_result};
 
     (void)state;
     world->nodes[3]->settings.witness = false;
-    gc_consent_describe(world, registry, &order);
+    gc_precondition_fill_order(world, registry, &order);
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         take_result(NULL, WAITS);
         gc_round_start(&asker, core, gate, &order, now);
@@ -309,8 +310,8 @@ static void schedule_hourly(void)
     collectors = 0;
     registry->gc = (struct world_gc){.is_running = false};
     registry->settings.gc = (struct settings_gc){.every_ns = NS_PER_HOUR};
-    assert_int_equal(gc_lead_new(core, &err), 0);
-    gc_lead_tick(core, now);
+    assert_int_equal(gc_coordinator_new(core, &err), 0);
+    gc_coordinator_tick(core, now);
     assert_true(registry->gc.next_wall_ns > world->wall_ns);
 }
 
@@ -318,7 +319,7 @@ static void schedule_hourly(void)
 static const char *tick_at(int64_t wall_ns)
 {
     world->wall_ns = wall_ns;
-    gc_lead_tick(core, now);
+    gc_coordinator_tick(core, now);
     return registry->gc.postponed;
 }
 

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/holds.h"
+#include "supervisord/core/handover/holds.h"
 #include "supervisord/world/world_lead.h"
 #include "tests/supervisord/pointers.h"
 

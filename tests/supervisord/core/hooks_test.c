@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "supervisord/core/core_state.h"
 #include "supervisord/core/hooks.h"
+#include "supervisord/core/state/state.h"
 #include "tests/supervisord/replace.h"
 
 REPLACE(channel_client_send_goal_fd);

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/maint_ask.h"
+#include "supervisord/core/state/maint_query.h"
 #include "tests/probes/server.h"
 
 #define PATIENCE (60 * NS_PER_S)
@@ -82,7 +82,7 @@ static void check_row(const struct row *row)
                                       .self = row->self ? 0 : SETTINGS_NO_NODE};
     struct stage stage = {.answer = {.kind = MAINT_ANSWER_NONE}};
     struct server server;
-    struct maint_ask ask;
+    struct maint_query ask;
     struct err err;
 
     assert_int_equal(loop_new(NS_PER_S, &stage.loop, &err), 0);
@@ -93,15 +93,15 @@ static void check_row(const struct row *row)
     if (row->self)
         assert_int_equal(address_parse(row->self, &node.address), 0);
     snprintf(probe.url, sizeof(probe.url), "%s://%s:%d", row->scheme, row->host, server.port);
-    maint_ask_init(&ask, stage.loop, &stage.answer);
-    maint_ask_start(&ask, &settings, monotime_now());
+    maint_query_init(&ask, stage.loop, &stage.answer);
+    maint_query_start(&ask, &settings, monotime_now());
     stage.end = monotime_add(monotime_now(), PATIENCE);
     loop_timer_init(&stage.look, "look", look, &stage);
     assert_int_equal(loop_timer_set(stage.loop, &stage.look, monotime_now()), 0);
     assert_int_equal(loop_run(stage.loop), 0);
     if (stage.answer.kind != row->kind || !strstr(stage.answer.text, row->text))
         fail_msg("%s: %d, \"%s\"", row->rule, (int)stage.answer.kind, stage.answer.text);
-    maint_ask_fini(&ask);
+    maint_query_fini(&ask);
     if (!row->is_closed)
         server_close(&server);
     loop_free(stage.loop);
@@ -118,16 +118,16 @@ static void without_a_probe_nobody_is_asked(void **unused)
 {
     const struct settings settings = {.probe_count = 0};
     struct maint_answer answer = {.kind = MAINT_ANSWER_NONE};
-    struct maint_ask ask;
+    struct maint_query ask;
     struct loop *loop;
     struct err err;
 
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    maint_ask_init(&ask, loop, &answer);
-    maint_ask_start(&ask, &settings, monotime_now());
+    maint_query_init(&ask, loop, &answer);
+    maint_query_start(&ask, &settings, monotime_now());
     assert_int_equal(answer.kind, MAINT_ANSWER_NOBODY);
-    maint_ask_fini(&ask);
+    maint_query_fini(&ask);
     loop_free(loop);
 }
 

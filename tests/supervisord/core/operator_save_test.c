@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/operator_save.h"
+#include "supervisord/core/state/operator_save.h"
 #include "supervisord/policy/operator.h"
 
 struct place {
@@ -242,9 +242,9 @@ static struct saving save_twice(const char *path, struct operator_state *state)
     save.done = handle_done;
     save.owner = &saving;
     state->mode = OPERATOR_READY;
-    operator_save_put(&save, state, monotime_now());
+    operator_save_submit(&save, state, monotime_now());
     state->mode = OPERATOR_DRAINED;
-    operator_save_put(&save, state, monotime_now());
+    operator_save_submit(&save, state, monotime_now());
     assert_int_equal(loop_run(saving.loop), 0);
     operator_save_fini(&save);
     loop_free(saving.loop);
@@ -284,7 +284,7 @@ static void handle_told(void *owner, int result, struct monotime now)
         return;
     }
     assert_int_equal(mkdir(saving->folder, 0700), 0); /* somebody makes room */
-    assert_int_equal(loop_timer_set(saving->loop, &saving->save->again, now), 0);
+    assert_int_equal(loop_timer_set(saving->loop, &saving->save->retry_timer, now), 0);
 }
 
 static void and_is_tried_again(void **slot)
@@ -303,7 +303,7 @@ static void and_is_tried_again(void **slot)
     save.done = handle_told;
     save.owner = &saving;
     saving.save = &save;
-    operator_save_put(&save, &state, monotime_now());
+    operator_save_submit(&save, &state, monotime_now());
     assert_int_equal(loop_run(saving.loop), 0);
     operator_save_fini(&save);
     loop_free(saving.loop);

@@ -12,7 +12,7 @@
 
 #include "base/log.h"
 #include "base/macro.h"
-#include "supervisord/core/core_handover.h"
+#include "supervisord/core/handover/handover.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/sources.h"
 #include "supervisord/world/world_event.h"
@@ -81,14 +81,14 @@ static void exchange(struct stage *from, struct stage *to, bool reachable)
     struct vrrp_cluster_goal goal;
     struct vrrp_peer_state state = {.reachable = reachable, .seen_ns = now.ns};
 
-    assert_true(peers_goal(&from->core, &goal, now));
+    assert_true(peers_build_goal(&from->core, &goal, now));
     snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self].name);
     state.router_count = 1;
     state.routers[0] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 150};
     state.blob_bytes = goal.blob_bytes;
     memcpy(state.blob, goal.blob, sizeof(state.blob));
-    peers_take(&to->core, &state, now);
-    peers_compare(&to->core, now);
+    peers_handle_state(&to->core, &state, now);
+    peers_check_drift(&to->core, now);
 }
 
 static void what_a_node_tells_arrives(void **unused)
@@ -120,7 +120,7 @@ static void clocks_are_compared(void **unused)
     exchange(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 0);
     n1->core.world.wall_ns = 5960 * NS_PER_S;
-    n1->core.news_at.ns = 0; /* a second later */
+    n1->core.status_at.ns = 0; /* a second later */
     exchange(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 960 * NS_PER_S);
     free(n1);
@@ -138,19 +138,19 @@ static void who_else_is_active_is_known(void **unused)
                                     .routers = {{51, AF_INET, VRRP_ACTIVE, 9}}};
 
     (void)unused;
-    peers_take(&n2->core, &state, now);
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, now);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, now.ns);
     state.reachable = false;
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     state.reachable = true;
     state.routers[0].state = VRRP_BACKUP;
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     state.router_count = 2; /* it may be Active in the other one's network */
     state.routers[1] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 9};
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     free(n2);
 }
@@ -162,11 +162,11 @@ static void another_key_is_dated(void **unused)
     struct vrrp_peer_state state = {.name = "n1", .rejected = {[VRRP_FRAME_SEAL] = 7}};
 
     (void)unused;
-    peers_take(&n2->core, &state, now);
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, now);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].other_key.ns, now.ns);
     state.rejected[VRRP_FRAME_SEAL]++;
-    peers_take(&n2->core, &state, later);
+    peers_handle_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].other_key.ns, later.ns);
     free(n2);
 }
@@ -178,8 +178,8 @@ static void another_digest_is_drift_until_it_is_gone(void **unused)
     (void)unused;
     exchange(n1, n2, true);
     assert_false(n2->registry.drifted); /* one of them may have just started */
-    assert_int_equal(peers_compare(&n2->core, now).ns, later.ns);
-    assert_int_equal(peers_compare(&n2->core, later).ns, MONOTIME_NEVER.ns);
+    assert_int_equal(peers_check_drift(&n2->core, now).ns, later.ns);
+    assert_int_equal(peers_check_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
     assert_true(n2->registry.drifted);
     assert_string_equal(n2->registry.drift, "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
     exchange(n1, n2, false); /* who is silent says nothing about now */
@@ -197,17 +197,17 @@ static void files_that_changed_under_a_running_registry_are_drift(void **unused)
 
     (void)unused;
     n1->registry.status.pid = 7;
-    peers_compare(&n1->core, now);
-    peers_compare(&n1->core, later);
+    peers_check_drift(&n1->core, now);
+    peers_check_drift(&n1->core, later);
     assert_false(n1->registry.drifted); /* just spawned: it is not known yet with what */
     set_digest(n1->registry.status.digest, 'a');
     n1->registry.status.pid = 0;
-    peers_compare(&n1->core, now);
-    peers_compare(&n1->core, later);
+    peers_check_drift(&n1->core, now);
+    peers_check_drift(&n1->core, later);
     assert_false(n1->registry.drifted); /* nothing runs */
     n1->registry.status.pid = 7;
-    peers_compare(&n1->core, now);
-    peers_compare(&n1->core, later);
+    peers_check_drift(&n1->core, now);
+    peers_check_drift(&n1->core, later);
     assert_string_equal(n1->registry.drift, "its files changed since it was started");
     free(n1);
 }
@@ -224,7 +224,7 @@ static void news_that_cannot_be_read_change_nothing_else(void **unused)
 
     (void)unused;
     for (size_t at = 0; at < ARRAY_SIZE(states); at++)
-        peers_take(&n2->core, &states[at], now);
+        peers_handle_state(&n2->core, &states[at], now);
     assert_true(n2->nodes[0].reachable);
     assert_string_equal(n2->nodes[0].version, "");
     assert_int_equal(n2->nodes[0].seen.ns, 2);
@@ -352,33 +352,33 @@ static void who_is_heard_follows_from_what_nodes_say(void **unused)
     (void)unused;
     know_sources(n1, 11);
     exchange(n1, n2, true);
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_int_equal(params.peer_count, 0); /* the configuration knows all */
     n1->router.status.source = (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 1}};
     exchange(n1, n2, true);
     params.family =
         AF_INET6; /* what it names is of its transport, and n1 may have another one yet */
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_int_equal(params.peer_count, 1);
     know_sources(n1, 11);
     exchange(n1, n2, true);
     params = unknown;
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_false(params.hears_anybody);
     assert_int_equal(params.peer_count, 1);
     assert_true(address_is_same(&params.peers[0], &n1->router.status.source));
     params = unknown;
     params.peer_count = VRRP_PARAMS_PEERS; /* no room: its adverts would be refused */
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_true(params.hears_anybody);
     exchange(n1, n2, false);
     params = unknown;
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_true(params.hears_anybody);
     n1->router.known = false; /* regha-vrrp has not told yet */
     exchange(n1, n2, true);
     params = unknown;
-    sources_hear(&n2->core.world, &params);
+    sources_update_peers(&n2->core.world, &params);
     assert_true(params.hears_anybody);
     free(n1);
     free(n2);
@@ -420,7 +420,7 @@ static void who_reads_contradicts_what_depends_on_it(void **unused)
     news.probes[0] =
         (struct peer_status_probe){peer_status_hash("store"), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&news, state.blob, sizeof(state.blob));
-    peers_take(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
+    peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].proves_since[0].ns, 0);
     probe_set_free(core->world.probes);
     loop_free(core->loop);
@@ -435,14 +435,14 @@ static void news_are_told_when_they_are(void **unused)
 
     (void)unused;
     n1->registry.failed.ns = now.ns - NS_PER_S;
-    assert_true(peers_goal(&n1->core, &first, now));
-    assert_true(peers_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
+    assert_true(peers_build_goal(&n1->core, &first, now));
+    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
     assert_memory_equal(&goal, &first, sizeof(goal));
-    assert_true(peers_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
+    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     first = goal;
     n1->core.world.operator.mode = OPERATOR_MAINTENANCE;
-    assert_true(peers_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
+    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     free(n1);
 }
@@ -454,7 +454,7 @@ static void without_a_key_nothing_is_said(void **unused)
 
     (void)unused;
     n1->core.key_count = 0;
-    assert_false(peers_goal(&n1->core, &goal, now));
+    assert_false(peers_build_goal(&n1->core, &goal, now));
     free(n1);
 }
 

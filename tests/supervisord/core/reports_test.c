@@ -60,14 +60,14 @@ static void tell_vrrp(struct stage *stage, const struct wire_layout *layout, con
 {
     struct channel_message message = {layout, value, -1};
 
-    reports_take_vrrp(&stage->core, &message, now);
+    reports_handle_vrrp(&stage->core, &message, now);
 }
 
 static void tell_launcher(struct stage *stage, const struct wire_layout *layout, const void *value)
 {
     struct channel_message message = {layout, value, -1};
 
-    reports_take_launcher(&stage->core, &message, now);
+    reports_handle_launcher(&stage->core, &message, now);
 }
 
 static const struct world_event *last_event(const struct stage *stage)
@@ -141,7 +141,7 @@ static void a_last_word_does_not_count_for_ever(void **slot)
     const struct vrrp_status active = {.name = "registry", .family = AF_INET, .state = VRRP_ACTIVE};
 
     tell_vrrp(stage, &vrrp_message_status, &active);
-    reports_process(&stage->core, WORLD_VRRP, false, now);
+    reports_handle_channel(&stage->core, WORLD_VRRP, false, now);
     reports_expire(&stage->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(stage->router.status.state, VRRP_ACTIVE); /* it may resume */
     assert_false(stage->router.is_decided);
@@ -149,7 +149,7 @@ static void a_last_word_does_not_count_for_ever(void **slot)
     assert_int_equal(stage->router.status.state, VRRP_INITIALIZE);
     assert_true(stage->router.is_decided);
     assert_int_equal(stage->router.left_active.ns, now.ns + 15 * NS_PER_S);
-    reports_process(&stage->core, WORLD_VRRP, true, now);
+    reports_handle_channel(&stage->core, WORLD_VRRP, true, now);
     assert_false(stage->router.is_decided); /* until it says whether it resumes */
 }
 
@@ -160,11 +160,11 @@ static void addresses_are_known_of_who_is_there(void **slot)
     const struct kernel_status status = {.name = "registry", .family = AF_INET, .hold = true};
     struct channel_message message = {&kernel_message_status, &status, -1};
 
-    reports_take_net(&stage->core, &message, now);
+    reports_handle_net(&stage->core, &message, now);
     assert_true(stage->router.kernel_known);
-    reports_process(&stage->core, WORLD_VRRP, false, now);
+    reports_handle_channel(&stage->core, WORLD_VRRP, false, now);
     assert_true(stage->router.kernel_known);
-    reports_process(&stage->core, WORLD_NET, false, now);
+    reports_handle_channel(&stage->core, WORLD_NET, false, now);
     assert_false(stage->router.kernel_known);
 }
 
@@ -204,12 +204,12 @@ static void a_failover_is_measured_to_its_first_answer(void **slot)
 
     tell_vrrp(stage, &vrrp_message_transition, &transition);
     tell_launcher(stage, &registry_message_status, &status);
-    reports_take_probe(&stage->core, &state, false, now); /* asked before the start: not of it */
+    reports_handle_probe(&stage->core, &state, false, now); /* asked before the start: not of it */
     assert_int_equal(stage->registry.ready.count, 0);
     state = success_at(101 * S, 102 * S);
-    reports_take_probe(&stage->core, &state, true, now);
+    reports_handle_probe(&stage->core, &state, true, now);
     state = success_at(103 * S, 104 * S);
-    reports_take_probe(&stage->core, &state, false, now);
+    reports_handle_probe(&stage->core, &state, false, now);
     assert_int_equal(stage->registry.ready.count, 1);
     assert_int_equal(stage->registry.ready.sum_ns, 1 * S);
     assert_int_equal(stage->router.failovers.count, 1);
@@ -228,7 +228,7 @@ static void a_start_before_our_time_is_not_measured(void **slot)
     stage->core.world.started.ns = 900 * S;
     tell_vrrp(stage, &vrrp_message_transition, &transition);
     tell_launcher(stage, &registry_message_status, &status);
-    reports_take_probe(&stage->core, &state, true, now);
+    reports_handle_probe(&stage->core, &state, true, now);
     assert_int_equal(stage->registry.ready.count, 0);
     assert_int_equal(stage->router.failovers.count, 0);
     assert_int_equal(stage->registry.ready_pid, 7);
@@ -236,7 +236,7 @@ static void a_start_before_our_time_is_not_measured(void **slot)
     status.started_ns = 910 * S;
     tell_launcher(stage, &registry_message_status, &status);
     state = success_at(911 * S, 912 * S);
-    reports_take_probe(&stage->core, &state, true, now);
+    reports_handle_probe(&stage->core, &state, true, now);
     assert_int_equal(stage->registry.ready.sum_ns, 2 * S);
     assert_int_equal(stage->router.failovers.count, 0);
 }
@@ -253,7 +253,7 @@ static void a_probe_that_is_refused_is_told_once(void **slot)
 
     for (state.misconfigured_streak = 1; state.misconfigured_streak < 10;
          state.misconfigured_streak++)
-        reports_take_probe(&stage->core, &state, false, now);
+        reports_handle_probe(&stage->core, &state, false, now);
     assert_int_equal(stage->core.world.event_count, before + 1);
     assert_string_equal(last_event(stage)->text, "needs attention: 403 in 3 ms, AccessDenied");
 }
@@ -300,10 +300,10 @@ static void what_a_probe_said_before_is_told(void **slot)
     struct probe_state state = success_at(101 * S, 102 * S);
 
     state.health = PROBE_UP;
-    reports_take_probe(&stage->core, &state, true, now);
+    reports_handle_probe(&stage->core, &state, true, now);
     assert_string_equal(last_event(stage)->from, "");
     state.health = PROBE_DOWN;
-    reports_take_probe(&stage->core, &state, true, now);
+    reports_handle_probe(&stage->core, &state, true, now);
     assert_string_equal(last_event(stage)->from, "up");
     assert_string_equal(last_event(stage)->to, "down");
 }
@@ -326,7 +326,7 @@ static void a_death_in_the_launchers_absence_is_told(void **slot)
     struct registry_status status = {.name = "registry", .state = REGISTRY_RUNNING, .pid = 7};
 
     tell_launcher(stage, &registry_message_status, &status);
-    reports_process(&stage->core, WORLD_LAUNCHER, false, now);
+    reports_handle_channel(&stage->core, WORLD_LAUNCHER, false, now);
     assert_false(stage->registry.known);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
@@ -342,7 +342,7 @@ static void tell_net(struct stage *stage, const struct kernel_status *status)
 {
     struct channel_message message = {&kernel_message_status, status, -1};
 
-    reports_take_net(&stage->core, &message, now);
+    reports_handle_net(&stage->core, &message, now);
 }
 
 static void an_address_put_back_is_told(void **slot)
@@ -363,7 +363,7 @@ static void tell_rival(struct stage *stage, const struct vrrp_address_conflict *
 {
     struct channel_message message = {&vrrp_message_address_conflict, rival, -1};
 
-    reports_take_vrrp(&stage->core, &message, now);
+    reports_handle_vrrp(&stage->core, &message, now);
 }
 
 static void another_host_with_the_address_is_told_seldom(void **slot)

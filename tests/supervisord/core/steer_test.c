@@ -13,9 +13,9 @@
 #include <cmocka.h>
 
 #include "base/log.h"
-#include "supervisord/core/core_operator.h"
+#include "supervisord/core/operator.h"
+#include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
-#include "supervisord/core/steer.h"
 #include "supervisord/world/world_event.h"
 #include "supervisord/world/world_lead.h"
 
@@ -70,15 +70,15 @@ static void handle_ready(void *owner, struct monotime now)
 {
     struct stage *stage = owner;
 
-    reports_process(&stage->core, WORLD_LAUNCHER, true, now);
-    stage->core.is_new[WORLD_LAUNCHER] = true;
+    reports_handle_channel(&stage->core, WORLD_LAUNCHER, true, now);
+    stage->core.needs_all_goals[WORLD_LAUNCHER] = true;
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)
 {
     struct stage *stage = owner;
 
-    reports_take_launcher(&stage->core, state, now);
+    reports_handle_launcher(&stage->core, state, now);
 }
 
 static void handle_pass_end(void *owner, struct monotime now)
@@ -86,7 +86,7 @@ static void handle_pass_end(void *owner, struct monotime now)
     struct stage *stage = owner;
 
     if (stage->core.is_dirty)
-        steer_judge(&stage->core, now);
+        reconcile_run(&stage->core, now);
 }
 
 static void handle_give_up(struct loop_timer *timer, struct monotime now)
@@ -165,11 +165,11 @@ static int setup(void **ret_stage)
     core->world.events = stage->events;
     world_lead_find(&core->world);
     core->loop = stage->loop;
-    core->has_begun = true;
-    loop_timer_init(&core->again, "again", handle_timer, core);
-    loop_timer_init(&core->hurry, "hurry", handle_timer, core);
+    core->may_send_goals = true;
+    loop_timer_init(&core->recheck_timer, "again", handle_timer, core);
+    loop_timer_init(&core->ready_poll_timer, "hurry", handle_timer, core);
     assert_int_equal(
-        probe_set_new(stage->loop, reports_take_probe, core, &core->world.probes, &err), 0);
+        probe_set_new(stage->loop, reports_handle_probe, core, &core->world.probes, &err), 0);
     loop_timer_init(&stage->give_up, "give up", handle_give_up, stage);
     loop_timer_set(stage->loop, &stage->give_up, monotime_add(monotime_now(), GIVE_UP_NS));
     loop_set_pass_end(stage->loop, handle_pass_end, stage);
@@ -187,8 +187,8 @@ static int teardown(void **slot)
     struct stage *stage = *slot;
 
     loop_timer_cancel(stage->loop, &stage->give_up);
-    loop_timer_cancel(stage->loop, &stage->core.again);
-    loop_timer_cancel(stage->loop, &stage->core.hurry);
+    loop_timer_cancel(stage->loop, &stage->core.recheck_timer);
+    loop_timer_cancel(stage->loop, &stage->core.ready_poll_timer);
     channel_client_close(stage->core.clients[WORLD_LAUNCHER]);
     channel_client_close(stage->core.clients[WORLD_VRRP]);
     channel_server_close(stage->server);
@@ -227,7 +227,7 @@ static void a_late_launcher_is_not_told_what_was_judged_without_it(void **slot)
     stage->found.run = true;
     stage->found.state = REGISTRY_RUNNING;
     stage->found.pid = 7;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_false(stage->registry.wanted);
     launcher_comes(stage);
     assert_int_equal(stage->goal_count, 1);
@@ -244,14 +244,14 @@ static void a_restarted_router_stops_nothing_before_it_has_decided(void **slot)
 
     stage->registry.facts_known = stage->registry.known = stage->registry.wanted = true;
     stage->registry.status.run = true;
-    reports_process(&stage->core, WORLD_VRRP, false, now);
-    reports_take_vrrp(&stage->core, &message, now);
+    reports_handle_channel(&stage->core, WORLD_VRRP, false, now);
+    reports_handle_vrrp(&stage->core, &message, now);
     now = monotime_add(now, NS_PER_S);
-    steer_judge(&stage->core, now);
+    reconcile_run(&stage->core, now);
     assert_true(stage->registry.wanted);
     status.state = VRRP_BACKUP;
-    reports_take_vrrp(&stage->core, &message, now);
-    steer_judge(&stage->core, now);
+    reports_handle_vrrp(&stage->core, &message, now);
+    reconcile_run(&stage->core, now);
     assert_false(stage->registry.wanted);
 }
 
@@ -272,7 +272,7 @@ static void the_second_family_follows_the_first(void **slot)
     stage->core.world.router_count = 2;
     world_lead_find(&stage->core.world);
     stage->registry.facts_known = stage->registry.known = true;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_true(stage->registry.wanted);
     assert_int_not_equal(routers[0].verdict.priority, 33);
     assert_memory_equal(&routers[1].verdict, &routers[0].verdict, sizeof(routers[0].verdict));
@@ -321,10 +321,10 @@ static void a_registry_turns_read_only_by_one_restart(void **slot)
     assert_int_equal(stage->registry.restart_serial, 1);
     stage->registry.status.readonly = true;
     stage->registry.status.pid = 8;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_int_equal(stage->registry.restart_serial, 1);
     stage->router.memory.readonly = false;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_int_equal(stage->registry.restart_serial, 2); /* and back */
 }
 
@@ -352,13 +352,13 @@ static void an_operator_decides_what_a_registry_does(void **slot)
     assert_true(stage->runs[0] && stage->readonly[0]);
     word->write = OPERATOR_WRITE_READWRITE;
     stage->router.memory.readonly = true;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_false(stage->registry.readonly);
     word->run = OPERATOR_RUN_STOP;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_false(stage->registry.wanted);
     stage->router.memory.readonly = false; /* the store is well: that word has had its effect */
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_int_equal(word->write, OPERATOR_WRITE_AUTO);
     assert_int_equal(word->run, OPERATOR_RUN_STOP);
 }
@@ -375,15 +375,15 @@ static void what_failed_here_is_cleared_by_people(void **slot)
     stage->registry.settings.start_timeout_ns = 10 * NS_PER_S;
     stage->registry.facts_known = stage->registry.known = true;
     stage->registry.status.state = REGISTRY_FAILED;
-    steer_judge(&stage->core, now);
+    reconcile_run(&stage->core, now);
     assert_false(stage->router.eligible);
     assert_int_not_equal(stage->registry.failed.ns, 0);
-    core_operator_forgive(&stage->core, "another", 0);
-    steer_judge(&stage->core, now);
+    core_operator_clear_failures(&stage->core, "another", 0);
+    reconcile_run(&stage->core, now);
     assert_false(stage->router.eligible);
     assert_int_equal(stage->registry.restart_serial, 0);
-    core_operator_forgive(&stage->core, NULL, 0);
-    steer_judge(&stage->core, now);
+    core_operator_clear_failures(&stage->core, NULL, 0);
+    reconcile_run(&stage->core, now);
     assert_true(stage->router.eligible);
     assert_int_equal(stage->registry.failed.ns, 0); /* what the other nodes hear */
     assert_int_equal(stage->registry.restart_serial, 1);
@@ -402,7 +402,7 @@ static void a_word_is_for_one_registry(void **slot)
     operator_add_registry(said, "second")->write = OPERATOR_WRITE_READONLY;
     stage->core.world.registries = pointers;
     stage->core.world.registry_count = 2;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_int_equal(said->registry_count, 1);
     assert_false(registries[0].readonly);
     assert_true(registries[1].readonly);
@@ -417,11 +417,11 @@ static void what_runs_everywhere_stops_for_the_store(void **slot)
     stage->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
     stage->registry.facts_known = stage->registry.known = stage->registry.wanted = true;
     stage->router.memory.store_stop = true;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_false(stage->registry.wanted);
     assert_non_null(strstr(stage->registry.why, "the storage is out of order"));
     stage->router.memory.store_stop = false;
-    steer_judge(&stage->core, monotime_now());
+    reconcile_run(&stage->core, monotime_now());
     assert_true(stage->registry.wanted);
 }
 
@@ -438,7 +438,7 @@ static void who_steps_aside_for_others_is_eligible(void **slot)
     stage->router.status.state = VRRP_BACKUP;
     stage->registry.facts_known = stage->registry.known = true;
     stage->core.world.processes[WORLD_LAUNCHER].connected = true;
-    steer_judge(&stage->core, now);
+    reconcile_run(&stage->core, now);
     assert_int_equal(stage->router.verdict.cause, ROLE_STEPS_ASIDE);
     assert_true(stage->router.eligible);
     stage->core.world.node_count = 0;
@@ -462,17 +462,17 @@ static void a_disabled_probe_counts_for_nothing(void **slot)
     snprintf(stage->registry.settings.ready, PROBE_NAME_BYTES, "ready");
     stage->registry.status.state = REGISTRY_RUNNING;
     stage->registry.status.pid = 7;
-    steer_judge(core, monotime_now());
+    reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
     assert_int_equal(stage->registry.ready_pid, 0);
     assert_int_equal(core_operator_enable_probe(core, "reddy", false, 0, &err), -ENOENT);
     assert_int_equal(core_operator_enable_probe(core, "ready", false, 0, &err), 0);
     assert_true(core->is_dirty);
-    steer_judge(core, monotime_now());
+    reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_state(core->world.probes, 0)->health, PROBE_NOT_APPLICABLE);
     assert_int_equal(stage->registry.ready_pid, 7);
     assert_int_equal(core_operator_enable_probe(core, "ready", true, 0, &err), 0);
-    steer_judge(core, monotime_now());
+    reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
 }
 

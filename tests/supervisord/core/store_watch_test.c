@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/store_watch.h"
+#include "supervisord/core/evidence/store_watch.h"
 
 #define S (NS_PER_S)
 
@@ -49,7 +49,7 @@ static void test_owes(void **unused)
         node.news.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
                                                          .health = PROBE_UP,
                                                          .failure_age_ns = row->failure_age_ns};
-        if (store_watch_owes(&world, &state, now) != row->owes)
+        if (store_watch_peer_needs_proof(&world, &state, now) != row->owes)
             fail_msg("%s", row->rule);
     }
 }

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/configtest/configtest.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "supervisord/configtest/drain_order.h"
+#include "supervisord/configtest/store.h"
+#include "supervisord/import/import_rival.h"
+#include "supervisord/settings/host.h"
+#include "supervisord/setup/setup_reach.h"
+
+#define PROBED_ADDRESSES_MAX 4 /* each may take half a second */
+
+/* Each line as a warning. */
+static void write_warnings(char *text, FILE *err)
+{
+    char *rest = text;
+
+    for (char *line = strsep(&rest, "\n"); line; line = strsep(&rest, "\n"))
+        if (*line)
+            fprintf(err, "warning: %s\n", line);
+}
+
+/* While keys are being changed it must be seen what is sent, and what is understood. */
+static void write_keys(const struct settings *settings, FILE *out)
+{
+    const struct settings_cluster *cluster = &settings->cluster;
+
+    if (settings->node_count < 2 || access(cluster->key_file, F_OK) < 0)
+        return; /* without one there is a warning */
+    fprintf(out, "cluster key: %s seals what this node says", cluster->key_file);
+    if (cluster->old_key_file[0] != '\0')
+        fprintf(out, "; what others seal with %s is understood, too", cluster->old_key_file);
+    fputc('\n', out);
+}
+
+static void write_valid(const char *path, const struct settings *settings, FILE *out)
+{
+    if (settings->self == SETTINGS_NO_NODE)
+        fprintf(out, "%s: configuration is valid\n", path);
+    else
+        fprintf(out, "%s: configuration is valid, this node is %s\n", path,
+                settings->nodes[settings->self].name);
+    write_keys(settings, out);
+    fputs("ports to open:\n", out);
+    settings_write_ports(settings, out);
+}
+
+/* Both would be Active, for they do not hear each other. */
+static void warn_of_other_daemon(const struct settings *settings, FILE *err)
+{
+    struct import_rival other_daemon = {.is_there = false};
+
+    (void)import_rival_look(&other_daemon);
+    if (other_daemon.is_there && !other_daemon.is_read)
+        fputs("warning: another VRRP daemon runs on this machine, and " IMPORT_RIVAL_PATH
+              " cannot be read\n",
+              err);
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (import_rival_holds(&other_daemon, &settings->routers[i].params))
+            fprintf(err,
+                    "warning: a keepalived on this machine holds VRID %u: virtual router %s takes "
+                    "no part here until it has gone\n",
+                    settings->routers[i].params.vrid, settings->routers[i].params.name);
+}
+
+static bool is_any_peer_listening(const struct settings *settings)
+{
+    for (int i = 0; i < (int)settings->node_count; i++)
+        if (i != settings->self &&
+            setup_reach_ask(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
+                SETUP_REACH_LISTENS)
+            return true;
+    return false;
+}
+
+/* Whether somebody answers for an address that would be held here and is not. */
+static bool is_address_in_use(const struct settings *settings, const struct settings_host *host,
+                              const struct address *address)
+{
+    char interface[IFNAMSIZ];
+
+    return !address_is_link_local(address) &&
+           host->find_address(host->owner, address, interface) < 0 &&
+           host->find_prefix(host->owner, address, interface) == 0 &&
+           setup_reach_ask(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NOBODY;
+}
+
+/* Where another node runs regha it may be the one that answers, and should. */
+static void warn_of_address(const struct settings *settings, const struct settings_host *host,
+                            FILE *err)
+{
+    const struct address *address = NULL;
+    char text[ADDRESS_TEXT_BYTES];
+
+    for (size_t i = 0; i < settings->router_count && i < PROBED_ADDRESSES_MAX && !address; i++) {
+        address = vrrp_params_client_address(&settings->routers[i].params);
+        address = is_address_in_use(settings, host, address) ? address : NULL;
+    }
+    if (address && !is_any_peer_listening(settings))
+        fprintf(err,
+                "warning: %s answers already, and regha runs on no other node: another host has "
+                "it\n",
+                address_format_host(address, text));
+}
+
+/* All that is not as reghad will need it, on a machine that is a node. */
+static void warn_of_environment(const struct settings *settings, const struct settings_host *host,
+                                FILE *err)
+{
+    if (settings->self == SETTINGS_NO_NODE)
+        return;
+    configtest_store_warn(settings, host, err);
+    warn_of_address(settings, host, err);
+    drain_order_warn(err);
+}
+
+static int validate_config(const char *path, const struct settings_host *host, bool dump,
+                           FILE *streams[2])
+{
+    struct settings *settings;
+    char *warnings = NULL;
+    size_t warnings_bytes = 0;
+    FILE *out = streams[0], *err = streams[1];
+    FILE *collected = open_memstream(&warnings, &warnings_bytes);
+
+    const int result = settings_read(path, host, err, collected, &settings);
+    if (collected && fclose(collected) == 0)
+        write_warnings(warnings, err);
+    free(warnings);
+    if (result < 0)
+        return CONFIGTEST_INVALID;
+    warn_of_other_daemon(settings, err);
+    warn_of_environment(settings, host, err);
+    write_valid(path, settings, dump ? err : out);
+    if (dump)
+        settings_dump(settings, out);
+    settings_free(settings);
+    return CONFIGTEST_VALID;
+}
+
+int configtest_run(const char *path, bool dump, FILE *out, FILE *err)
+{
+    struct host *host;
+    struct err cause;
+
+    if (host_new(&host, &cause) < 0) {
+        fprintf(err, "%s\n", cause.text);
+        return CONFIGTEST_INVALID;
+    }
+    const struct settings_host host_queries = host_settings(host);
+    FILE *streams[2] = {out, err};
+    const int status = validate_config(path, &host_queries, dump, streams);
+    host_free(host);
+    return status;
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/configtest/drain_order.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <limits.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+
+#define SERVICE_SUFFIX ".service"
+#define DOCKER_PREFIX  "docker-"
+#define DROP_IN_DIR    "/etc/systemd/system/regha-drain.service.d"
+#define DROP_IN_BYTES  65536
+
+static bool ends_with(const char *text, size_t length, const char *end)
+{
+    const size_t end_length = strlen(end);
+
+    return length > end_length && memcmp(text + length - end_length, end, end_length) == 0;
+}
+
+bool drain_order_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES])
+{
+    for (const char *part = strchr(line, '/'); part; part = strchr(part, '/')) {
+        const size_t length = strcspn(++part, "/\n");
+
+        if (ends_with(part, length, ".scope") &&
+            strncmp(part, DOCKER_PREFIX, strlen(DOCKER_PREFIX)) == 0) {
+            memcpy(ret_unit, "docker.service", sizeof("docker.service"));
+            return true;
+        }
+        if (!ends_with(part, length, SERVICE_SUFFIX) || length >= DRAIN_ORDER_UNIT_BYTES)
+            continue;
+        memcpy(ret_unit, part, length);
+        ret_unit[length] = '\0';
+        return true;
+    }
+    return false;
+}
+
+bool drain_order_lists_unit(const char *text, const char *unit)
+{
+    const size_t length = strlen(unit);
+
+    for (const char *line = text; line; line = strchr(line, '\n')) {
+        line += strspn(line, "\n");
+        if (strncmp(line, "After=", strlen("After=")) != 0)
+            continue;
+        const char *token = line + strlen("After=");
+        for (size_t token_length; (token_length = strcspn(token, " \n")) > 0;
+             token += token_length + (token[token_length] == ' '))
+            if (token_length == length && memcmp(token, unit, length) == 0)
+                return true;
+    }
+    return false;
+}
+
+static void cleanup_dir(DIR **dir)
+{
+    if (*dir)
+        closedir(*dir);
+}
+
+static bool is_ordered_after(const char *unit)
+{
+    CLEANUP(cleanup_dir)
+    DIR *dir = opendir(DROP_IN_DIR);
+    const struct dirent *entry;
+    bool found = strcmp(unit, "minio.service") == 0; /* in the unit itself */
+
+    while (!found && dir && (entry = readdir(dir))) {
+        CLEANUP(file_free)
+        struct file file = {.bytes = NULL};
+        char path[sizeof(DROP_IN_DIR) + NAME_MAX + 1];
+        struct err err;
+
+        snprintf(path, sizeof(path), DROP_IN_DIR "/%s", entry->d_name);
+        found = ends_with(path, strlen(path), ".conf") &&
+                file_read(path, DROP_IN_BYTES, &file, &err) == 0 &&
+                drain_order_lists_unit(file.bytes, unit);
+    }
+    return found;
+}
+
+/* The first line of a file of a process; false: it has ended. */
+static bool read_line(const char *pid, const char *name, char line[DRAIN_ORDER_UNIT_BYTES])
+{
+    char path[NAME_MAX + 16];
+
+    snprintf(path, sizeof(path), "/proc/%s/%s", pid, name);
+    FILE *const in = fopen(path, "re");
+    if (!in)
+        return false;
+    const bool is_read = fgets(line, DRAIN_ORDER_UNIT_BYTES, in) != NULL;
+    fclose(in);
+    return is_read;
+}
+
+static void warn_if_unordered(const char *pid, FILE *err)
+{
+    char line[DRAIN_ORDER_UNIT_BYTES], unit[DRAIN_ORDER_UNIT_BYTES];
+
+    if (!read_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
+        !read_line(pid, "cgroup", line) || !drain_order_unit(line, unit) || is_ordered_after(unit))
+        return;
+    fprintf(
+        err,
+        "warning: MinIO runs here as %s, which a shutdown stops while regha-drain.service still "
+        "gives the addresses away: name it there, as reghad(8) shows at UNITS\n",
+        unit);
+}
+
+void drain_order_warn(FILE *err)
+{
+    CLEANUP(cleanup_dir)
+    DIR *processes = opendir("/proc");
+    const struct dirent *entry;
+
+    while (processes && (entry = readdir(processes)))
+        if (isdigit((unsigned char)entry->d_name[0]))
+            warn_if_unordered(entry->d_name, err);
+}

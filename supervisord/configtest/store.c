@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/configtest/store.h"
+
+#include <string.h>
+
+#include "base/loop.h"
+#include "base/net/url.h"
+#include "probes/message.h"
+#include "supervisord/settings/host.h"
+#include "supervisord/setup/setup_reach.h"
+
+static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
+{
+    (void)config;
+    *ret_s3 = *(const struct s3_config *)owner;
+    return 0;
+}
+
+static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
+                          struct monotime now)
+{
+    (void)state;
+    (void)health_changed;
+    (void)now;
+    loop_stop(owner, 0);
+}
+
+/* One attempt of the probe, which ends by its timeout at the latest. */
+static void try_bucket(const struct probe_params *probe, struct s3_config *s3, FILE *err)
+{
+    struct loop *loop = NULL;
+    struct probe_set *set = NULL;
+    struct err cause;
+
+    if (loop_new(NS_PER_S, &loop, &cause) == 0 &&
+        probe_set_new(loop, handle_result, loop, &set, &cause) == 0)
+        probe_set_key_source(set, (struct probe_key_source){.owner = s3, .find = find_keys});
+    if (!set || probe_set_apply(set, probe, 1, &cause) < 0)
+        fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, cause.text);
+    else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)
+        fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
+                probe->bucket.name, probe->url, probe->keys_of, probe_set_state(set, 0)->text);
+    probe_set_free(set);
+    loop_free(loop);
+}
+
+/* An environment file that cannot be read may have other keys, so nothing is tried then. */
+static void warn_of_bucket(const struct settings *settings,
+                           const struct settings_registry *registry, FILE *err)
+{
+    struct registry_storage storage;
+    struct err unused;
+
+    if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &unused) != 0 ||
+        storage.inaccessible[0] != '\0')
+        return;
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *probe = &settings->probes[i];
+
+        if (strcmp(probe->keys_of, registry->params.config) == 0 &&
+            probe->bucket.write_key[0] == '\0')
+            try_bucket(probe, &storage.s3, err);
+    }
+    explicit_bzero(&storage, sizeof(storage));
+}
+
+/* Only what is to be on this machine: what others have is for the probes. */
+static void warn_of_store(const struct settings *settings, const struct settings_registry *registry,
+                          const struct settings_host *host, FILE *err)
+{
+    const struct registry_facts *facts;
+    char interface[IFNAMSIZ];
+    struct address address;
+    struct url url;
+
+    if (host->find_facts(host->owner, &registry->params, &facts) < 0 ||
+        url_parse(facts->endpoint, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
+        host->find_address(host->owner, &address, interface) < 0)
+        return;
+    if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)
+        warn_of_bucket(settings, registry, err);
+    else
+        fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
+                facts->endpoint, registry->params.config);
+}
+
+void configtest_store_warn(const struct settings *settings, const struct settings_host *host,
+                           FILE *err)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        warn_of_store(settings, &settings->registries[i], host, err);
+}

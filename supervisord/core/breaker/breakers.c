@@ -1,0 +1,605 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/breaker/breakers.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/console/format/display.h"
+#include "supervisord/core/breaker/probe.h"
+#include "supervisord/core/evidence/store_watch.h"
+#include "supervisord/policy/breaker.h"
+#include "supervisord/settings/router_family.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world.h"
+
+/*
+ * what happened to a storage peer, with its evidence, for the journal.
+ */
+
+struct breaker_log {
+    size_t peer_index;
+    enum breaker_state previous_state;
+    enum breaker_reason *logged_reason; /* why it is not cut off, as told last */
+};
+
+static long long ms_since(struct monotime since, struct monotime now)
+{
+    return (long long)(monotime_since(since, now) / NS_PER_MS);
+}
+
+static size_t count_answering(const struct world *world, size_t excluded)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < world->breakers.peer_count; i++)
+        count += i != excluded && world->breakers.peers[i].asked.ns == 0 &&
+                 !world->breakers.peers[i].is_refusing;
+    return count;
+}
+
+static void log_opened(struct world *world, const struct breaker_evidence *evidence, size_t i,
+                       struct monotime now)
+{
+    const struct breaker_view_peer *peer = &world->breakers.peers[i];
+    const struct breaker_peer *observed = &evidence->peers[i];
+    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label,
+                                        "closed", breaker_state_name(BREAKER_OPEN)};
+    char host[64] = "";
+
+    if (observed->host == BREAKER_HOST_SILENT && observed->missed.ns != 0)
+        snprintf(host, sizeof(host), ", %s silent for %lld ms", peer->node,
+                 ms_since(observed->missed, now));
+    journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
+                breaker_reason_name(peer->verdict.reason), observed->asked_count,
+                ms_since(observed->asked, now),
+                observed->connected.ns != 0 ? "connected and not answered" : "no connection", host,
+                count_answering(world, i), world->breakers.peer_count - 1);
+}
+
+static void log_state_change(struct world *world, const struct breaker_log *change,
+                             struct monotime now)
+{
+    const struct breaker_view_peer *peer = &world->breakers.peers[change->peer_index];
+    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_INFO, peer->label,
+                                        breaker_state_name(change->previous_state),
+                                        breaker_state_name(peer->verdict.state)};
+
+    if (peer->verdict.state == BREAKER_HALF_OPEN)
+        journal_add(world, now, &entry, "%s: no longer cut off",
+                    peer->is_refusing ? "its host refuses connections" : "it answers");
+    else if (change->previous_state == BREAKER_HALF_OPEN)
+        journal_add(world, now, &entry, "it goes on answering");
+    else
+        journal_add(world, now, &entry, "no longer cut off: %s",
+                    breaker_reason_name(peer->verdict.reason));
+}
+
+/* That it stays as it is, if it has been silent for long, is worth a line as well. */
+static void log_not_opened(struct world *world, const struct breaker_evidence *evidence,
+                           const struct breaker_log *change, struct monotime now)
+{
+    static const char *const messages[BREAKER_REASONS] = {
+        [BREAKER_REASON_ALONE] = "silent, as all are: nothing is cut off",
+        [BREAKER_REASON_LIMIT] = "silent, and not cut off: the store may not spare one more",
+        [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
+        [BREAKER_REASON_OFF] = "silent, and nothing may be cut off",
+    };
+    const struct breaker_view_peer *peer = &world->breakers.peers[change->peer_index];
+    const enum breaker_reason reason = peer->verdict.reason;
+    const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label, "",
+                                        ""};
+
+    if (reason == BREAKER_REASON_NONE)
+        *change->logged_reason = BREAKER_REASON_NONE;
+    /* Once for each silence: the reason may change with every probe. */
+    if (!messages[reason] || *change->logged_reason != BREAKER_REASON_NONE ||
+        monotime_since(peer->asked, now) < evidence->params.answer_timeout_ns)
+        return;
+    *change->logged_reason = reason;
+    journal_add(world, now, &entry, "%s", messages[reason]);
+}
+
+/* After the world's view of the peer is that of the last judgement, of this evidence. */
+static void breaker_log_peer(struct world *world, const struct breaker_evidence *evidence,
+                             const struct breaker_log *change, struct monotime now)
+{
+    const struct breaker_peer_verdict *verdict = &world->breakers.peers[change->peer_index].verdict;
+
+    if (!verdict->has_changed)
+        log_not_opened(world, evidence, change, now);
+    else if (verdict->state == BREAKER_OPEN)
+        log_opened(world, evidence, change->peer_index, now);
+    else
+        log_state_change(world, change, now);
+}
+
+/* Evidence on the storage peers, and goals for regha-net. */
+
+#define NORMAL_INTERVAL_NS  (500 * NS_PER_MS)
+#define SUSPECT_INTERVAL_NS (100 * NS_PER_MS)
+#define SECOND_ATTEMPT_NS   (75 * NS_PER_MS)
+#define SLOW_INTERVAL_NS    (500 * NS_PER_MS)
+/* A peer that has not answered for longer is asked each SLOW_NS only. */
+#define FAST_PROBING_NS (5 * NS_PER_S)
+/* Four goals in KERNEL_BREAKER_LIFE_NS. */
+#define GOAL_INTERVAL_NS (KERNEL_BREAKER_LIFE_NS / 4)
+/*
+ * A peer that the former reghad had cut off stays so for this long, unless another one is opened.
+ */
+#define FIRST_GOAL_NS KERNEL_BREAKER_LIFE_NS
+/* Reads of a store may wait 38 s for a silent peer; this is that and a reserve. */
+#define IN_DOUBT_NS (60 * NS_PER_S)
+
+struct breakers_peer {
+    struct breaker_probe probe;
+    enum breaker_host host;
+    struct monotime missed_at;
+    struct monotime last_recorded_reply; /* the answer that was looked at last */
+    struct breaker_patience response_times;
+    struct monotime
+        suspect_since; /* when it began to be, or changed its state meanwhile; 0: it is not */
+    enum breaker_reason logged_reason;
+};
+
+struct breakers {
+    struct core *core;
+    struct breaker breaker;
+    size_t count;
+    struct breakers_peer *peers[BREAKER_PEERS];
+    struct loop_timer timer;
+    struct monotime goal_sent_at; /* the last goal; 0: none yet */
+    bool goal_pending;
+    unsigned read_quorum; /* as MinIO said last */
+};
+
+_Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
+                   (int)BREAKER_PEERS == KERNEL_BREAKER_PEERS,
+               "all peers of the settings are watched and can be cut off");
+_Static_assert(BREAKER_LIFE_NS == KERNEL_BREAKER_LIFE_NS, "one life");
+
+/* Soon, but after all that has come in by now. */
+static void schedule_evaluation(struct breakers *breakers, struct monotime now)
+{
+    (void)loop_timer_set(breakers->core->loop, &breakers->timer, now);
+}
+
+static void handle_response(void *owner, struct monotime now)
+{
+    schedule_evaluation(owner, now);
+}
+
+/* Evidence. */
+
+/* MinIO tells it in the answer to a cluster health probe; the greatest one counts. */
+static unsigned read_quorum(struct breakers *breakers)
+{
+    const struct probe_set *probes = breakers->core->world.probes;
+    unsigned highest = 0;
+
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const int quorum = probe_set_state(probes, i)->read_quorum;
+        if (quorum > 0 && (unsigned)quorum > highest)
+            highest = (unsigned)quorum;
+    }
+    if (highest > 0)
+        breakers->read_quorum = highest;
+    return breakers->read_quorum;
+}
+
+/* An answer that was late because the peer was cut off does not show that the store is busy. */
+static void record_response_time(struct breakers_peer *peer,
+                                 const struct breaker_memory *peer_state, struct monotime now)
+{
+    const struct breaker_probe_results *results = &peer->probe.results;
+    const bool counts = results->answered_at.ns != peer->last_recorded_reply.ns &&
+                        peer_state->state != BREAKER_OPEN;
+
+    peer->last_recorded_reply = results->answered_at;
+    breaker_patience_note(&peer->response_times, counts ? results->response_ns : 0, now);
+}
+
+static struct breaker_peer evidence_of(const struct breakers_peer *peer)
+{
+    const struct breaker_probe_results *results = &peer->probe.results;
+
+    return (struct breaker_peer){
+        .host = peer->host,
+        .missed = peer->missed_at,
+        .asked = results->unanswered_since,
+        .asked_count = results->attempt_count,
+        .asked_two = results->second_attempt_at,
+        .begun = peer->probe.last_attempt_at,
+        .connected = results->connected_at,
+        .answered_begun = results->answered_probe_start,
+        .answered = results->answered_at,
+        .refused_begun = results->refused_probe_start,
+        .refused = results->refused_at,
+        .slow_ns = breaker_patience_slow_ns(&peer->response_times),
+    };
+}
+
+static void gather_evidence(struct breakers *breakers, struct breaker_evidence *evidence,
+                            struct monotime now)
+{
+    const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
+
+    memset(evidence, 0, sizeof(*evidence));
+    evidence->params = (struct breaker_params){
+        .interval_ns = NORMAL_INTERVAL_NS,
+        .doubt_interval_ns = SUSPECT_INTERVAL_NS,
+        .connect_timeout_ns = settings->connect_timeout_ns,
+        .answer_timeout_ns = settings->answer_timeout_ns,
+        .silence_ns = settings->silence_ns,
+        .max_open = (unsigned)settings->max_open,
+        .drives_per_node = (unsigned)settings->drives_per_node,
+        .drives_per_set = (unsigned)settings->drives_per_set,
+        .read_quorum = read_quorum(breakers),
+    };
+    evidence->is_off = breakers->core->world.breakers.is_off;
+    evidence->peer_count = breakers->count;
+    for (size_t i = 0; i < breakers->count; i++) {
+        record_response_time(breakers->peers[i], &breakers->breaker.peers[i], now);
+        evidence->peers[i] = evidence_of(breakers->peers[i]);
+    }
+}
+
+/* Asking. */
+
+static int64_t interval_ns(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
+                           size_t i, struct monotime now)
+{
+    const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
+    const struct breaker_probe_results *results = &peer->probe.results;
+    const bool is_recent = results->unanswered_since.ns == 0 ||
+                           monotime_since(results->unanswered_since, now) < FAST_PROBING_NS;
+
+    if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_doubted && !is_recent))
+        return SLOW_INTERVAL_NS;
+    if (peer_verdict->is_doubted)
+        return results->attempt_count == 1 ? SECOND_ATTEMPT_NS : SUSPECT_INTERVAL_NS;
+    return verdict->is_urgent ? SUSPECT_INTERVAL_NS : NORMAL_INTERVAL_NS;
+}
+
+static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
+                         size_t i, struct monotime now)
+{
+    const struct monotime last_attempt = peer->probe.last_attempt_at;
+
+    return last_attempt.ns == 0 || verdict->peers[i].ask_now || verdict->has_stood_still ||
+           (peer->missed_at.ns != 0 && last_attempt.ns < peer->missed_at.ns) ||
+           monotime_reached(monotime_add(last_attempt, interval_ns(peer, verdict, i, now)), now);
+}
+
+/* Failures from before a peer was cut off, or let go, say nothing about it now: count anew. */
+static bool should_restart_probe(const struct breakers_peer *peer,
+                                 const struct breaker_verdict *verdict, size_t i)
+{
+    return verdict->peers[i].has_changed && peer->probe.results.unanswered_since.ns != 0;
+}
+
+static void probe_peers(struct breakers *breakers, const struct breaker_verdict *verdict,
+                        struct monotime now)
+{
+    for (size_t i = 0; i < breakers->count; i++) {
+        struct breakers_peer *peer = breakers->peers[i];
+
+        if (should_restart_probe(peer, verdict, i))
+            breaker_probe_restart(&peer->probe, now);
+        else if (is_probe_due(peer, verdict, i, now))
+            breaker_probe_start(&peer->probe, now);
+    }
+}
+
+/* The view, for `show` and metrics. */
+
+/* Returns whether the peer became silent, refusing, well, cut off, or let go. */
+static bool update_view(struct breakers *breakers, const struct breaker_verdict *verdict, size_t i,
+                        struct monotime now)
+{
+    struct breakers_peer *peer = breakers->peers[i];
+    struct breaker_view_peer *view = &breakers->core->world.breakers.peers[i];
+    const struct breaker_memory *peer_state = &breakers->breaker.peers[i];
+    const bool is_refusing = peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
+    const bool was_suspect = view->verdict.is_doubted;
+    const bool has_changed = verdict->peers[i].has_changed || view->is_refusing != is_refusing ||
+                             was_suspect != verdict->peers[i].is_doubted;
+
+    view->verdict = verdict->peers[i];
+    view->host = peer->host;
+    view->is_refusing = is_refusing;
+    view->since = peer_state->since;
+    view->asked = peer->probe.results.unanswered_since;
+    view->answered = peer->probe.results.answered_at;
+    memcpy(view->opened, peer_state->opened, sizeof(view->opened));
+    if (!view->verdict.is_doubted)
+        peer->suspect_since.ns = 0;
+    else if (has_changed || peer->suspect_since.ns == 0)
+        peer->suspect_since = now;
+    return has_changed;
+}
+
+static bool is_in_doubt(const struct breakers *breakers, struct monotime now)
+{
+    for (size_t i = 0; i < breakers->count; i++)
+        if (breakers->peers[i]->suspect_since.ns != 0 &&
+            monotime_since(breakers->peers[i]->suspect_since, now) < IN_DOUBT_NS)
+            return true;
+    return false;
+}
+
+static void update_views(struct breakers *breakers, const struct breaker_evidence *evidence,
+                         const struct breaker_verdict *verdict, struct monotime now)
+{
+    struct breaker_view *view = &breakers->core->world.breakers;
+    bool has_changed = false;
+
+    view->limit = verdict->limit;
+    view->open_count = verdict->open_count;
+    for (size_t i = 0; i < breakers->count; i++) {
+        const enum breaker_state before = view->peers[i].verdict.state;
+
+        has_changed |= update_view(breakers, verdict, i, now);
+        breaker_log_peer(&breakers->core->world, evidence,
+                         &(struct breaker_log){i, before, &breakers->peers[i]->logged_reason}, now);
+    }
+    if (has_changed)
+        store_watch_probe_now(breakers->core,
+                              now); /* not when it is due: the store is another one now */
+    if (has_changed || view->in_doubt != is_in_doubt(breakers, now)) {
+        view->in_doubt = is_in_doubt(breakers, now);
+        breakers->core->is_dirty = true;
+    }
+}
+
+/* The kernel. */
+
+static bool is_goal_due(const struct breakers *breakers, size_t open_count, struct monotime now)
+{
+    const struct core *core = breakers->core;
+
+    if (open_count > 0 &&
+        (breakers->goal_pending ||
+         monotime_reached(monotime_add(breakers->goal_sent_at, GOAL_INTERVAL_NS), now)))
+        return true;
+    return breakers->goal_pending &&
+           monotime_reached(monotime_add(core->probing_since, FIRST_GOAL_NS), now);
+}
+
+static void send_goal(struct breakers *breakers, size_t open_count, struct monotime now)
+{
+    struct channel_client *client = breakers->core->clients[WORLD_NET];
+    struct kernel_breaker_goal goal;
+
+    if (!channel_client_is_ready(client) || !is_goal_due(breakers, open_count, now))
+        return;
+    memset(&goal, 0, sizeof(goal));
+    goal.peer_count = (uint8_t)breakers->count;
+    for (size_t i = 0; i < breakers->count; i++)
+        goal.peers[i] = (struct kernel_breaker_peer){
+            .address = breakers->peers[i]->probe.address,
+            .port = breakers->peers[i]->probe.port,
+            .open = breakers->breaker.peers[i].state == BREAKER_OPEN,
+        };
+    if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
+        channel_client_commit(client, false) < 0)
+        return;
+    breakers->goal_sent_at = now;
+    breakers->goal_pending = false;
+}
+
+static void evaluate(struct breakers *breakers, struct monotime now)
+{
+    struct breaker_evidence evidence;
+
+    gather_evidence(breakers, &evidence, now);
+    const struct breaker_verdict verdict = breaker_judge(&breakers->breaker, &evidence, now);
+    for (size_t i = 0; i < breakers->count; i++)
+        breakers->goal_pending |= verdict.peers[i].has_changed;
+    send_goal(breakers, verdict.open_count, now); /* first: it is what others wait for */
+    update_views(breakers, &evidence, &verdict, now);
+    probe_peers(breakers, &verdict, now);
+    (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.again);
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    evaluate(timer->owner, now);
+}
+
+/* Peers come and go with the settings. */
+
+static struct breakers_peer *peer_new(struct breakers *breakers,
+                                      const struct settings_breaker_peer *configured)
+{
+    struct breakers_peer *peer = calloc(1, sizeof(*peer));
+
+    if (!peer)
+        return NULL;
+    peer->probe.loop = breakers->core->loop;
+    peer->probe.address = configured->address;
+    peer->probe.port = configured->port;
+    peer->probe.on_response = handle_response;
+    peer->probe.owner = breakers;
+    breaker_probe_init(&peer->probe);
+    return peer;
+}
+
+static void peer_free(struct breakers_peer *peer)
+{
+    if (!peer)
+        return;
+    breaker_probe_fini(&peer->probe);
+    free(peer);
+}
+
+static size_t find_peer(struct breakers_peer *const *peers, size_t count,
+                        const struct settings_breaker_peer *wanted)
+{
+    for (size_t i = 0; i < count; i++)
+        if (peers[i] && peers[i]->probe.port == wanted->port &&
+            address_is_same(&peers[i]->probe.address, &wanted->address))
+            return i;
+    return BREAKER_PEERS;
+}
+
+/* Those that stay are taken out of `old`. */
+static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old, size_t old_count)
+{
+    const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
+    size_t old_index[BREAKER_PEERS];
+
+    breakers->count = 0;
+    for (size_t i = 0; i < settings->watch_count; i++) {
+        const size_t position = find_peer(old, old_count, &settings->watch[i]);
+        struct breakers_peer *peer =
+            position < BREAKER_PEERS ? old[position] : peer_new(breakers, &settings->watch[i]);
+
+        if (!peer)
+            continue; /* without memory it is not watched */
+        if (position < BREAKER_PEERS)
+            old[position] = NULL;
+        old_index[breakers->count] = position;
+        breakers->peers[breakers->count++] = peer;
+    }
+    breaker_move(&breakers->breaker, old_index, breakers->count);
+}
+
+static void set_node_name(const struct settings *settings, struct breaker_view_peer *view)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (router_family_is_of(&settings->nodes[i], &view->address))
+            snprintf(view->node, sizeof(view->node), "%s", settings->nodes[i].name);
+}
+
+static void forget_host(struct breakers_peer *peer)
+{
+    peer->host = BREAKER_HOST_UNKNOWN;
+    peer->missed_at.ns = 0;
+}
+
+static void rebuild_view(struct breakers *breakers)
+{
+    struct breaker_view *view = &breakers->core->world.breakers;
+    const struct core *core = breakers->core;
+
+    memset(view->peers, 0, sizeof(view->peers));
+    view->peer_count = breakers->count;
+    for (size_t i = 0; i < breakers->count; i++) {
+        struct breaker_view_peer *peer = &view->peers[i];
+        char text[ADDRESS_TEXT_BYTES];
+        const bool is_ipv6 = breakers->peers[i]->probe.address.family == AF_INET6;
+
+        peer->address = breakers->peers[i]->probe.address;
+        peer->port = breakers->peers[i]->probe.port;
+        peer->verdict.state = breakers->breaker.peers[i].state;
+        snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
+                 address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
+        set_node_name(core->world.settings, peer);
+        if (peer->node[0] == '\0')
+            forget_host(breakers->peers[i]); /* nobody speaks of it any more */
+    }
+    view->is_off = core->key_count == 0 || core->world.settings->breaker.max_open == 0;
+    snprintf(view->why, sizeof(view->why), "%s",
+             core->key_count == 0 ? "without a cluster key nodes do not hear of each other"
+             : view->is_off       ? "breaker.max_open is 0"
+                                  : "");
+}
+
+void breakers_apply(struct core *core, struct monotime now)
+{
+    struct breakers *breakers = core->breakers;
+    struct breakers_peer *old[BREAKER_PEERS];
+    const size_t old_count = breakers->count;
+
+    memcpy(old, breakers->peers, sizeof(old));
+    memset(breakers->peers, 0, sizeof(breakers->peers));
+    rebuild_peers(breakers, old, old_count);
+    for (size_t i = 0; i < old_count; i++)
+        peer_free(old[i]);
+    rebuild_view(breakers);
+    breakers->goal_pending = true;
+    schedule_evaluation(breakers, now);
+}
+
+void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
+                                struct monotime now)
+{
+    struct breakers *breakers = core->breakers;
+    const struct settings *settings = core->world.settings;
+
+    for (size_t i = 0; breakers && i < breakers->count; i++) {
+        struct breakers_peer *peer = breakers->peers[i];
+        const struct breaker_view_peer *view = &core->world.breakers.peers[i];
+        const struct monotime before = peer->missed_at;
+        const enum breaker_host host = peer->host;
+
+        if (strcmp(view->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
+            continue;
+        peer->host = state->silent && !state->leaving               ? BREAKER_HOST_SILENT
+                     : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_HEARD
+                                                                    : BREAKER_HOST_UNKNOWN;
+        peer->missed_at.ns = state->leaving ? 0 : state->missed_ns;
+        if (peer->missed_at.ns != before.ns || peer->host != host)
+            schedule_evaluation(breakers, now);
+    }
+}
+
+void breakers_handle_status(struct core *core, const struct kernel_breaker_status *status)
+{
+    struct breaker_view *view = &core->world.breakers;
+
+    view->is_known = true;
+    view->is_supported = status->supported;
+    view->error = status->error;
+    for (size_t i = 0; i < status->peer_count; i++)
+        for (size_t j = 0; j < view->peer_count; j++) {
+            struct breaker_view_peer *peer = &view->peers[j];
+            if (peer->port != status->peers[i].port ||
+                !address_is_same(&peer->address, &status->peers[i].address))
+                continue;
+            peer->seen = status->peers[i];
+            peer->is_seen = true;
+            peer->has_connected |= peer->seen.sockets > 0 || peer->seen.forwarded;
+        }
+}
+
+void breakers_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
+                             struct monotime now)
+{
+    struct breakers *breakers = core->breakers;
+
+    if (!breakers)
+        return;
+    if (kind == WORLD_NET) {
+        core->world.breakers.is_known &= connected;
+        breakers->goal_pending = true;
+        schedule_evaluation(breakers, now);
+    }
+    for (size_t i = 0; i < breakers->count && kind == WORLD_VRRP && !connected; i++)
+        forget_host(breakers->peers[i]); /* nobody listens */
+}
+
+int breakers_new(struct core *core, struct err *err)
+{
+    core->breakers = calloc(1, sizeof(*core->breakers));
+    if (!core->breakers)
+        return err_set(err, ENOMEM, "no memory for the circuit breaker");
+    core->breakers->core = core;
+    loop_timer_init(&core->breakers->timer, "circuit breaker", handle_timer, core->breakers);
+    return 0;
+}
+
+void breakers_free(struct core *core)
+{
+    struct breakers *breakers = core->breakers;
+
+    if (!breakers)
+        return;
+    loop_timer_cancel(core->loop, &breakers->timer);
+    for (size_t i = 0; i < breakers->count; i++)
+        peer_free(breakers->peers[i]);
+    free(breakers);
+    core->breakers = NULL;
+}

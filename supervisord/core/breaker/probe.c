@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/breaker/probe.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* MinIO answers it without looking at a drive; any other server says something, too. */
+static const char health_request[] = "GET /minio/health/live HTTP/1.0\r\n\r\n";
+
+static void close_attempt(struct breaker_probe_attempt *attempt)
+{
+    if (attempt->io.fd < 0)
+        return;
+    loop_io_stop(attempt->probe->loop, &attempt->io);
+    close(attempt->io.fd);
+    attempt->io.fd = -1;
+    attempt->is_connected = false;
+}
+
+static void close_all_attempts(struct breaker_probe *probe)
+{
+    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++)
+        close_attempt(&probe->attempts[i]);
+}
+
+/* Nothing is open any more; what was asked before this one needs no answer now. */
+static void reset_pending(struct breaker_probe *probe)
+{
+    probe->results.unanswered_since = probe->results.second_attempt_at =
+        probe->results.connected_at = (struct monotime){0};
+    probe->results.attempt_count = 0;
+    close_all_attempts(probe);
+}
+
+static void record_reply(struct breaker_probe_attempt *attempt, struct monotime now)
+{
+    struct breaker_probe *probe = attempt->probe;
+
+    probe->results.answered_probe_start = attempt->started_at;
+    probe->results.answered_at = now;
+    probe->results.response_ns =
+        monotime_since(probe->results.unanswered_since.ns != 0 ? probe->results.unanswered_since
+                                                               : attempt->started_at,
+                       now);
+    reset_pending(probe);
+    probe->on_response(probe->owner, now);
+}
+
+static void record_refusal(struct breaker_probe_attempt *attempt, struct monotime now)
+{
+    struct breaker_probe *probe = attempt->probe;
+
+    probe->results.refused_probe_start = attempt->started_at;
+    probe->results.refused_at = now;
+    reset_pending(probe);
+    probe->on_response(probe->owner, now);
+}
+
+/* Only the host itself can reset; what a router or our own kernel says of it is no answer. */
+static bool is_reset_by_peer(int error)
+{
+    return error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
+}
+
+/* No port is free, or no memory: nothing was asked, and the peer is not to blame. */
+static bool is_local_error(int error)
+{
+    return error == EADDRNOTAVAIL || error == EADDRINUSE || error == ENOBUFS || error == ENOMEM ||
+           error == EAGAIN || error == EINTR;
+}
+
+static void handle_error(struct breaker_probe_attempt *attempt, int error, struct monotime now)
+{
+    if (is_reset_by_peer(error))
+        record_refusal(attempt, now);
+    else
+        close_attempt(attempt);
+}
+
+static void send_request(struct breaker_probe_attempt *attempt, struct monotime now)
+{
+    struct breaker_probe *probe = attempt->probe;
+
+    attempt->is_connected = true;
+    if (probe->results.connected_at.ns == 0)
+        probe->results.connected_at = now;
+    /* So short a text fits into an empty buffer as a whole. */
+    if (send(attempt->io.fd, health_request, strlen(health_request), MSG_NOSIGNAL | MSG_DONTWAIT) <
+        0) {
+        handle_error(attempt, errno, now);
+        return;
+    }
+    if (loop_io_start(probe->loop, &attempt->io, LOOP_READ) < 0)
+        close_attempt(attempt);
+}
+
+static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct breaker_probe_attempt *attempt = io->owner;
+    char bytes[256];
+    int error = 0;
+
+    if (!attempt->is_connected && (events & LOOP_WRITE)) {
+        if (getsockopt(io->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof(error)}) < 0)
+            error = errno;
+        if (error != 0)
+            handle_error(attempt, error, now);
+        else
+            send_request(attempt, now);
+        return;
+    }
+    const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+    if (length >= 0)
+        record_reply(attempt, now);
+    else if (errno != EAGAIN && errno != EINTR)
+        handle_error(attempt, errno, now);
+}
+
+static socklen_t socket_address(const struct breaker_probe *probe, struct sockaddr_storage *ret)
+{
+    struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(probe->port)};
+    struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(probe->port)};
+
+    memset(ret, 0, sizeof(*ret));
+    if (probe->address.family == AF_INET6) {
+        memcpy(&ipv6.sin6_addr, probe->address.bytes, sizeof(ipv6.sin6_addr));
+        memcpy(ret, &ipv6, sizeof(ipv6));
+        return sizeof(ipv6);
+    }
+    ipv4.sin_addr = address_ipv4(&probe->address);
+    memcpy(ret, &ipv4, sizeof(ipv4));
+    return sizeof(ipv4);
+}
+
+/*
+ * The first one that nobody answered goes on, for it has all the time an answer may take; of the
+ * others the oldest makes room.
+ */
+static struct breaker_probe_attempt *take_free_slot(struct breaker_probe *probe)
+{
+    struct breaker_probe_attempt *oldest = NULL;
+
+    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++) {
+        struct breaker_probe_attempt *attempt = &probe->attempts[i];
+
+        if (attempt->io.fd < 0)
+            return attempt;
+        if (attempt->started_at.ns != probe->results.unanswered_since.ns &&
+            (!oldest || attempt->started_at.ns < oldest->started_at.ns))
+            oldest = attempt;
+    }
+    if (!oldest)
+        oldest = &probe->attempts[0]; /* all began in one instant */
+    close_attempt(oldest);
+    return oldest;
+}
+
+/* A host without a route to it is not asked; that counts as asked in vain. */
+static void count_attempt(struct breaker_probe *probe, struct monotime now)
+{
+    probe->last_attempt_at = now;
+    probe->results.attempt_count++;
+    if (probe->results.unanswered_since.ns == 0)
+        probe->results.unanswered_since = now;
+    else if (probe->results.attempt_count == 2)
+        probe->results.second_attempt_at = now;
+}
+
+void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
+{
+    struct breaker_probe_attempt *attempt = take_free_slot(probe);
+    struct sockaddr_storage to;
+    const socklen_t to_bytes = socket_address(probe, &to);
+    const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd < 0)
+        return; /* without a descriptor nothing was asked: that is our trouble, not the peer's */
+    attempt->io =
+        (struct loop_io){.name = "breaker", .fd = fd, .handle = handle_io, .owner = attempt};
+    attempt->started_at = now;
+    const int error =
+        connect(fd, (const struct sockaddr *)&to, to_bytes) < 0 && errno != EINPROGRESS ? errno : 0;
+    if (!is_local_error(error))
+        count_attempt(probe, now);
+    if (error == 0 && loop_io_start(probe->loop, &attempt->io, LOOP_WRITE) == 0)
+        return;
+    close(fd);
+    attempt->io.fd = -1;
+    if (is_reset_by_peer(error))
+        record_refusal(attempt, now);
+}
+
+void breaker_probe_restart(struct breaker_probe *probe, struct monotime now)
+{
+    reset_pending(probe);
+    breaker_probe_start(probe, now);
+}
+
+void breaker_probe_init(struct breaker_probe *probe)
+{
+    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++) {
+        probe->attempts[i].io = (struct loop_io){.fd = -1};
+        probe->attempts[i].probe = probe;
+    }
+}
+
+void breaker_probe_fini(struct breaker_probe *probe)
+{
+    close_all_attempts(probe);
+}

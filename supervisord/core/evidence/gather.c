@@ -1,0 +1,495 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/evidence/gather.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisord/console/format/display.h"
+#include "supervisord/policy/role_store.h"
+#include "supervisord/settings/router_family.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_ready.h"
+
+/* A storage node that falls silent may stall reads for 18 to 38 s; this is that and a reserve. */
+#define STALL_NS (60 * NS_PER_S)
+
+/* A registry that serves for so long again has not failed here any more. */
+#define RECOVERED_NS (5 * NS_PER_S)
+
+/* The nodes need so long to agree on the former configuration. */
+#define ROLLBACK_NS (3 * NS_PER_S)
+
+#define GATEWAY_PROBE "gateway"
+
+_Static_assert(ROLE_SERVICES >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
+_Static_assert(ROLE_REQUIREMENTS >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
+_Static_assert(ROLE_PEERS >= SETTINGS_NODES_MAX, "all may be peers");
+_Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
+                   (int)ROLE_MODE_MAINTENANCE == OPERATOR_MAINTENANCE,
+               "what people say means the same in both");
+
+/* Find nodes whose success contradicts a failure here, and since when they do. */
+static void add_peer_successes(struct role_shared *shared, const struct world *world,
+                               const char *probe, struct monotime now)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *theirs = NULL;
+
+        if (!node->self && world_node_is_fresh(node, now))
+            theirs = peer_status_probe(&node->news, probe);
+        if (!theirs || !peer_status_probe_succeeds(theirs))
+            continue;
+        const struct monotime started = monotime_add(node->news_at, -theirs->success_age_ns);
+        const struct monotime since = node->proves_since[theirs - node->news.probes];
+
+        shared->is_up_elsewhere = true;
+        if (since.ns != 0 && role_store_contradicts(started, shared->failure_started) &&
+            (shared->proved.ns == 0 || since.ns < shared->proved.ns))
+            shared->proved = since;
+    }
+}
+
+static struct role_shared shared_of(const struct core *core, const struct probe_state *state,
+                                    struct monotime now)
+{
+    struct role_shared shared = {
+        .health = state->health,
+        .changed = state->health_changed_at,
+        .failure_started = state->failure_started,
+        .failed = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started.ns : 0},
+        .interval_ns = state->params.interval_ns,
+        .timeout_ns = state->params.timeout_ns,
+        .is_refused =
+            state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_REFUSED,
+        .is_hanging =
+            state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
+    };
+
+    add_peer_successes(&shared, &core->world, state->params.name, now);
+    return shared;
+}
+
+/* Not only started once more: it has served for some time without a failure, by its ready probe. */
+static bool is_healthy(const struct world *world, const struct world_registry *registry,
+                       struct monotime now)
+{
+    const struct probe_state *ready = world_ready_probe(world, registry);
+    const struct monotime started = {registry->status.started_ns};
+    const bool is_up = !ready || (ready->health == PROBE_UP && ready->failure_started.ns == 0);
+
+    return is_up && world_ready_is_alive(registry) && world_ready_serves(world, registry) &&
+           monotime_since(started, now) >= RECOVERED_NS &&
+           (!ready || monotime_since(ready->health_changed_at, now) >= RECOVERED_NS);
+}
+
+/* With a new configuration that does not serve it is the former one that comes first. */
+static int64_t start_timeout_of(const struct world_registry *registry)
+{
+    const uint8_t trial = registry->bundle.trial.state;
+    const bool is_open = trial == BUNDLE_ORDER_TRIAL_NEW || trial == BUNDLE_ORDER_TRIAL_BACK;
+
+    return registry->settings.start_timeout_ns + (is_open ? ROLLBACK_NS : 0);
+}
+
+static void gather_registries(const struct core *core, const struct world_router *router,
+                              struct monotime now, struct gather *gather)
+{
+    struct role_evidence *evidence = &gather->evidence;
+
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+
+        if (!world_lead_follows(router, registry) || evidence->service_count == ROLE_SERVICES)
+            continue;
+        gather->registries[evidence->service_count] = registry;
+        evidence->services[evidence->service_count++] = (struct role_service){
+            .past = &registry->past,
+            .known = registry->known && core->world.processes[WORLD_LAUNCHER].connected,
+            .is_lost = world_ready_is_lost(&core->world, registry, now),
+            .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
+            .state = registry->status.state,
+            .started = {registry->status.started_ns},
+            .start_timeout_ns = start_timeout_of(registry),
+            .is_told_to_stop =
+                operator_stops(&core->world.operator, registry->settings.params.name),
+            .is_well = is_healthy(&core->world, registry, now),
+            .is_cache = registry->settings.is_cache,
+        };
+    }
+}
+
+static int registry_index_of(const struct gather *gather, const char *probe)
+{
+    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+        const struct world_registry *registry = gather->registries[i];
+        if (strcmp(registry->settings.ready, probe) == 0)
+            return (int)i;
+    }
+    return ROLE_NO_SERVICE;
+}
+
+/* The probe of the store behind it is disabled here: the results of other nodes count instead. */
+static void use_peer_results(const struct core *core, const struct probe_state *state,
+                             struct monotime now, struct role_store_behind *backend)
+{
+    struct role_shared shared = {.failure_started = state->failure_started};
+
+    add_peer_successes(&shared, &core->world, state->params.depends, now);
+    backend->health = shared.proved.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    backend->changed = backend->success_started = shared.proved;
+}
+
+/* The store that the probe's target reads from may be to blame. */
+static bool is_storage_in_doubt(const struct core *core, const struct probe_state *state,
+                                struct monotime now)
+{
+    const struct probe_params *params = &state->params;
+    const struct probe_state *backend =
+        params->depends[0] != '\0' ? probe_set_find(core->world.probes, params->depends) : NULL;
+
+    if (!backend)
+        return false;
+    struct role_store_behind store = {backend->health, backend->health_changed_at,
+                                      backend->success_started, core->store_failed_at};
+    if (backend->health == PROBE_NOT_APPLICABLE)
+        use_peer_results(core, state, now, &store);
+    const int64_t recover_ns =
+        params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
+    return role_store_in_doubt(&store, state->failure_started, recover_ns, now);
+}
+
+static bool is_required(const struct gather *gather, const char *name)
+{
+    for (size_t i = 0; i < gather->evidence.requirement_count; i++)
+        if (strcmp(gather->requirements[i], name) == 0)
+            return true;
+    return false;
+}
+
+static void gather_requirements(const struct core *core, const struct world_router *router,
+                                struct gather *gather, struct monotime now)
+{
+    struct role_evidence *evidence = &gather->evidence;
+
+    for (size_t i = 0; i < router->settings.require_count; i++) {
+        const char *name = router->settings.requires[i];
+        const struct probe_state *state = probe_set_find(core->world.probes, name);
+
+        if (!state || evidence->requirement_count == ROLE_REQUIREMENTS || is_required(gather, name))
+            continue;
+        gather->requirements[evidence->requirement_count] = name;
+        evidence->requirements[evidence->requirement_count++] = (struct role_requirement){
+            .health = state->health,
+            .scope = state->params.scope,
+            .is_storage = probe_params_are_storage(&state->params),
+            .reads_storage = state->params.depends[0] != '\0',
+            .storage_in_doubt = is_storage_in_doubt(core, state, now),
+            .service = registry_index_of(gather, name),
+            .shared = shared_of(core, state, now),
+            .fault = state->fault,
+        };
+    }
+}
+
+static unsigned uses_of(const struct probe_params *params)
+{
+    if (params->type == PROBE_TYPE_FILE)
+        return ROLE_STORE_READ | ROLE_STORE_WRITE;
+    if (params->type == PROBE_TYPE_S3)
+        return params->bucket.write_key[0] ? ROLE_STORE_READ | ROLE_STORE_WRITE : ROLE_STORE_READ;
+    if (params->type != PROBE_TYPE_MINIO)
+        return 0;
+    if (params->check == PROBE_CHECK_CLUSTER)
+        return ROLE_STORE_WRITE;
+    return params->check == PROBE_CHECK_CLUSTER_READ ? ROLE_STORE_READ : 0;
+}
+
+static void add_store(struct gather *gather, const char *name, unsigned uses,
+                      const struct role_shared *shared)
+{
+    struct role_evidence *evidence = &gather->evidence;
+
+    if (evidence->store_count == ROLE_STORES)
+        return;
+    gather->stores[evidence->store_count] = name;
+    evidence->stores[evidence->store_count++] = (struct role_store){uses, *shared};
+}
+
+/*
+ * The probe of a bucket is DOWN as soon as writes fail. If it knows how reads are, they count as a
+ * store of their own. A full store turns no registry read-only, for that would refuse deletions, too.
+ */
+static void gather_store(const struct core *core, struct gather *gather,
+                         const struct probe_state *state, struct monotime now)
+{
+    const unsigned uses = uses_of(&state->params);
+    struct role_shared shared = shared_of(core, state, now);
+
+    if (uses != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
+        state->readable == PROBE_ABILITY_UNKNOWN) {
+        add_store(gather, state->params.name, uses, &shared);
+        return;
+    }
+    add_store(gather, state->params.name, state->is_full ? 0 : ROLE_STORE_WRITE, &shared);
+    shared.health = PROBE_DOWN;
+    shared.changed = shared.failure_started = state->readable_changed;
+    if (state->readable == PROBE_ABILITY_YES) {
+        shared.health = PROBE_UP;
+        shared.failure_started = (struct monotime){0};
+    }
+    add_store(gather, state->params.name, ROLE_STORE_READ, &shared);
+}
+
+static void gather_stores(const struct core *core, struct gather *gather, struct monotime now)
+{
+    const struct probe_set *probes = core->world.probes;
+
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const struct probe_state *state = probe_set_state(probes, i);
+
+        if (state->params.scope == PROBE_SCOPE_SHARED && probe_params_are_storage(&state->params))
+            gather_store(core, gather, state, now);
+    }
+}
+
+/* Take from a node's news how the registries that follow are there. */
+static void gather_peer_status(const struct core *core, const struct gather *gather,
+                               const struct world_node *node, struct monotime now,
+                               struct role_peer *peer)
+{
+    const int64_t status_age_ns = monotime_since(node->news_at, now);
+
+    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+        const struct world_registry *registry = gather->registries[i];
+        const struct peer_status_registry *theirs =
+            peer_status_registry(&node->news, registry->settings.params.name);
+
+        if (theirs && theirs->failed_age_ns >= 0 &&
+            theirs->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
+            peer->failed |= UINT32_C(1) << i;
+        if (theirs && theirs->flags & PEER_STATUS_STOPPED)
+            peer->stopped |= UINT32_C(1) << i;
+        if (theirs && theirs->flags & PEER_STATUS_READY)
+            peer->ready |= UINT32_C(1) << i;
+    }
+}
+
+/*
+ * A storage peer is silent or being cut off, as the breaker knows. Nearly every node carries a
+ * storage peer, so a node that has just fallen silent counts, too.
+ */
+static bool is_store_silent(const struct world *world, struct monotime now)
+{
+    bool silent = world->breakers.in_doubt;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        silent |= !node->self && !node->settings.witness && !node->reachable && !node->leaving &&
+                  node->seen.ns != 0 && monotime_since(node->seen, now) < STALL_NS;
+    }
+    return silent;
+}
+
+/* The node is Active: its frames say so, or its adverts, where no frames come. */
+static bool holds_address(const struct world_router *router, const struct world_node *node)
+{
+    const struct vrrp_status *status = &router->status;
+
+    return world_node_active_since(node, &router->settings.params).ns != 0 ||
+           (status->state != VRRP_ACTIVE && status->active.family != 0 &&
+            world_node_sends_from(node, &status->active));
+}
+
+static void gather_peers(const struct core *core, const struct world_router *router,
+                         struct monotime now, struct gather *gather)
+{
+    const struct world *world = &core->world;
+    struct role_evidence *evidence = &gather->evidence;
+    size_t silent = 0;
+
+    evidence->store_unsettled = world->breakers.in_doubt;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->self)
+            continue;
+        gather->node_count++;
+        gather->reachable_count += node->reachable;
+        const bool is_silent = !node->reachable && !node->leaving && node->seen.ns != 0;
+        silent += is_silent;
+        if (node->settings.witness || evidence->peer_count == ROLE_PEERS)
+            continue;
+        struct role_peer *peer = &evidence->peers[evidence->peer_count++];
+        const bool is_active = holds_address(router, node);
+        *peer = (struct role_peer){
+            .is_reachable = world_node_is_fresh(node, now),
+            .is_active = is_active,
+            .is_out = node->news.mode != OPERATOR_READY && !is_active,
+        };
+        gather_peer_status(core, gather, node, now, peer);
+    }
+    evidence->store_unsettled |= is_store_silent(world, now);
+    evidence->is_alone = silent > 0 && gather->reachable_count == 0;
+}
+
+/* Nodes that may hold addresses and have a higher priority than this one. */
+static size_t count_higher_priority(const struct settings *settings,
+                                    const struct settings_router *router)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < settings->node_count; i++)
+        count += !settings->nodes[i].witness &&
+                 *router_family_priority(router, &settings->nodes[i]) > router->params.priority;
+    return count;
+}
+
+static struct role_policy policy_of(const struct settings_policy *policy)
+{
+    return (struct role_policy){
+        .startup_hold_ns = policy->startup_hold_ns,
+        .forget_ns = policy->forget_ns,
+        .readonly_hold_ns = policy->readonly_hold_ns,
+        .on_store_readonly = policy->on_store_readonly,
+        .on_store_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP ? ROLE_ON_STORE_STOP
+                                                                        : ROLE_ON_STORE_KEEP,
+        .on_isolated = policy->on_isolated,
+    };
+}
+
+/*
+ * Virtual routers that move as one are judged as one: a probe that any of them requires counts for
+ * all, and so does a keepalived that holds the VRID of any.
+ */
+static void gather_members(const struct core *core, const struct world_router *router,
+                           struct gather *gather, struct monotime now)
+{
+    const struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->router_count; i++) {
+        if (world->routers[i]->lead != router)
+            continue;
+        gather_requirements(core, world->routers[i], gather, now);
+        gather->evidence.has_rival |=
+            import_rival_holds(&world->rival, &world->routers[i]->settings.params);
+    }
+}
+
+void gather_evidence(const struct core *core, const struct world_router *router,
+                     struct monotime now, struct gather *ret_gather)
+{
+    const struct settings *settings = core->world.settings;
+    const struct operator_state *overrides = &core->world.operator;
+    const struct probe_state *gateway = probe_set_find(core->world.probes, GATEWAY_PROBE);
+
+    *ret_gather = (struct gather){
+        .evidence =
+            {
+                .state = router->status.state,
+                .priority = router->settings.params.priority,
+                .betters = count_higher_priority(settings, &router->settings),
+                .is_witness =
+                    settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
+                .is_guessed = router->settings.is_guessed,
+                .is_homeless = router->settings.is_homeless,
+                .hears_active = router->status.active.family != 0,
+                .gateway = gateway ? gateway->health : PROBE_UNKNOWN,
+                .mode = (enum role_mode)overrides->mode,
+                .is_forced = core->world.operator_forced,
+                .is_paused = operator_is_paused(overrides, core->world.wall_ns),
+                .asked = core->probing_since,
+                .policy = policy_of(&settings->policy),
+            },
+    };
+    gather_registries(core, router, now, ret_gather);
+    gather_members(core, router, ret_gather, now);
+    gather_stores(core, ret_gather, now);
+    gather_peers(core, router, now, ret_gather);
+    /* Adverts of another Active are heard: this node is not alone. */
+    ret_gather->evidence.is_alone &=
+        router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
+}
+
+const char *gather_cause_name(const struct gather *gather, const struct role_verdict *verdict)
+{
+    const size_t cause_index = (size_t)verdict->which, stores = gather->evidence.store_count;
+
+    if (verdict->which < 0)
+        return "";
+    if (verdict->cause == ROLE_STORAGE_LOST)
+        return cause_index < stores ? gather->stores[cause_index]
+                                    : gather->requirements[cause_index - stores];
+    if (verdict->cause == ROLE_REQUIREMENT_DOWN || verdict->cause == ROLE_STORAGE_DOWN)
+        return gather->requirements[cause_index];
+    return gather->registries[cause_index]->settings.params.name;
+}
+
+/* In words. */
+
+struct text_buffer {
+    char *text;
+    size_t used_bytes, size_bytes;
+};
+
+__attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer *buffer,
+                                                              const char *format, ...)
+{
+    const size_t left_bytes = buffer->size_bytes - buffer->used_bytes;
+    va_list args;
+
+    va_start(args, format);
+    const int length = vsnprintf(buffer->text + buffer->used_bytes, left_bytes, format, args);
+    va_end(args);
+    if (length > 0)
+        buffer->used_bytes += (size_t)length < left_bytes ? (size_t)length : left_bytes - 1;
+}
+
+static void append_probe(struct text_buffer *buffer, const char *name,
+                         const struct role_shared *probe, struct monotime now)
+{
+    const struct monotime since = role_store_since(probe);
+    char duration[DISPLAY_DURATION_BYTES];
+
+    if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
+        return;
+    append_text(buffer, " %s=%s", name, probe_health_name(probe->health));
+    if (since.ns != 0)
+        append_text(buffer, "(%s)", display_duration(monotime_since(since, now), duration));
+    if (probe->is_up_elsewhere && probe->health == PROBE_DOWN)
+        append_text(buffer, "(elsewhere up)");
+}
+
+static void append_registries(struct text_buffer *buffer, const struct gather *gather)
+{
+    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+        const struct role_service *registry = &gather->evidence.services[i];
+
+        append_text(buffer, " %s=%s", gather->registries[i]->settings.params.name,
+                    registry->known ? registry_message_state_name(registry->state) : "unknown");
+    }
+}
+
+void gather_describe(const struct gather *gather, struct monotime now, char *text,
+                     size_t size_bytes)
+{
+    const struct role_evidence *evidence = &gather->evidence;
+    struct text_buffer buffer = {text, 0, size_bytes};
+
+    text[0] = '\0';
+    append_text(&buffer, "%s", vrrp_message_state_name(evidence->state));
+    for (size_t i = 0; i < evidence->requirement_count; i++)
+        append_probe(&buffer, gather->requirements[i], &evidence->requirements[i].shared, now);
+    for (size_t i = 0; i < evidence->store_count; i++)
+        append_probe(&buffer, gather->stores[i], &evidence->stores[i].shared, now);
+    append_registries(&buffer, gather);
+    append_text(&buffer, " nodes=%zu/%zu", gather->reachable_count, gather->node_count);
+    if (evidence->store_unsettled)
+        append_text(&buffer, " store=unsettled");
+    if (evidence->is_alone)
+        append_text(&buffer, " gateway=%s", probe_health_name(evidence->gateway));
+    if (evidence->mode != ROLE_MODE_READY)
+        append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)evidence->mode));
+}

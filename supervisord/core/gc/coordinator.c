@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/coordinator.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/cleanup.h"
+#include "supervisord/console/format/display.h"
+#include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/gc/round.h"
+#include "supervisord/core/state/launcher.h"
+#include "supervisord/world/journal.h"
+
+/* A collector reports several times a second, unless it hangs in a mount. */
+#define COLLECTOR_TIMEOUT_NS (5 * NS_PER_MINUTE)
+
+struct gc_coordinator {
+    struct core *core;
+    struct gc_gate *gate;
+    struct loop_io io;          /* to the collector; fd -1: none runs */
+    struct gc_order base_order; /* at its start */
+    struct gc_round_client round_client;
+    struct monotime last_seen;
+    bool is_stopped;
+    struct gc_coordinator_offenders offenders;
+};
+
+static void log_progress(struct world *world, const struct world_registry *registry,
+                         struct monotime now)
+{
+    const enum gc_phase phase = registry->gc.report.phase;
+    const struct journal_entry entry = {
+        WORLD_EVENT_GC, phase == GC_PHASE_FAILED ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        registry->settings.params.name, "", gc_message_phase_name(phase)};
+    char summary[WORLD_GC_WORDS_BYTES];
+
+    journal_add(world, now, &entry, "%s", world_gc_words(&registry->gc, summary));
+}
+
+static void disconnect_collector(struct gc_coordinator *coordinator)
+{
+    gc_round_abandon(&coordinator->round_client);
+    loop_io_stop(coordinator->core->loop, &coordinator->io);
+    cleanup_close(&coordinator->io.fd);
+    coordinator->io.fd = -1;
+}
+
+/* `why` counts if the collector has not told its result. */
+static void finish_collection(struct gc_coordinator *coordinator, const char *reason,
+                              struct monotime now)
+{
+    struct world *world = &coordinator->core->world;
+    struct world_registry *registry = world_find_registry(world, coordinator->base_order.registry);
+
+    disconnect_collector(coordinator);
+    if (!registry)
+        return;
+    struct world_gc *gc = &registry->gc;
+    if (gc->report.phase < GC_PHASE_DONE) {
+        gc->report.phase = GC_PHASE_FAILED;
+        snprintf(gc->report.reason, sizeof(gc->report.reason), "%s", reason);
+    }
+    gc->is_running = false;
+    gc->ends[gc->report.phase] += !gc->dry_run;
+    gc->freed_bytes += gc->report.deleted.bytes;
+    if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
+        gc->done_wall_ns = world->wall_ns;
+    log_progress(world, registry, now);
+}
+
+static void handle_report(struct gc_coordinator *coordinator, const struct gc_report *report,
+                          struct monotime now)
+{
+    struct world *world = &coordinator->core->world;
+    struct world_registry *registry = world_find_registry(world, coordinator->base_order.registry);
+
+    if (!registry)
+        return; /* its next order is refused */
+    const bool has_marked =
+        report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
+    registry->gc.report = *report;
+    display_sanitize(registry->gc.report.reason);
+    if (has_marked && report->garbage.blobs > 0)
+        log_progress(world, registry, now);
+}
+
+static void record_offender(struct gc_coordinator *lead, struct gc_offender *offender)
+{
+    char repository[sizeof(offender->repository)], tag[sizeof(offender->tag)];
+    char problem[sizeof(offender->problem)], remedy[sizeof(offender->remedy)];
+
+    log_warning("gc found a problem in the storage",
+                "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
+                lead->base_order.registry,
+                log_quote(display_sanitize(offender->repository), repository, sizeof(repository)),
+                log_quote(display_sanitize(offender->tag), tag, sizeof(tag)),
+                log_quote(display_sanitize(offender->problem), problem, sizeof(problem)),
+                log_quote(display_sanitize(offender->remedy), remedy, sizeof(remedy)));
+    if (lead->offenders.count < GC_LEAD_OFFENDERS_KEPT)
+        lead->offenders.first[lead->offenders.count] = *offender;
+    lead->offenders.count++;
+}
+
+static void reply_to_collector(void *owner, const char *refusal)
+{
+    struct gc_coordinator *coordinator = owner;
+    struct gc_answer reply = {""};
+
+    snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
+    coordinator->last_seen = monotime_now();
+    (void)gc_message_send(coordinator->io.fd, &gc_message_answer,
+                          &reply); /* without one it gives up */
+}
+
+static void handle_order(struct gc_coordinator *coordinator, const struct gc_order *received,
+                         struct monotime now)
+{
+    struct gc_order order = coordinator->base_order;
+
+    order.kind = received->kind;
+    order.token = received->token;
+    order.span_ns = received->span_ns;
+    if (coordinator->is_stopped && order.kind != GC_ORDER_OPEN)
+        reply_to_collector(coordinator, "it was stopped by gc --stop");
+    else
+        gc_round_start(&coordinator->round_client, coordinator->core, coordinator->gate, &order,
+                       now);
+}
+
+static void handle_message(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct gc_coordinator *coordinator = io->owner;
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    struct gc_report report;
+    struct gc_offender offender;
+    struct gc_order order;
+    const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+
+    (void)events;
+    if (length < 0 && (errno == EAGAIN || errno == EINTR))
+        return;
+    coordinator->last_seen = now;
+    if (length <= 0)
+        finish_collection(coordinator,
+                          "the collector ended without a result; see the log of regha-launcher",
+                          now);
+    else if (wire_decode(&gc_message_report, bytes, (size_t)length, &report, sizeof(report)) == 0)
+        handle_report(coordinator, &report, now);
+    else if (wire_decode(&gc_message_offender, bytes, (size_t)length, &offender,
+                         sizeof(offender)) == 0)
+        record_offender(coordinator, &offender);
+    else if (!coordinator->round_client.round &&
+             wire_decode(&gc_message_order, bytes, (size_t)length, &order, sizeof(order)) == 0)
+        handle_order(coordinator, &order, now);
+    else
+        finish_collection(coordinator, "the collector is of another version than reghad", now);
+}
+
+static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
+                            struct err *err)
+{
+    struct registry_collect_goal goal;
+    int sockets[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
+        return err_errno(err, "cannot make a pair of sockets");
+    CLEANUP(cleanup_close)
+    int collector_fd = sockets[1];
+    coordinator->io.fd = sockets[0];
+    memcpy(goal.name, coordinator->base_order.registry, sizeof(goal.name));
+    int r = gc_message_send(coordinator->io.fd, &gc_message_job, job);
+    if (r == 0)
+        r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
+    if (r == 0)
+        r = launcher_send_with_fd(coordinator->core, &registry_message_collect_goal, &goal,
+                                  collector_fd);
+    if (r == 0)
+        return 0;
+    disconnect_collector(coordinator);
+    return err_set(err, -r, "regha-launcher cannot be asked: %s", strerror(-r));
+}
+
+int gc_coordinator_start(struct core *core, struct world_registry *registry, struct gc_job job,
+                         struct monotime now, struct err *err)
+{
+    struct gc_coordinator *coordinator = core->gc_coordinator;
+    const struct settings *settings = core->world.settings;
+    struct gc_order order = {.readonly = job.readonly || job.dry_run}; /* neither needs a drain */
+
+    gc_precondition_fill_order(&core->world, registry, &order);
+    int r = gc_precondition_check(core, &order, err);
+    if (r < 0)
+        return r;
+    if (coordinator->io.fd >= 0)
+        return err_set(err, EBUSY, "a collection for %s runs on this node; see show gc",
+                       coordinator->base_order.registry);
+    coordinator->base_order = order;
+    coordinator->is_stopped = false;
+    coordinator->offenders.count = 0;
+    coordinator->last_seen = now;
+    job.has_peers = settings->node_count > 1;
+    job.restart_ns = registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
+    snprintf(job.node, sizeof(job.node), "%s",
+             settings->self == SETTINGS_NO_NODE ? "a node" : settings->nodes[settings->self].name);
+    memcpy(job.cluster, order.cluster, sizeof(job.cluster));
+    r = launch_collector(coordinator, &job, err);
+    if (r < 0)
+        return r;
+    registry->gc.report = (struct gc_report){.phase = GC_PHASE_STARTING};
+    registry->gc.is_running = true;
+    registry->gc.dry_run = job.dry_run;
+    return 0;
+}
+
+const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
+                                                                const char *registry)
+{
+    const struct gc_coordinator *lead = core->gc_coordinator;
+
+    return strcmp(lead->base_order.registry, registry) == 0 ? &lead->offenders : NULL;
+}
+
+void gc_coordinator_stop(struct core *core)
+{
+    core->gc_coordinator->is_stopped = true;
+}
+
+/* The times follow from the clock alone, so all nodes know the same ones, also after a restart. */
+static int64_t next_time_ns(const struct settings_gc *settings, int64_t wall_ns)
+{
+    if (settings->every_ns == 0)
+        return 0;
+    return wall_ns - (wall_ns - settings->offset_ns) % settings->every_ns + settings->every_ns;
+}
+
+/* A collection that is due waits on the Active node until nothing there speaks against it. */
+static void run_schedule(struct core *core, struct world_registry *registry, struct monotime now)
+{
+    struct world *world = &core->world;
+    struct world_gc *gc = &registry->gc;
+    const struct gc_job job = {.settings = registry->settings.gc};
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        registry->settings.params.name, "", "postponed"};
+    const bool is_due = job.settings.every_ns > 0 && gc->next_wall_ns != 0 &&
+                        world->wall_ns >= gc->next_wall_ns && !gc->is_running &&
+                        registry->follows && registry->follows->lead->status.state == VRRP_ACTIVE;
+    struct err err = {"this node is paused"};
+
+    if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&
+                    gc_coordinator_start(core, registry, job, now, &err) == 0)) {
+        gc->next_wall_ns = next_time_ns(&job.settings, world->wall_ns);
+        gc->postponed[0] = '\0';
+        return;
+    }
+    if (!gc->postponed[0])
+        journal_add(world, now, &entry, "%s", err.text);
+    memcpy(gc->postponed, err.text, sizeof(gc->postponed));
+}
+
+void gc_coordinator_tick(struct core *core, struct monotime now)
+{
+    struct gc_coordinator *coordinator = core->gc_coordinator;
+
+    if (coordinator->io.fd >= 0 && !coordinator->round_client.round &&
+        monotime_since(coordinator->last_seen, now) > COLLECTOR_TIMEOUT_NS)
+        finish_collection(coordinator, "the collector hangs, perhaps in a mount", now);
+    for (size_t i = 0; i < core->world.registry_count; i++)
+        run_schedule(core, core->world.registries[i], now);
+}
+
+int gc_coordinator_new(struct core *core, struct err *err)
+{
+    struct gc_coordinator *coordinator = malloc(sizeof(*coordinator));
+
+    if (coordinator)
+        *coordinator = (struct gc_coordinator){
+            .core = core,
+            .gate = gc_gate_new(core, PROCESS_STATE_DIR, monotime_now()),
+            .io = {.name = "collector", .fd = -1, .handle = handle_message, .owner = coordinator},
+            .round_client = {.done = reply_to_collector, .owner = coordinator},
+        };
+    core->gc_coordinator = coordinator;
+    return coordinator && coordinator->gate ? 0 : err_set(err, ENOMEM, "no memory for gc");
+}
+
+void gc_coordinator_free(struct core *core)
+{
+    if (!core->gc_coordinator)
+        return;
+    disconnect_collector(core->gc_coordinator);
+    gc_gate_free(core->gc_coordinator->gate);
+    free(core->gc_coordinator);
+    core->gc_coordinator = NULL;
+}

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/gate.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/core/gc/marker.h"
+#include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/state/launcher.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world_ready.h"
+
+#define STEP_NS (10 * NS_PER_MS)
+/* A registry that ends drops connections whose first request it has not read yet. */
+#define FIRST_REQUEST_NS  (100 * NS_PER_MS)
+#define RESUME_TIMEOUT_NS (2 * NS_PER_S) /* at most, for its ready probe may be held, too */
+
+enum state { GATE_RUNNING, GATE_HOLDING, GATE_STOPPING, GATE_PAUSED, GATE_RESUMING };
+
+struct gc_gate {
+    struct core *core;
+    enum state state;
+    struct monotime since;
+    struct gc_order order;        /* that closed it */
+    bool is_restored;             /* from the note: this reghad has not seen the registry end */
+    uint64_t resumed_token;       /* the token of the last OPEN, which may overtake its CLOSE */
+    struct monotime held_at;      /* when regha-net confirmed; 0: not yet */
+    uint32_t read_serial;         /* 0: not asked for yet */
+    uint32_t exits;               /* of the registry before the close */
+    struct gc_gate_client client; /* answer NULL: nobody waits */
+    struct gc_marker marker;
+    struct loop_timer timer;
+};
+
+static bool is_pausing(const struct gc_gate *gate)
+{
+    return gate->state != GATE_RUNNING && gate->state != GATE_RESUMING;
+}
+
+static void enter_state(struct gc_gate *gate, enum state state, struct monotime now)
+{
+    struct world_gc_close *gc_pause = &gate->core->world.gc_close;
+
+    gate->state = state;
+    gate->since = now;
+    memcpy(gc_pause->registry, gate->order.registry, sizeof(gc_pause->registry));
+    if (state == GATE_STOPPING || state == GATE_PAUSED)
+        gc_pause->effects =
+            gate->order.readonly ? WORLD_GC_READONLY : WORLD_GC_HELD | WORLD_GC_STOPPED;
+    else
+        gc_pause->effects = state == GATE_RUNNING ? 0 : WORLD_GC_HELD;
+    gate->core->is_dirty = true;
+}
+
+static void reply_to_client(struct gc_gate *gate, const char *refusal)
+{
+    const struct gc_gate_client client = gate->client;
+
+    gate->client.reply = NULL;
+    if (client.reply)
+        client.reply(client.owner, client.call, refusal);
+}
+
+static void resume_registry(struct gc_gate *gate, const char *refusal, struct monotime now)
+{
+    enter_state(gate, gate->order.readonly ? GATE_RUNNING : GATE_RESUMING, now);
+    gc_marker_set(&gate->marker, NULL, now);
+    reply_to_client(gate, refusal);
+}
+
+static void handle_deadline(struct gc_gate *gate, struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING, gate->order.registry,
+                                        "closed", "open"};
+    const char *reason = gate->state == GATE_HOLDING ? "new connections could not be held in time"
+                         : gate->state == GATE_STOPPING
+                             ? "the registry did not finish its requests in time"
+                             : "the close has reached its deadline";
+
+    journal_add(&gate->core->world, now, &entry, "%s", reason);
+    resume_registry(gate, reason, now);
+}
+
+static uint32_t count_exits(const struct registry_status *status)
+{
+    uint32_t count = 0;
+
+    for (size_t cause = 0; cause < REGISTRY_CAUSES; cause++)
+        count += status->exits[cause];
+    return count;
+}
+
+static bool cannot_write(const struct gc_gate *gate, const struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+
+    return registry->known && status->draining_pid == 0 &&
+           ((status->state == REGISTRY_STOPPED && status->pid == 0) ||
+            (gate->order.readonly && status->readonly));
+}
+
+static void step_holding(struct gc_gate *gate, struct monotime now)
+{
+    const struct holds *holds = &gate->core->holds;
+
+    if (gate->held_at.ns == 0 && holds->status.held &&
+        holds->confirmed_goal_at.ns >= gate->since.ns)
+        gate->held_at = now;
+    if (gate->held_at.ns != 0 && monotime_since(gate->held_at, now) >= FIRST_REQUEST_NS)
+        enter_state(gate, GATE_STOPPING, now);
+}
+
+/*
+ * A status may be older than a start that is on its way. The launcher takes goals in order, so one
+ * that answers a question sent behind our goal is not.
+ */
+static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
+                          struct monotime now)
+{
+    const struct registry_status *status = &registry->status;
+    const bool is_goal_sent =
+        registry->is_sent && (gate->order.readonly ? registry->sent.readonly : !registry->sent.run);
+    struct err err;
+
+    if (is_goal_sent && gate->read_serial == 0 &&
+        launcher_read_files(gate->core, registry, &gate->read_serial, &err) < 0) {
+        resume_registry(gate, err.text, now);
+        return;
+    }
+    if (gate->read_serial == 0 || status->read_serial < gate->read_serial ||
+        !cannot_write(gate, registry))
+        return;
+    if (!gate->order.readonly && count_exits(status) != gate->exits &&
+        (status->cause != REGISTRY_CAUSE_ASKED || status->code != 0)) {
+        resume_registry(gate, "the registry did not end in good order, so a write may be under way",
+                        now);
+        return;
+    }
+    enter_state(gate, GATE_PAUSED, now);
+    reply_to_client(gate, "");
+}
+
+/* The order KEEP waits for the disk. */
+static void step_paused(struct gc_gate *gate)
+{
+    struct err err = {""};
+
+    if (gate->marker.error != 0)
+        (void)err_set(&err, gate->marker.error, "the close cannot be noted in %s: %s",
+                      gate->marker.dir, strerror(gate->marker.error));
+    if (gate->marker.error != 0 || gc_marker_is_written(&gate->marker))
+        reply_to_client(gate, err.text);
+}
+
+static bool has_resumed(const struct gc_gate *gate, const struct world_registry *registry,
+                        struct monotime now)
+{
+    if (!registry || monotime_since(gate->since, now) >= RESUME_TIMEOUT_NS)
+        return true;
+    if (gate->core->is_dirty)
+        return false; /* `wanted` is not judged yet */
+    return !registry->wanted ||
+           (world_ready_is_alive(registry) && world_ready_serves(&gate->core->world, registry));
+}
+
+void gc_gate_step(struct gc_gate *gate, struct monotime now)
+{
+    struct world *world = &gate->core->world;
+    struct world_registry *registry = world_find_registry(world, gate->order.registry);
+
+    if (is_pausing(gate) && monotime_reached(world->gc_close.until, now))
+        handle_deadline(gate, now);
+    else if (gate->state == GATE_HOLDING)
+        step_holding(gate, now);
+    else if (gate->state == GATE_STOPPING && registry)
+        step_stopping(gate, registry, now);
+    else if (gate->state == GATE_PAUSED)
+        step_paused(gate);
+    else if (gate->state == GATE_RESUMING && has_resumed(gate, registry, now))
+        enter_state(gate, GATE_RUNNING, now);
+    if (gate->state != GATE_RUNNING)
+        (void)loop_timer_set(gate->core->loop, &gate->timer,
+                             gate->state == GATE_PAUSED && !gate->client.reply
+                                 ? world->gc_close.until
+                                 : monotime_add(now, STEP_NS));
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    gc_gate_step(timer->owner, now);
+}
+
+/* Orders. */
+
+static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order,
+                              struct monotime now, struct err *err)
+{
+    struct world *world = &gate->core->world;
+    const struct world_registry *registry = world_find_registry(world, order->registry);
+
+    if (is_pausing(gate))
+        return err_set(err, EBUSY, "an earlier close for gc has not ended; see show gc there");
+    if (order->token == 0 || order->token == gate->resumed_token ||
+        order->token == gate->order.token)
+        return err_set(err, EALREADY, "that close is over");
+    if (registry->status.draining_pid != 0)
+        return err_set(err, EBUSY, "a former process of the registry still serves a request");
+    gate->order = *order;
+    gate->is_restored = false;
+    gate->held_at = (struct monotime){0};
+    gate->read_serial = 0;
+    gate->exits = count_exits(&registry->status);
+    world->gc_close.until = monotime_add(now, order->span_ns);
+    enter_state(gate, order->readonly ? GATE_STOPPING : GATE_HOLDING, now);
+    return 0;
+}
+
+static int handle_keep_order(struct gc_gate *gate, const struct gc_order *order,
+                             struct monotime now, struct err *err)
+{
+    struct world *world = &gate->core->world;
+
+    if (gate->state != GATE_PAUSED || gate->is_restored || gate->client.reply ||
+        order->token != gate->order.token ||
+        !cannot_write(gate, world_find_registry(world, order->registry)))
+        return err_set(err, ESTALE, "it has not stayed closed");
+    world->gc_close.until = monotime_add(now, order->span_ns);
+    gc_marker_set(&gate->marker, order, now);
+    return 0;
+}
+
+void gc_gate_handle_order(struct gc_gate *gate, const struct gc_order *order,
+                          struct gc_gate_client client, struct monotime now)
+{
+    struct err err = {""};
+    int r = order->kind == GC_ORDER_OPEN ? 0 : gc_precondition_check(gate->core, order, &err);
+
+    if (r == 0 && order->kind == GC_ORDER_CLOSE)
+        r = handle_pause_order(gate, order, now, &err);
+    if (r == 0 && order->kind == GC_ORDER_KEEP)
+        r = handle_keep_order(gate, order, now, &err);
+    if (order->kind == GC_ORDER_OPEN) {
+        gate->resumed_token = order->token;
+        if (is_pausing(gate) && order->token == gate->order.token)
+            resume_registry(gate, "the collector gave the close up", now);
+    }
+    if (r < 0 || order->kind == GC_ORDER_ASK || order->kind == GC_ORDER_OPEN)
+        client.reply(client.owner, client.call, err.text);
+    else
+        gate->client = client;
+    gc_gate_step(gate, now);
+}
+
+static void reply_to_node(void *owner, uint64_t call, const char *refusal)
+{
+    const struct core *core = owner;
+
+    requests_send_reply(core->requests, call, refusal[0] ? WORLD_FAILED : WORLD_DONE,
+                        (const uint8_t *)refusal, strlen(refusal));
+}
+
+static void handle_call(void *owner, const struct requests_call *call, struct monotime now)
+{
+    struct gc_gate *gate = owner;
+    struct gc_order order;
+
+    if (wire_decode(&gc_message_order, call->body, call->body_bytes, &order, sizeof(order)) < 0)
+        reply_to_node(gate->core, call->call, "the order is not understood");
+    else
+        gc_gate_handle_order(gate, &order,
+                             (struct gc_gate_client){reply_to_node, gate->core, call->call}, now);
+}
+
+struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime now)
+{
+    struct gc_gate *gate = calloc(1, sizeof(*gate));
+
+    if (!gate)
+        return NULL;
+    gate->core = core;
+    core->request_handlers[REQUESTS_GC] = (struct core_request_handler){handle_call, gate};
+    loop_timer_init(&gate->timer, "close for gc", handle_timer, gate);
+    gc_marker_init(&gate->marker, core->loop, dir);
+    if (gate->marker.written.token != 0) {
+        gate->order = gate->marker.written;
+        gate->is_restored = true;
+        core->world.gc_close.until = monotime_add(now, gate->order.span_ns);
+        enter_state(gate, GATE_PAUSED, now);
+        gc_gate_step(gate, now);
+    }
+    return gate;
+}
+
+void gc_gate_free(struct gc_gate *gate)
+{
+    if (!gate)
+        return;
+    reply_to_client(gate, "reghad ends");
+    gate->core->request_handlers[REQUESTS_GC].handle = NULL;
+    loop_timer_cancel(gate->core->loop, &gate->timer);
+    gc_marker_fini(&gate->marker);
+    free(gate);
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/precondition.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* The addresses of the nodes that may run a registry, in any order. */
+static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
+{
+    char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES], text[sizeof(addresses) + 1];
+    size_t count = 0, used = 0;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->settings.witness)
+            address_format_host(&world->nodes[i]->settings.address, addresses[count++]);
+    qsort(addresses, count, sizeof(addresses[0]), compare_texts);
+    text[0] = '\0';
+    for (size_t i = 0; i < count; i++)
+        used += (size_t)snprintf(text + used, sizeof(text) - used, "%s\n", addresses[i]);
+    digest_of(text, used, ret_digest);
+}
+
+void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
+                                struct gc_order *order)
+{
+    memcpy(order->registry, registry->settings.params.name, sizeof(order->registry));
+    memcpy(order->bundle,
+           registry->bundle.digest[0] ? registry->bundle.digest : registry->status.captured_digest,
+           sizeof(order->bundle));
+    digest_nodes(world, order->cluster);
+}
+
+static int check_nodes(const struct world *world, struct err *err)
+{
+    if (world->has_no_key)
+        return err_set(err, ENOKEY, "there is no cluster key, so other nodes cannot be closed");
+    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+        if (!world->processes[kind].connected)
+            return err_set(err, EAGAIN, "%s is away",
+                           world_process_name((enum world_process_kind)kind));
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (!node->self && !node->settings.witness && !node->reachable)
+            return err_set(err, EAGAIN, "node %s is not heard, and its registry might write",
+                           node->settings.name);
+    }
+    for (size_t i = 0; i < world->router_count; i++)
+        if (handover_is_under_way(&world->routers[i]->handover))
+            return err_set(err, EAGAIN, "%s is being handed over",
+                           world->routers[i]->settings.params.name);
+    return 0;
+}
+
+static int check_storage(const struct world *world, struct err *err)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_state(world->probes, i);
+        /* A store that only refuses writes may be full, which is the time to collect. */
+        const bool may_be_full =
+            probe->params.type == PROBE_TYPE_FILE ||
+            (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ABILITY_YES);
+
+        if (probe->healing_drives > 0)
+            return err_set(err, EAGAIN, "the storage is healing, says probe %s",
+                           probe->params.name);
+        if (probe_params_are_storage(&probe->params) && probe->health == PROBE_DOWN && !may_be_full)
+            return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
+                           probe->text);
+    }
+    if (world->breakers.in_doubt || world->breakers.open_count > 0)
+        return err_set(err, EAGAIN, "a node of the storage is silent; see show breakers");
+    for (size_t i = 0; i < world->breakers.peer_count; i++)
+        if (world->breakers.peers[i].is_refusing)
+            return err_set(err, EAGAIN, "the storage is degraded: %s is away",
+                           world->breakers.peers[i].label);
+    return 0;
+}
+
+/* NULL: they are not known. */
+static const struct registry_facts *facts_of(const struct core *core,
+                                             const struct world_registry *registry)
+{
+    const struct facts_entry *entry = facts_find(&core->facts, registry->settings.params.config);
+
+    if (entry && entry->has_running)
+        return &entry->running;
+    return entry && entry->known ? &entry->facts : NULL;
+}
+
+/* Slashes do not count. */
+static bool is_same_path(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        a += strspn(a, "/");
+        b += strspn(b, "/");
+        if (*a != *b || *a == '\0')
+            return *a == *b;
+    }
+}
+
+static int check_other_registries(const struct core *core, const struct world_registry *registry,
+                                  struct err *err)
+{
+    const struct registry_facts *ours = facts_of(core, registry);
+
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        const struct world_registry *other = core->world.registries[i];
+        const struct registry_facts *theirs = facts_of(core, other);
+
+        /* One store may have several endpoints, so those prove nothing. */
+        if (other != registry &&
+            (!ours || !theirs ||
+             (strcmp(ours->bucket, theirs->bucket) == 0 && is_same_path(ours->root, theirs->root))))
+            return err_set(err, ENOTSUP,
+                           "registry %s may have the same storage, and would not be closed",
+                           other->settings.params.name);
+    }
+    return 0;
+}
+
+int gc_precondition_check(const struct core *core, const struct gc_order *order, struct err *err)
+{
+    const struct world *world = &core->world;
+    const struct world_registry *registry = world_find_registry(world, order->registry);
+    struct gc_order ours;
+    int r = check_nodes(world, err);
+
+    if (r < 0)
+        return r;
+    if (!registry || !registry->known || !core->may_send_goals || world->waiting_for_address)
+        return err_set(err, EAGAIN, "the state of the registry is not known");
+    gc_precondition_fill_order(world, registry, &ours);
+    if (strcmp(ours.cluster, order->cluster) != 0)
+        return err_set(err, EAGAIN, "its list of nodes is not the collector's");
+    if (!ours.bundle[0] || strcmp(ours.bundle, order->bundle) != 0)
+        return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
+    if (registry->status.pid == 0 && registry->status.cause == REGISTRY_CAUSE_PORT_TAKEN)
+        return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
+    if (!order->readonly && !registry->settings.drains)
+        return err_set(
+            err, ENOTSUP,
+            "the registry has no http.draintimeout, so a close would cut its requests; set one, or use --readonly");
+    r = check_other_registries(core, registry, err);
+    return r < 0 ? r : check_storage(world, err);
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/round.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A node that fails at the deadline of a close has so long to say why. */
+#define REFUSAL_GRACE_NS (200 * NS_PER_MS)
+
+/* Lives until its last answer, so that a late one never counts for the next order. */
+struct gc_round {
+    struct gc_round_client *client; /* NULL: it has its result */
+    size_t pending_replies;
+    char names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+};
+
+void gc_round_abandon(struct gc_round_client *client)
+{
+    if (client->round)
+        client->round->client = NULL;
+    client->round = NULL;
+}
+
+static void record_result(void *owner, uint64_t node, const char *refusal)
+{
+    struct gc_round *round = owner;
+    struct gc_round_client *client = round->client;
+    struct err err = {""};
+
+    round->pending_replies--;
+    if (refusal[0])
+        (void)err_set(&err, EAGAIN, "%s: %s", round->names[node], refusal);
+    if (client && (refusal[0] || round->pending_replies == 0)) {
+        gc_round_abandon(client);
+        client->done(client->owner, err.text);
+    }
+    if (round->pending_replies == 0)
+        free(round);
+}
+
+static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+{
+    struct err err = {""};
+
+    (void)now;
+    if (reply->result == -EOPNOTSUPP || reply->result == -EPROTONOSUPPORT)
+        (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
+    else if (reply->result < 0 && reply->result > INT16_MIN)
+        (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
+    else if (reply->result != WORLD_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
+        (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
+    else if (reply->result != WORLD_DONE)
+        (void)err_set(&err, EAGAIN, "it refuses");
+    record_result(owner, reply->node, err.text);
+}
+
+static void send_to_node(struct gc_round *round, struct requests *requests, size_t node,
+                         const struct gc_order *order, struct monotime now)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    const int length = wire_encode(&gc_message_order, order, bytes, sizeof(bytes));
+    const struct requests_outgoing request = {
+        .node = node,
+        .type = REQUESTS_GC,
+        .body = bytes,
+        .body_bytes = (size_t)length,
+        .deadline =
+            monotime_add(now, order->kind == GC_ORDER_CLOSE ? order->span_ns + REFUSAL_GRACE_NS
+                                                            : GC_MESSAGE_ANSWER_NS),
+        .on_reply = handle_reply,
+        .owner = round,
+    };
+    const int r = length < 0 ? length : requests_send(requests, &request);
+
+    if (r < 0)
+        handle_reply(round, &(struct requests_reply){.node = node, .result = r}, now);
+}
+
+void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
+                    const struct gc_order *order, struct monotime now)
+{
+    const struct world *world = &core->world;
+    struct gc_round *round = calloc(1, sizeof(*round));
+    size_t self = 0;
+
+    if (!round) {
+        client->done(client->owner, "out of memory");
+        return;
+    }
+    client->round = round;
+    round->client = client;
+    round->pending_replies = 1; /* this node, which is asked last */
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        memcpy(round->names[i], node->settings.name, sizeof(round->names[i]));
+        self = node->self ? i : self;
+        if (node->self || node->settings.witness)
+            continue;
+        round->pending_replies++;
+        send_to_node(round, core->requests, i, order, now);
+    }
+    gc_gate_handle_order(gate, order, (struct gc_gate_client){record_result, round, self}, now);
+}

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/handover/handover.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "supervisord/console/format/display.h"
+#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/vip_probe.h"
+#include "supervisord/settings/router_family.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_ready.h"
+#include "supervisord/world/world_taker.h"
+
+_Static_assert(HANDOVER_PEERS >= SETTINGS_NODES_MAX, "each node has its bit");
+
+#define PREPARE_MARGIN_NS (5 * NS_PER_S)
+#define DRAIN_MARGIN_NS   (5 * NS_PER_S)
+
+/* No registry that runs on the Active node only is left here. */
+static bool is_drained_here(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+
+        if (world_lead_follows(router, registry) && !registry->wanted && registry->known &&
+            registry->status.pid != 0)
+            return false;
+        if (world_lead_follows(router, registry) && registry->wanted &&
+            registry->settings.mode == RUN_MODE_ACTIVE_STANDBY)
+            return false;
+    }
+    return true;
+}
+
+/*
+ * Each registry that follows serves here, as its ready probe says; without a probe it runs. One
+ * that an operator has stopped is not waited for.
+ */
+static bool is_ready_here(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_registry *registry = world->registries[i];
+        const struct probe_state *ready = world_ready_probe(world, registry);
+        const bool serves =
+            ready ? ready->health == PROBE_UP : registry->status.state == REGISTRY_RUNNING;
+
+        if (world_lead_follows(router, registry) &&
+            !operator_stops(&world->operator, registry->settings.params.name) &&
+            (registry->status.pid == 0 || !serves))
+            return false;
+    }
+    return true;
+}
+
+static struct handover_peer peer_of(const struct world *world, const struct world_router *router,
+                                    size_t i, struct monotime now)
+{
+    const struct world_node *node = world->nodes[i];
+    const char *blocked_reason = world_taker_objection(world, router, node, false, now);
+
+    return (struct handover_peer){
+        .node = (int)i,
+        .priority = *router_family_priority(&router->settings, &node->settings),
+        .could_take = !blocked_reason,
+        .is_heard = !world_taker_objection(world, router, node, true, now),
+        .is_ready = world_taker_is_ready(world, router, node),
+        .objection = blocked_reason,
+    };
+}
+
+static struct handover_evidence evidence_of(const struct core *core,
+                                            const struct world_router *router, struct monotime now)
+{
+    const struct world *world = &core->world;
+    struct handover_evidence evidence = {
+        .is_active = router->status.state == VRRP_ACTIVE,
+        .is_other_active = router->status.state == VRRP_BACKUP && router->status.active.family != 0,
+        .is_drained = is_drained_here(world, router),
+        .is_ready_here = is_ready_here(world, router),
+        .hold = holds_get_state(core, router),
+    };
+
+    evidence.read = vip_probe_result(router, &evidence.read_text);
+    for (size_t i = 0; i < world->node_count && evidence.peer_count < HANDOVER_PEERS; i++)
+        if (!world->nodes[i]->self && !world->nodes[i]->settings.witness)
+            evidence.peers[evidence.peer_count++] = peer_of(world, router, i, now);
+    return evidence;
+}
+
+int core_handover_choose(const struct core *core, const struct world_router *router, int target,
+                         struct monotime now)
+{
+    const struct handover_evidence evidence = evidence_of(core, router->lead, now);
+
+    return handover_choose(&evidence, target);
+}
+
+static void start_handover(struct core *core, struct world_router *router, int node,
+                           struct monotime now)
+{
+    int64_t prepare_ns = PREPARE_MARGIN_NS, drain_ns = DRAIN_MARGIN_NS;
+
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        const struct world_registry *registry = core->world.registries[i];
+
+        if (!world_lead_follows(router, registry))
+            continue;
+        if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_ns)
+            prepare_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
+        if (registry->settings.params.drain_ns + DRAIN_MARGIN_NS > drain_ns)
+            drain_ns = registry->settings.params.drain_ns + DRAIN_MARGIN_NS;
+    }
+    handover_begin(&router->handover, node, prepare_ns, drain_ns, now);
+    vip_probe_start(core, router);
+    core->is_dirty = true;
+}
+
+static int explain_refusal(const struct world *world, const struct world_router *router, int node,
+                           struct monotime now, struct err *err)
+{
+    const char *name = router->settings.params.name, *reason;
+
+    if (node == HANDOVER_ANYBODY)
+        return err_set(err, ENOENT,
+                       "no other node could take virtual router %s over now; see show nodes", name);
+    reason = world_taker_objection(world, router, world->nodes[node], false, now);
+    return err_set(err, ENOENT, "%s cannot take virtual router %s over: %s",
+                   world->nodes[node]->settings.name, name, reason ? reason : "it is this one");
+}
+
+int core_handover_begin(struct core *core, struct world_router *router,
+                        const struct core_handover_request *request, struct monotime now,
+                        struct err *err)
+{
+    struct world_router *leader = router->lead;
+    const char *name = leader->settings.params.name;
+
+    if (leader->status.state != VRRP_ACTIVE)
+        return err_set(err, EPERM, "virtual router %s is not held here", name);
+    if (handover_is_under_way(&leader->handover))
+        return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
+    if (!request->is_forced && core_handover_choose(core, leader, request->node, now) < 0)
+        return explain_refusal(&core->world, leader, request->node, now, err);
+    start_handover(core, leader, request->node, now);
+    leader->handover.is_forced = request->is_forced;
+    return 0;
+}
+
+/* Each phase with how long the one before it took. */
+static void log_phase_change(struct core *core, struct world_router *router,
+                             enum handover_phase before, struct monotime since, struct monotime now)
+{
+    const struct handover *handover = &router->handover;
+    const bool has_failed = handover->phase == HANDOVER_FAILED;
+    const struct journal_entry entry = {WORLD_EVENT_DECISION,
+                                        has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+                                        router->settings.params.name, handover_phase_name(before),
+                                        handover_phase_name(handover->phase)};
+    const int node = handover_to(handover);
+    const char *to = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
+    char duration[DISPLAY_DURATION_BYTES], retry_delay[DISPLAY_DURATION_BYTES] = "";
+    const char *reason = handover->why;
+
+    if (before == HANDOVER_VERIFIES && handover->phase == HANDOVER_DRAINS)
+        reason = handover->is_verified ? "it answers a read through the address"
+                                       : "not verified by a read through the address";
+    if (before == HANDOVER_EMPTIES && handover->is_cut)
+        reason = "what is under way did not end in time and is cut";
+    if (has_failed && router->is_emptied)
+        (void)display_duration(monotime_since(now, handover_retry(handover)), retry_delay);
+    journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", to,
+                display_duration(monotime_since(since, now), duration), reason[0] ? ": " : "",
+                reason, retry_delay[0] ? "; tried again in " : "", retry_delay);
+}
+
+/* The former successor did not get ready in time, or is no longer well. */
+static void log_new_successor(struct core *core, struct world_router *router, int previous,
+                              struct monotime now)
+{
+    const struct world *world = &core->world;
+    const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_WARNING,
+                                        router->settings.params.name, "", ""};
+
+    journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",
+                world->nodes[router->handover.successor]->settings.name,
+                world->nodes[previous]->settings.name);
+}
+
+/*
+ * Clients' reads are tried before and after the addresses move, by new connections each time: the
+ * old ones lead to the former Active.
+ */
+static void update_test_reads(struct core *core, struct world_router *router)
+{
+    const enum handover_phase phase = router->handover.phase;
+
+    if (phase == HANDOVER_VERIFIES || phase == HANDOVER_RETURNS)
+        vip_probe_start(core, router);
+    else
+        vip_probe_stop(router);
+}
+
+static void advance_handover(struct core *core, struct world_router *router, struct monotime now)
+{
+    struct handover *handover = &router->handover;
+    const struct handover_evidence evidence = evidence_of(core, router, now);
+    const struct handover before = *handover;
+
+    /* It depends on the successor whether connections have to wait. By force nothing does. */
+    if (handover->phase == HANDOVER_PREPARES)
+        handover->hold_ns = !handover->is_forced && holds_is_possible(core, router)
+                                ? core->world.settings->policy.handover_hold_ns
+                                : 0;
+    if (handover_step(handover, &evidence, now)) {
+        log_phase_change(core, router, before.phase, before.since, now);
+        update_test_reads(core, router);
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             now); /* the next step may be due already */
+    } else if (before.successor >= 0 && handover->successor != before.successor) {
+        log_new_successor(core, router, before.successor, now);
+    }
+    (void)loop_timer_set(
+        core->loop, &core->recheck_timer,
+        monotime_earlier(core->recheck_timer.deadline, handover_again(handover, now)));
+}
+
+/*
+ * A node that is drained or in maintenance hands over what it holds, and tries again after a
+ * failure, until an operator says that it is ready.
+ */
+static void apply_operator_mode(struct core *core, struct world_router *router, struct monotime now)
+{
+    struct handover *handover = &router->handover;
+    const bool is_out_of_service =
+        core->world.operator.mode != OPERATOR_READY && !core->world.operator_forced;
+    const bool may_retry =
+        handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry(handover), now);
+
+    if (is_out_of_service && router->status.state == VRRP_ACTIVE &&
+        !handover_is_under_way(handover) && may_retry) {
+        start_handover(core, router, HANDOVER_ANYBODY, now);
+        router->is_emptied = true;
+    } else if (!is_out_of_service && router->is_emptied) {
+        router->is_emptied = false;
+        *handover = (struct handover){.phase = HANDOVER_NONE};
+        vip_probe_stop(router);
+    }
+}
+
+/* This node's part in a hand-over that another node has announced in its news. */
+static enum role_handover part_in_remote_handover(const struct world *world,
+                                                  const struct world_router *router,
+                                                  struct monotime now, bool *ret_forced)
+{
+    const int self = world->settings->self;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_router *theirs = &node->news.routers[world_lead_number(router)];
+
+        if (node->self || theirs->successor_hash == 0 || !world_node_is_fresh(node, now))
+            continue;
+        *ret_forced = theirs->flags & PEER_STATUS_FORCED;
+        /*
+         * That node handed it to this one, finds no read through the address answered, and can take
+         * it back.
+         */
+        if (router->status.state == VRRP_ACTIVE &&
+            theirs->successor_hash == peer_status_hash(node->settings.name))
+            return ROLE_HANDOVER_GIVE;
+        return self != SETTINGS_NO_NODE &&
+                       theirs->successor_hash == peer_status_hash(world->settings->nodes[self].name)
+                   ? ROLE_HANDOVER_TAKE
+                   : ROLE_HANDOVER_ELSEWHERE;
+    }
+    return ROLE_HANDOVER_NONE;
+}
+
+/*
+ * A virtual router that was forced to this node stays for `forget`, whatever its health, or until
+ * an operator says otherwise.
+ */
+static void update_pinning(struct core *core, struct world_router *router, bool is_forced,
+                           struct gather *gather, struct monotime now)
+{
+    struct world_router *leader = router;
+
+    if (gather->evidence.handover == ROLE_HANDOVER_TAKE && is_forced)
+        leader->imposed_until = monotime_add(now, core->world.settings->policy.forget_ns);
+    else if (gather->evidence.handover == ROLE_HANDOVER_GIVE)
+        leader->imposed_until = (struct monotime){0};
+    gather->evidence.is_imposed = !monotime_reached(leader->imposed_until, now);
+    if (gather->evidence.is_imposed)
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             monotime_earlier(core->recheck_timer.deadline, leader->imposed_until));
+}
+
+void core_handover_advance(struct core *core, struct world_router *router, struct gather *gather,
+                           struct monotime now)
+{
+    bool is_forced = false;
+
+    apply_operator_mode(core, router, now);
+    if (handover_is_under_way(&router->handover))
+        advance_handover(core, router, now);
+    if (router->handover.phase == HANDOVER_GIVES)
+        gather->evidence.handover = ROLE_HANDOVER_GIVE;
+    else if (router->handover.phase == HANDOVER_RETURNS)
+        gather->evidence.handover = ROLE_HANDOVER_RETURN;
+    else
+        gather->evidence.handover = part_in_remote_handover(&core->world, router, now, &is_forced);
+    update_pinning(core, router, is_forced, gather, now);
+}

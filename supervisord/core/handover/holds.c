@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/handover/holds.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/net/url.h"
+#include "supervisord/core/share/shares.h"
+#include "supervisord/world/world_lead.h"
+
+/* The goal is repeated so often that its answers show soon when clients have got everything. */
+#define REPEAT_NS (25 * NS_PER_MS)
+
+static uint16_t port_of(const struct settings_registry *registry)
+{
+    const char *colon = strrchr(registry->params.listen, ':');
+
+    return colon ? url_parse_port(colon + 1, strlen(colon + 1)) : 0;
+}
+
+static bool follows(const struct world_registry *registry, const struct world_router *router)
+{
+    return strcmp(registry->settings.follows, router->settings.params.name) == 0;
+}
+
+/* 0: no connection of it has to wait for the hand-over of this virtual router. */
+static uint16_t held_port(const struct world *world, const struct world_registry *registry,
+                          const struct world_router *router)
+{
+    return shares_survive_move(world, registry, router->lead->handover.successor)
+               ? 0
+               : port_of(&registry->settings);
+}
+
+bool holds_is_possible(const struct core *core, const struct world_router *router)
+{
+    const struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world_lead_follows(router, world->registries[i]) &&
+            held_port(world, world->registries[i], router) != 0)
+            return true;
+    return false;
+}
+
+/* The hand-over of the one that leads is that of all. */
+static bool is_holding(const struct world_router *router)
+{
+    const struct handover *handover = &router->lead->handover;
+
+    return handover->hold_ns > 0 &&
+           (handover->phase == HANDOVER_EMPTIES || handover->phase == HANDOVER_GIVES);
+}
+
+static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_params *params,
+                          uint16_t port)
+{
+    for (size_t i = 0;
+         i < params->address_count && goal->endpoint_count < KERNEL_HOLD_ENDPOINTS && port != 0;
+         i++)
+        goal->endpoints[goal->endpoint_count++] =
+            (struct kernel_hold_endpoint){params->addresses[i], port};
+}
+
+/* Clients come by the virtual addresses and by the node's own. */
+static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
+{
+    const struct world_registry *registry = world_find_registry(world, world->gc_close.registry);
+    const uint16_t port = registry ? port_of(&registry->settings) : 0;
+
+    for (size_t i = 0; i < world->node_count && port != 0; i++)
+        if (world->nodes[i]->self)
+            goal->endpoints[goal->endpoint_count++] =
+                (struct kernel_hold_endpoint){world->nodes[i]->settings.address, port};
+    for (size_t i = 0; i < world->router_count && port != 0; i++)
+        if (follows(registry, world->routers[i]))
+            add_endpoints(goal, &world->routers[i]->settings.params, port);
+}
+
+void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal)
+{
+    memset(ret_goal, 0, sizeof(*ret_goal));
+    if (world->gc_close.effects & WORLD_GC_HELD)
+        add_gc_endpoints(world, ret_goal);
+    for (size_t router = 0; router < world->router_count; router++)
+        for (size_t i = 0; i < world->registry_count && is_holding(world->routers[router]); i++)
+            if (follows(world->registries[i], world->routers[router]))
+                add_endpoints(ret_goal, &world->routers[router]->settings.params,
+                              held_port(world, world->registries[i], world->routers[router]));
+}
+
+bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b)
+{
+    bool is_same = a->endpoint_count == b->endpoint_count;
+
+    for (size_t i = 0; i < a->endpoint_count && is_same; i++)
+        is_same = a->endpoints[i].port == b->endpoints[i].port &&
+                  address_is_same(&a->endpoints[i].address, &b->endpoints[i].address);
+    return is_same;
+}
+
+/*
+ * The next goal is due AGAIN_NS after one that is answered, at once when the registry has ended,
+ * and later while an answer is missing.
+ */
+static struct monotime next_goal_time(const struct core *core)
+{
+    const struct holds *holds = &core->holds;
+    const bool is_answered = holds->status.serial == holds->sent.serial;
+
+    for (size_t i = 0; i < core->world.router_count && is_answered; i++)
+        if (core->world.routers[i]->handover.phase == HANDOVER_EMPTIES &&
+            core->world.routers[i]->handover.emptied.ns >= holds->sent_at.ns)
+            return holds->sent_at;
+    /* A registry that is stopped for gc waits for no answer. */
+    const bool needs_fast_reply = is_answered && !(core->world.gc_close.effects & WORLD_GC_STOPPED);
+    return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFE_NS / 4);
+}
+
+void holds_send(struct core *core, struct monotime now)
+{
+    struct channel_client *client = core->clients[WORLD_NET];
+    struct holds *holds = &core->holds;
+    struct kernel_hold_goal goal;
+
+    holds_collect(&core->world, &goal);
+    if (goal.endpoint_count == 0 && holds->sent.endpoint_count == 0)
+        return;
+    const bool has_changed = !holds_is_same(&goal, &holds->sent);
+    if (!channel_client_is_ready(client)) {
+        *holds = (struct holds){.sent_at = {0}};
+        return;
+    }
+    if (has_changed || monotime_reached(next_goal_time(core), now)) {
+        goal.serial = holds->sent.serial + 1;
+        if (channel_client_send_goal(client, &kernel_message_hold_goal, &goal) < 0 ||
+            channel_client_commit(client, true) < 0)
+            return;
+        holds->sent = goal;
+        holds->sent_at = now;
+        if (has_changed)
+            holds->confirmed_goal_at = (struct monotime){0};
+    }
+    if (goal.endpoint_count > 0)
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             monotime_earlier(core->recheck_timer.deadline, next_goal_time(core)));
+}
+
+void holds_handle_status(struct core *core, const struct kernel_hold_status *status)
+{
+    struct holds *holds = &core->holds;
+
+    holds->status = *status;
+    if (status->serial == holds->sent.serial && holds->sent.endpoint_count > 0)
+        holds->confirmed_goal_at = holds->sent_at;
+    core->is_dirty = true;
+}
+
+/*
+ * Each registry that follows runs on the Active node only, and finishes its requests when it is
+ * stopped.
+ */
+static bool all_stop_gracefully(const struct core *core, const struct world_router *router)
+{
+    const struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *registry = &world->registries[i]->settings;
+
+        if (world_lead_follows(router, world->registries[i]) &&
+            (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->drains))
+            return false;
+    }
+    return true;
+}
+
+struct handover_hold holds_get_state(const struct core *core, const struct world_router *router)
+{
+    const struct holds *holds = &core->holds;
+    const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.held;
+
+    return (struct handover_hold){
+        .is_held = is_held && is_holding(router),
+        .is_unsent = holds->status.unsent > 0,
+        .asked = holds->confirmed_goal_at,
+        .can_end = all_stop_gracefully(core, router),
+    };
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/handover/preempt.h"
+
+#include "supervisord/core/handover/handover.h"
+#include "supervisord/settings/router_family.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world_lead.h"
+
+static bool has_registry(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world_lead_follows(router, world->registries[i]))
+            return true;
+    return false;
+}
+
+static bool is_node(const struct world *world, const struct address *source)
+{
+    for (size_t i = 0; i < world->node_count; i++)
+        if (world_node_sends_from(world->nodes[i], source))
+            return true;
+    return false;
+}
+
+/*
+ * The Active is no node of this cluster, so it hands nothing over. It may hold only one of a
+ * group.
+ */
+static bool is_foreign_router_active(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct address *source = &world->routers[i]->status.active;
+
+        if (world->routers[i]->lead == router && source->family != 0 && !is_node(world, source))
+            return true;
+    }
+    return false;
+}
+
+bool core_preempt_by_election(const struct core *core, const struct world_router *router)
+{
+    const struct world *world = &core->world;
+    const struct world_router *leader = router->lead;
+
+    /* No node hands over to one that is not eligible, though its priority may be the higher one. */
+    return core->key_count == 0 || !has_registry(world, leader) || !router->eligible ||
+           is_foreign_router_active(world, leader);
+}
+
+/*
+ * No operator keeps it here or has paused the node, and no hand-over has failed since this node
+ * became Active: the other node's registry may not start.
+ */
+static bool may_start_handover(const struct core *core, const struct world_router *router,
+                               struct monotime now)
+{
+    const struct world *world = &core->world;
+    const struct handover *handover = &router->handover;
+    const struct monotime failure_expiry =
+        monotime_add(handover->since, world->settings->policy.forget_ns);
+
+    return router->status.state == VRRP_ACTIVE && !core_preempt_by_election(core, router) &&
+           world->operator.mode ==
+           OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
+           monotime_reached(router->imposed_until, now) && !handover_is_under_way(handover) &&
+           (handover->phase != HANDOVER_FAILED || handover->since.ns < router->status.since_ns ||
+            monotime_reached(failure_expiry, now));
+}
+
+/*
+ * The best node that could take it, if its priority is higher than this one's; else -1. Only nodes
+ * with the same regha.conf count: with different ones each might give it to the other.
+ */
+static int find_preferred_node(const struct core *core, const struct world_router *router,
+                               struct monotime now)
+{
+    const struct settings_router *settings = &router->settings;
+    const int node = core_handover_choose(core, router, HANDOVER_ANYBODY, now);
+
+    return node >= 0 &&
+                   core->world.nodes[node]->news.settings_hash == core->world.settings->text_hash &&
+                   *router_family_priority(settings, &core->world.nodes[node]->settings) >
+                       settings->params.priority
+               ? node
+               : -1;
+}
+
+static void start_handover(struct core *core, struct world_router *router, int node,
+                           struct monotime now)
+{
+    const struct core_handover_request request = {.node = node};
+    const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_INFO,
+                                        router->settings.params.name, "", ""};
+    struct err err;
+
+    if (core_handover_begin(core, router, &request, now, &err) == 0)
+        journal_add(&core->world, now, &entry, "%s has a higher priority and takes over (preempt)",
+                    core->world.nodes[node]->settings.name);
+}
+
+void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now)
+{
+    struct monotime *since = &router->better_since;
+    int64_t delay_ns;
+    const bool is_allowed = world_lead_preempts(&core->world, router, &delay_ns) &&
+                            may_start_handover(core, router, now);
+    const int node = is_allowed ? find_preferred_node(core, router, now) : -1;
+
+    if (node < 0) {
+        *since = (struct monotime){0};
+        return;
+    }
+    if (since->ns == 0)
+        *since = now;
+    const struct monotime due = monotime_add(*since, delay_ns);
+    if (monotime_reached(due, now))
+        start_handover(core, router, node, now);
+    else
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             monotime_earlier(core->recheck_timer.deadline, due));
+}

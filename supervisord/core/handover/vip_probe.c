@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/handover/vip_probe.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "supervisord/settings/probe_aim.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_ready.h"
+
+static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
+                          struct monotime now)
+{
+    struct core *core = owner;
+
+    (void)state;
+    (void)health_changed;
+    (void)now;
+    core->is_dirty = true;
+}
+
+/* The first of its name that has an address; of two families that is the first one. NULL: none. */
+static const struct vrrp_params *followed_router(const struct world *world,
+                                                 const struct settings_registry *registry)
+{
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct vrrp_params *params = &world->routers[i]->settings.params;
+        if (params->address_count > 0 && strcmp(registry->follows, params->name) == 0)
+            return params;
+    }
+    return NULL;
+}
+
+/* Aim the ready probes of the registries that follow it, or one that it leads, at the address. */
+static size_t collect_probes(const struct world *world, const struct world_router *router,
+                             struct probe_params *params)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *registry = &world->registries[i]->settings;
+        const struct probe_state *ready = world_ready_probe(world, world->registries[i]);
+        const struct vrrp_params *followed = followed_router(world, registry);
+
+        if (world_lead_follows(router, world->registries[i]) && followed && ready &&
+            count < ROLE_SERVICES &&
+            probe_aim_at(&ready->params, vrrp_params_client_address(followed), &params[count]))
+            count++;
+    }
+    return count;
+}
+
+static int open_probes(struct core *core, struct world_router *router, struct err *err)
+{
+    struct probe_params *params = calloc(ROLE_SERVICES, sizeof(*params));
+
+    if (!params)
+        return err_set(err, ENOMEM, "no memory");
+    const size_t count = collect_probes(&core->world, router, params);
+    int r = count == 0 ? 0 : probe_set_new(core->loop, handle_result, core, &router->reads, err);
+    if (r == 0 && count > 0)
+        r = probe_set_apply(router->reads, params, count, err);
+    free(params);
+    return r;
+}
+
+void vip_probe_start(struct core *core, struct world_router *router)
+{
+    struct err err;
+
+    vip_probe_stop(router);
+    if (open_probes(core, router, &err) == 0)
+        return;
+    log_warning("a hand-over cannot be verified", "vrouter=%s reason=\"%s\"",
+                router->settings.params.name, err.text);
+    vip_probe_stop(router);
+}
+
+void vip_probe_stop(struct world_router *router)
+{
+    if (router->reads)
+        probe_set_free(router->reads);
+    router->reads = NULL;
+}
+
+enum handover_read vip_probe_result(const struct world_router *router, const char **ret_text)
+{
+    bool is_pending = false;
+
+    *ret_text = "";
+    if (!router->reads)
+        return HANDOVER_READ_NONE;
+    for (size_t i = 0; i < probe_set_count(router->reads); i++) {
+        const struct probe_state *state = probe_set_state(router->reads, i);
+
+        *ret_text = state->text;
+        is_pending |= state->attempts == 0;
+        if (state->attempts > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
+            return HANDOVER_READ_BAD;
+    }
+    return is_pending ? HANDOVER_READ_AWAITED : HANDOVER_READ_GOOD;
+}

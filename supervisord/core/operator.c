@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/operator.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/wall_clock.h"
+#include "supervisord/world/journal.h"
+
+static void handle_saved(void *owner, int result, struct monotime now)
+{
+    struct core *core = owner;
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", "not kept"};
+
+    core->world.operator_unsaved = result < 0;
+    core->world.operator_lost &= result < 0;
+    if (result < 0)
+        journal_add(&core->world, now, &entry,
+                    "operator commands cannot be written to %s and would be lost at a "
+                    "restart: %s; tried again until it works",
+                    core->operator_save.path, strerror(-result));
+}
+
+static void save_overrides(struct core *core, struct monotime now)
+{
+    core->is_dirty = true;
+    if (!core->operator_save.loop)
+        return;
+    core->world.operator_unsaved = true;
+    operator_save_submit(&core->operator_save, &core->world.operator, now);
+}
+
+void core_operator_open(struct core *core, const char *path)
+{
+    struct world *world = &core->world;
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", ""};
+    struct err err;
+
+    if (!path)
+        return;
+    operator_save_init(&core->operator_save, core->loop, path);
+    core->operator_save.done = handle_saved;
+    core->operator_save.owner = core;
+    world->operator_lost = operator_save_read(path, &world->operator, & err) < 0;
+    if (world->operator_lost)
+        journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
+    if (world->operator.mode_is_once)
+        world->operator.mode = OPERATOR_READY; /* that was said for the time until now */
+    world->operator.mode_is_once = false;
+}
+
+void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
+{
+    struct operator_state *state = &core->world.operator;
+    const int64_t ahead_ns = wall_ns - now.ns, jump_ns = ahead_ns - core->wall_ahead_ns;
+    const bool clock_was_set =
+        core->wall_ahead_ns != 0 && (jump_ns >= NS_PER_S || jump_ns <= -NS_PER_S);
+
+    core->wall_ahead_ns = ahead_ns;
+    if (!clock_was_set || !operator_is_paused(state, wall_ns - jump_ns) ||
+        state->paused_until_wall_ns == OPERATOR_FOR_EVER)
+        return;
+    state->paused_until_wall_ns += jump_ns;
+    save_overrides(core, now);
+}
+
+void core_operator_close(struct core *core)
+{
+    operator_save_fini(&core->operator_save);
+}
+
+void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
+                            struct monotime now)
+{
+    struct operator_state *state = &core->world.operator;
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
+                                        operator_mode_name(state->mode), operator_mode_name(mode)};
+
+    core->world.operator_forced = flags & CORE_OPERATOR_FORCED;
+    state->mode_is_once = (flags & CORE_OPERATOR_ONCE) && mode != OPERATOR_READY;
+    state->mode = mode;
+    state->mode_wall_ns = wall_clock_ns();
+    state->mode_uid = uid;
+    for (size_t i = 0; i < core->world.router_count; i++)
+        core->world.routers[i]->imposed_until = (struct monotime){0}; /* this is the newer word */
+    journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
+                flags & CORE_OPERATOR_FORCED ? ", forced" : "");
+    save_overrides(core, now);
+}
+
+void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now)
+{
+    struct operator_state *state = &core->world.operator;
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "", "",
+                                        until_wall_ns != 0 ? "paused" : "resumed"};
+
+    state->paused_until_wall_ns = until_wall_ns;
+    state->paused_wall_ns = wall_clock_ns();
+    state->paused_uid = uid;
+    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    save_overrides(core, now);
+}
+
+static struct operator_registry *get_registry_override(struct core *core, const char *name,
+                                                       uid_t uid, struct err *err)
+{
+    struct operator_registry *registry = NULL;
+    bool exists = false;
+
+    for (size_t i = 0; i < core->world.registry_count; i++)
+        exists |= strcmp(core->world.registries[i]->settings.params.name, name) == 0;
+    if (!exists) {
+        err_set(err, ENOENT, "there is no registry \"%s\"", name);
+        return NULL;
+    }
+    registry = operator_add_registry(&core->world.operator, name);
+    if (!registry) {
+        err_set(err, ENOSPC, "something was said of %d registries already", OPERATOR_REGISTRIES);
+        return NULL;
+    }
+    registry->wall_ns = wall_clock_ns();
+    registry->uid = uid;
+    return registry;
+}
+
+static void log_and_save(struct core *core, const char *name, const char *action, uid_t uid)
+{
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name, "", action};
+    const struct monotime now = monotime_now();
+
+    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    operator_tidy(&core->world.operator);
+    save_overrides(core, now);
+}
+
+int core_operator_set_run(struct core *core, const char *name, enum operator_run run, uid_t uid,
+                          struct err *err)
+{
+    struct operator_registry *registry = get_registry_override(core, name, uid, err);
+
+    if (!registry)
+        return -ENOENT;
+    registry->run = run;
+    log_and_save(core, name, run == OPERATOR_RUN_STOP ? "stop" : "start", uid);
+    return 0;
+}
+
+int core_operator_set_write(struct core *core, const char *name, enum operator_write write,
+                            uid_t uid, struct err *err)
+{
+    static const char *const action_names[] = {"as the store is", "readonly", "readwrite"};
+    struct operator_registry *registry = get_registry_override(core, name, uid, err);
+
+    if (!registry)
+        return -ENOENT;
+    registry->write = write;
+    log_and_save(core, name, action_names[write], uid);
+    return 0;
+}
+
+int core_operator_enable_probe(struct core *core, const char *name, bool enabled, uid_t uid,
+                               struct err *err)
+{
+    struct operator_state *state = &core->world.operator;
+    struct operator_probe probe = {.wall_ns = wall_clock_ns(), .uid = uid};
+
+    /* One that the configuration has no more may be enabled all the same. */
+    if (!probe_set_find(core->world.probes, name) && (!enabled || !operator_probe(state, name)))
+        return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", name);
+    snprintf(probe.name, sizeof(probe.name), "%s", name);
+    if (enabled)
+        operator_enable_probe(state, name);
+    else if (!operator_disable_probe(state, &probe))
+        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_PROBES);
+    log_and_save(core, name, enabled ? "probe enabled" : "probe disabled", uid);
+    return 0;
+}
+
+void core_operator_clear_failures(struct core *core, const char *name, uid_t uid)
+{
+    const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name ? name : "", "",
+                                        "failures cleared"};
+    const struct monotime now = monotime_now();
+
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+
+        if (!registry->follows || (name && strcmp(name, registry->settings.params.name) != 0))
+            continue;
+        role_forgive(&registry->follows->lead->memory, &registry->past, now);
+        registry->failed = (struct monotime){0};
+        /* One that the launcher gave up is started anew. */
+        registry->restart_serial += registry->status.state == REGISTRY_FAILED;
+    }
+    journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
+    core->is_dirty = true;
+}
+
+void core_operator_clear_write(struct core *core, const char *name, struct monotime now)
+{
+    struct operator_registry *registry = operator_add_registry(&core->world.operator, name);
+
+    if (!registry)
+        return;
+    registry->write = OPERATOR_WRITE_AUTO;
+    operator_tidy(&core->world.operator);
+    save_overrides(core, now);
+}
+
+int core_operator_restart(struct core *core, const char *name, struct err *err)
+{
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO, name, "",
+                                        "restarted"};
+
+    struct world_registry *registry = world_find_registry(&core->world, name);
+
+    if (!registry)
+        return err_set(err, ENOENT, "there is no registry \"%s\"", name);
+    journal_add(&core->world, monotime_now(), &entry, "an operator asked for it");
+    registry->restart_serial++;
+    core->is_dirty = true;
+    return 0;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/other_daemon.h"
+
+#include <stdio.h>
+
+#include "supervisord/world/journal.h"
+
+#define VRIDS_BYTES 160
+
+/* "51 52", those of ours that it holds. */
+static const char *list_used_vrids(const struct world *world, char text[VRIDS_BYTES])
+{
+    size_t used = 0;
+    uint8_t last = 0;
+
+    text[0] = '\0';
+    for (size_t i = 0; i < world->router_count && used + 8 < VRIDS_BYTES; i++) {
+        const struct vrrp_params *const params = &world->routers[i]->settings.params;
+        if (params->vrid == last || !import_rival_holds(&world->rival, params))
+            continue;
+        last = params->vrid; /* which both families have */
+        used += (size_t)snprintf(text + used, VRIDS_BYTES - used, "%s%u", used > 0 ? " " : "",
+                                 params->vrid);
+    }
+    return text;
+}
+
+void other_daemon_poll(struct core *core, struct monotime now)
+{
+    const struct import_rival *const other = &core->world.rival;
+    char vrids[VRIDS_BYTES];
+
+    if (!import_rival_look(&core->world.rival))
+        return;
+    const char *const used_vrids = list_used_vrids(&core->world, vrids);
+    const struct journal_entry entry = {
+        WORLD_EVENT_PROCESS, other->is_there ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "keepalived",
+        other->is_there ? "" : "runs here", other->is_there ? "runs here" : "gone"};
+
+    if (!other->is_there)
+        journal_add(&core->world, now, &entry, "its VRIDs are free for regha");
+    else if (!other->is_read)
+        journal_add(&core->world, now, &entry,
+                    "another VRRP daemon, and " IMPORT_RIVAL_PATH
+                    " cannot be read: if it holds a VRID of ours, two nodes are Active");
+    else if (used_vrids[0] != '\0')
+        journal_add(&core->world, now, &entry, "it holds VRID %s, which regha leaves alone here",
+                    used_vrids);
+    else
+        journal_add(&core->world, now, &entry, "it holds no VRID of ours");
+}

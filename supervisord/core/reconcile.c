@@ -1,0 +1,567 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/reconcile.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/bundle/bundles.h"
+#include "supervisord/console/format/display.h"
+#include "supervisord/core/evidence/gather.h"
+#include "supervisord/core/exec_probes.h"
+#include "supervisord/core/handover/handover.h"
+#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/preempt.h"
+#include "supervisord/core/hooks.h"
+#include "supervisord/core/operator.h"
+#include "supervisord/core/peers.h"
+#include "supervisord/core/share/shares.h"
+#include "supervisord/core/sources.h"
+#include "supervisord/policy/run_policy.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_ready.h"
+
+/*
+ * sends the verdicts as goals to regha-vrrp and regha-launcher.
+ */
+
+/*
+ * With `yield` the addresses are removed first and the resignation follows, so that the successor
+ * finds them free.
+ */
+static struct vrrp_goal router_goal(const struct core *core, const struct world_router *router)
+{
+    const struct role_verdict *verdict = &router->verdict;
+    struct vrrp_goal goal = {
+        .params = router->settings.params,
+        .priority = verdict->priority,
+        .candidate = verdict->candidate,
+        .yield = verdict->yield,
+        .successor = verdict->successor,
+        .orphan_grace_ns = core->world.settings->policy.orphan_grace_ns,
+    };
+
+    goal.params.preempt = goal.params.preempt && core_preempt_by_election(core, router);
+    sources_update_peers(&core->world, &goal.params);
+    return goal;
+}
+
+/* Returns whether there was something to say. */
+static bool send_cluster(struct core *core, bool all, struct monotime now)
+{
+    struct vrrp_cluster_goal goal;
+
+    if (!peers_build_goal(core, &goal, now) ||
+        (!all && core->is_cluster_sent && memcmp(&goal, &core->cluster_sent, sizeof(goal)) == 0) ||
+        channel_client_send_goal(core->clients[WORLD_VRRP], &vrrp_message_cluster, &goal) < 0)
+        return false;
+    core->cluster_sent = goal;
+    core->is_cluster_sent = true;
+    return true;
+}
+
+/* memcmp() sees padding, and sending a goal once too often does no harm. */
+static void send_routers(struct core *core, bool all, struct monotime now)
+{
+    struct channel_client *client = core->clients[WORLD_VRRP];
+    size_t sent = 0;
+
+    if (!channel_client_is_ready(client))
+        return;
+    sent += send_cluster(core, all, now);
+    for (size_t i = 0; i < core->world.router_count; i++) {
+        struct world_router *router = core->world.routers[i];
+        const struct vrrp_goal goal = router_goal(core, router);
+
+        if (router->settings.is_homeless ||
+            (!all && router->is_sent && memcmp(&goal, &router->sent, sizeof(goal)) == 0))
+            continue;
+        if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
+            return; /* lost: everything is sent again */
+        router->sent = goal;
+        router->is_sent = true;
+        sent++;
+    }
+    if (sent > 0 || all)
+        (void)channel_client_commit(client, !all);
+}
+
+/*
+ * The first set on a connection restarts nothing, so a restart that is due goes into the next one.
+ * The bytes of a bundle are sent along, unless the launcher captured the very same from this node's
+ * files.
+ */
+static void send_registries(struct core *core, bool all, struct monotime now)
+{
+    struct channel_client *client = core->clients[WORLD_LAUNCHER];
+    bool is_postponed = false;
+    size_t sent = 0;
+
+    if (!channel_client_is_ready(client))
+        return;
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+        struct registry_goal goal = {
+            .params = registry->settings.params,
+            .run = registry->wanted,
+            .restart_serial = all ? registry->sent.restart_serial : registry->restart_serial,
+            .readonly = registry->readonly,
+            .no_purging = registry->no_purging,
+            .no_cache = registry->settings.no_cache,
+        };
+
+        is_postponed |= goal.restart_serial != registry->restart_serial;
+        memcpy(goal.bundle, registry->bundle.digest, sizeof(goal.bundle));
+        if (all || !registry->is_sent || strcmp(goal.bundle, registry->sent.bundle) != 0)
+            registry->needs_bundle = true;
+        const bool send_bundle =
+            registry->needs_bundle && strcmp(goal.bundle, registry->status.captured_digest) != 0;
+        if (!all && registry->is_sent && !send_bundle &&
+            memcmp(&goal, &registry->sent, sizeof(goal)) == 0)
+            continue;
+        if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
+            (send_bundle && bundles_send(registry, client) < 0))
+            return;
+        registry->needs_bundle &= !send_bundle;
+        registry->sent = goal;
+        registry->is_sent = true;
+        sent++;
+    }
+    const int hooks = hooks_send(core, all);
+    if (hooks < 0 || (all && exec_probes_send(core) < 0))
+        return;
+    if (sent > 0 || hooks > 0 || all)
+        (void)channel_client_commit(client, !all);
+    if (is_postponed)
+        (void)loop_timer_set(core->loop, &core->recheck_timer, now);
+}
+
+/* A whole set without goals takes all former goals back. */
+static void withdraw_all_goals(struct core *core)
+{
+    static const enum world_process_kind kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
+
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+        struct channel_client *client = core->clients[kinds[i]];
+
+        if (core->needs_all_goals[kinds[i]] && channel_client_is_ready(client))
+            core->needs_all_goals[kinds[i]] = channel_client_commit(client, false) < 0;
+    }
+}
+
+/*
+ * Send the goals that changed, or all of them to a process that has just connected; clears
+ * `is_new`. Nothing is sent before the processes have told what they found running.
+ */
+static void reconcile_goals_send(struct core *core, struct monotime now)
+{
+    if (core->is_removed)
+        withdraw_all_goals(core);
+    if (!core->may_send_goals || core->world.waiting_for_address)
+        return;
+    send_routers(core, core->needs_all_goals[WORLD_VRRP], now);
+    send_registries(core, core->needs_all_goals[WORLD_LAUNCHER], now);
+    memset(core->needs_all_goals, 0, sizeof(core->needs_all_goals));
+}
+
+void reconcile_goals_send_all(struct core *core)
+{
+    core->needs_all_goals[WORLD_VRRP] = core->needs_all_goals[WORLD_LAUNCHER] = true;
+    reconcile_goals_send(core, monotime_now());
+}
+
+/* Evaluation of virtual routers and registries. */
+
+/* A registry outlives the Active role by this, so that a flap of the role restarts nothing. */
+#define LINGER_NS (250 * NS_PER_MS)
+
+/* Tell a new decision, with its evidence. */
+static void log_decision(struct core *core, struct world_router *router,
+                         const struct gather *gather, const struct role_verdict *verdict,
+                         struct monotime now)
+{
+    const struct role_verdict *previous = &router->verdict;
+    const char *cause_name = gather_cause_name(gather, verdict);
+    const struct monotime since = router->decided;
+    const struct journal_entry entry = {
+        WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        router->settings.params.name, role_cause_text(previous->cause),
+        role_cause_text(verdict->cause)};
+    char evidence[160], duration[DISPLAY_DURATION_BYTES];
+
+    gather_describe(gather, now, evidence, sizeof(evidence));
+    journal_add(
+        &core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s", cause_name,
+        cause_name[0] ? " " : "", verdict->candidate ? "yes" : "no", verdict->priority,
+        since.ns != 0 ? display_duration(monotime_since(since, now), duration) : "start", evidence);
+    router->decided = now;
+}
+
+/*
+ * A node that steps aside, for others hand over to each other, could still take over and may be
+ * asked to.
+ */
+static bool is_eligible(const struct role_verdict *verdict)
+{
+    return verdict->candidate &&
+           (verdict->cause == ROLE_WELL || verdict->cause == ROLE_STEPS_ASIDE);
+}
+
+static void record_verdict(struct core *core, struct world_router *router,
+                           const struct gather *gather, const struct role_verdict *verdict,
+                           struct monotime now)
+{
+    const struct role_verdict *previous = &router->verdict;
+    const char *cause_name = gather_cause_name(gather, verdict);
+
+    router->eligible = is_eligible(verdict);
+    router->cause = verdict->cause;
+    snprintf(router->why, sizeof(router->why), "%s%s%s",
+             router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
+             cause_name);
+    if (verdict->cause != previous->cause || verdict->candidate != previous->candidate)
+        log_decision(core, router, gather, verdict, now);
+    router->verdict = *verdict;
+}
+
+/* An operator's word on pushes goes before the state of the store. */
+static bool wants_readonly(struct core *core, const char *name, const struct role_verdict *verdict,
+                           struct monotime now)
+{
+    const struct operator_registry *override = operator_registry(&core->world.operator, name);
+
+    if (!override || override->write == OPERATOR_WRITE_AUTO)
+        return verdict->readonly;
+    if (override->write == OPERATOR_WRITE_READONLY)
+        return true;
+    if (!verdict->readonly)
+        core_operator_clear_write(core, name, now); /* the store is well: the word is done with */
+    return false;
+}
+
+/* A registry becomes read-only, or read-write again, by a restart. */
+static void apply_readonly(struct core *core, struct world_registry *registry,
+                           const struct gather *gather, const struct role_verdict *verdict,
+                           struct monotime now)
+{
+    const char *name = registry->settings.params.name;
+    const bool is_for_gc = world_gc_is(&core->world.gc_close, name, WORLD_GC_READONLY);
+    const bool readonly = is_for_gc || wants_readonly(core, name, verdict, now);
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
+                                        readonly ? "read-write" : "read-only",
+                                        readonly ? "read-only" : "read-write"};
+    char evidence[160];
+
+    registry->readonly = readonly;
+    if (!registry->known || registry->status.pid == 0 || registry->status.readonly == readonly) {
+        registry->turned_pid = 0;
+        return;
+    }
+    if (registry->turned_pid == registry->status.pid)
+        return; /* it has been told */
+    gather_describe(gather, now, evidence, sizeof(evidence));
+    journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : evidence);
+    registry->turned_pid = registry->status.pid;
+    registry->restart_serial++;
+}
+
+/* A registry that reghad finds read-only at its start stays so until the store has been seen. */
+static void adopt_readonly(struct world_router *router, const struct gather *gather)
+{
+    for (size_t index_in_group = 0; index_in_group < gather->evidence.service_count;
+         index_in_group++) {
+        struct world_registry *registry = gather->registries[index_in_group];
+
+        if (registry->is_adopted || !registry->known)
+            continue;
+        registry->is_adopted = true;
+        router->memory.readonly |= registry->status.readonly && registry->status.pid != 0;
+    }
+}
+
+/* Do what the verdict says about each registry that follows: restart it, or try it again. */
+static void apply_verdict_to_registries(struct core *core, const struct gather *gather,
+                                        const struct role_verdict *verdict, struct monotime now)
+{
+    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+        struct world_registry *registry = gather->registries[i];
+        const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
+                                            registry->settings.params.name, "", "restarted"};
+        const uint32_t bit = UINT32_C(1) << i;
+
+        if (verdict->restart & bit)
+            journal_add(&core->world, now, &entry, "its probe fails while it runs");
+        if (verdict->retry & bit)
+            journal_add(&core->world, now, &entry, "tried again after its failure");
+        if ((verdict->restart | verdict->retry) & bit)
+            registry->restart_serial++;
+        if (verdict->mended & bit)
+            registry->failed = (struct monotime){0};
+        if (verdict->failed & bit)
+            registry->failed = now;
+        apply_readonly(core, registry, gather, verdict, now);
+    }
+}
+
+static struct run_policy_evidence
+run_evidence(const struct core *core, const struct world_registry *registry, struct monotime now)
+{
+    const struct world_router *router = registry->follows->lead;
+
+    return (struct run_policy_evidence){
+        .mode = registry->settings.mode,
+        .is_decided = router->is_decided,
+        .is_election = router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
+        .is_held = router->verdict.cause == ROLE_STARTING,
+        .run = router->verdict.run,
+        .candidate = router->verdict.candidate,
+        .store_stop = router->verdict.store_stop,
+        .lingers = router->handover.phase == HANDOVER_VERIFIES ||
+                   (router->left_active.ns != 0 &&
+                    !monotime_reached(monotime_add(router->left_active, LINGER_NS), now)),
+        .facts_awaited = !registry->facts_known && !world_has_bad_config(registry),
+        .bundle_awaited = core->bundles && !registry->bundle.is_ready,
+        .is_closed =
+            world_gc_is(&core->world.gc_close, registry->settings.params.name, WORLD_GC_STOPPED),
+        .is_told_to_stop = operator_stops(&core->world.operator, registry->settings.params.name),
+        .ends_for_handover = router->handover.ends_here,
+        .finishes = shares_find_finishing(&core->world, registry),
+        .wanted = registry->wanted,
+        .is_found = registry->known && registry->status.run,
+    };
+}
+
+/*
+ * Judge again when it has lingered. During a hand-over it lingers for longer, up to the deadlines
+ * of that.
+ */
+static void schedule_linger_end(struct core *core, const struct world_router *router,
+                                struct monotime now)
+{
+    const struct monotime end = monotime_add(router->left_active, LINGER_NS);
+
+    if (!monotime_reached(end, now))
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             monotime_earlier(core->recheck_timer.deadline, end));
+}
+
+/* `why` of a registry, for people. */
+static void explain_run(const struct core *core, struct world_registry *registry,
+                        enum run_reason reason)
+{
+    const struct world_router *router = registry->follows->lead;
+    const char *name = registry->settings.params.name, *follows = registry->settings.follows;
+    char *text = registry->why;
+    const size_t bytes = sizeof(registry->why);
+
+    switch (reason) {
+    case RUN_CLOSED:
+        snprintf(text, bytes, "closed for gc");
+        return;
+    case RUN_TOLD_TO_STOP:
+        snprintf(text, bytes, "stopped by uid %u; registry %s start ends it",
+                 (unsigned)operator_registry(&core->world.operator, name)->uid, name);
+        return;
+    case RUN_HANDED_OVER:
+        snprintf(text, bytes, "%s is handed over", follows);
+        return;
+    case RUN_AS_FOUND:
+        snprintf(text, bytes, "as found: %s is not elected yet", follows);
+        return;
+    case RUN_AWAITS_FACTS:
+        snprintf(text, bytes, "its configuration is being read");
+        return;
+    case RUN_AWAITS_ELECTION:
+        snprintf(text, bytes, "%s is not elected yet", follows);
+        return;
+    case RUN_AWAITS_BUNDLE:
+        snprintf(text, bytes, "waits until a majority of the nodes says which bundle is current");
+        return;
+    case RUN_FINISHES:
+        snprintf(text, bytes, "this node leaves, and finishes the connections that it has");
+        return;
+    case RUN_LINGERS:
+        return; /* what was true stays so for a moment */
+    case RUN_BY_ROLE:
+        snprintf(text, bytes, "%s%s is %s here%s",
+                 registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
+                 follows, vrrp_message_state_name(router->status.state),
+                 router->verdict.store_stop ? "; the storage is out of order"
+                 : registry->facts_error[0] ? "; its configuration cannot be understood"
+                                            : "");
+        return;
+    }
+}
+
+static void decide_run(struct core *core, struct world_registry *registry, struct monotime now)
+{
+    const struct run_policy_evidence evidence = run_evidence(core, registry, now);
+    const struct run_decision decision = run_policy_judge(&evidence);
+
+    registry->wanted = decision.wanted;
+    explain_run(core, registry, decision.reason);
+    if (decision.reason == RUN_LINGERS)
+        schedule_linger_end(core, registry->follows->lead, now);
+}
+
+/*
+ * The registry of the Active node purges uploads. After a failover that moves there by restarts,
+ * later.
+ */
+static void move_purging(struct core *core, struct world_registry *registry, struct monotime now)
+{
+    const struct world_router *router = registry->follows->lead;
+    const bool is_active = router->status.state == VRRP_ACTIVE;
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
+                                        registry->settings.params.name, "", "restarted"};
+    const struct monotime last_restart = registry->purging_moved;
+    const struct monotime since = {router->status.since_ns};
+    const struct run_policy_purging purging = {
+        .mode = registry->settings.mode,
+        .is_active = is_active,
+        .is_running =
+            registry->known && registry->wanted && registry->status.state == REGISTRY_RUNNING,
+        .no_purging = registry->status.no_purging,
+        .hands_over = registry->settings.params.handover,
+        .is_busy = shares_are_busy(&core->world, registry, now),
+        .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
+        .since = monotime_later(last_restart, since),
+    };
+    struct monotime next_check;
+
+    registry->no_purging = run_policy_leaves_purging(registry->settings.mode, is_active);
+    if (run_policy_moves_purging(&purging, now, &next_check)) {
+        registry->restart_serial++;
+        registry->purging_moved = now;
+        journal_add(&core->world, now, &entry, "from now on %s purges uploads",
+                    is_active ? "this registry" : "that of another node");
+    }
+    (void)loop_timer_set(core->loop, &core->recheck_timer,
+                         monotime_earlier(core->recheck_timer.deadline, next_check));
+}
+
+/* After an upgrade, a reload or a new bundle, the process may run with the wrong cache setting. */
+static void apply_cache_setting(struct core *core, struct world_registry *registry,
+                                struct monotime now)
+{
+    const struct registry_status *status = &registry->status;
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
+                                        registry->settings.params.name, "", "restarted"};
+
+    if (!registry->known || !registry->wanted || !registry->settings.facts_known ||
+        status->state != REGISTRY_RUNNING || status->no_cache == registry->settings.no_cache ||
+        status->pid == registry->cache_restart_pid ||
+        operator_is_paused(&core->world.operator, core->world.wall_ns))
+        return;
+    if (shares_are_busy(&core->world, registry, now)) {
+        const struct monotime retry = monotime_add(now, NS_PER_S);
+
+        (void)loop_timer_set(core->loop, &core->recheck_timer,
+                             monotime_earlier(core->recheck_timer.deadline, retry));
+        return;
+    }
+    registry->cache_restart_pid = status->pid;
+    registry->restart_serial++;
+    journal_add(&core->world, now, &entry, "restarted %s its blob descriptor cache",
+                registry->settings.no_cache ? "without" : "with");
+}
+
+/* Virtual routers that move as one have one verdict. */
+static void copy_leader_verdict(struct world_router *router)
+{
+    const struct world_router *leader = router->lead;
+
+    router->eligible = leader->eligible;
+    router->cause = leader->cause;
+    memcpy(router->why, leader->why, sizeof(router->why));
+    router->verdict = leader->verdict;
+}
+
+static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
+{
+    struct gather gather;
+
+    if (router->lead != router) {
+        copy_leader_verdict(router);
+        return;
+    }
+    gather_evidence(core, router, now, &gather);
+    adopt_readonly(router, &gather);
+    core_preempt_evaluate(core, router, now);
+    core_handover_advance(core, router, &gather, now);
+    const struct role_verdict verdict = role_judge(&gather.evidence, &router->memory, now);
+    record_verdict(core, router, &gather, &verdict, now);
+    apply_verdict_to_registries(core, &gather, &verdict, now);
+    (void)loop_timer_set(core->loop, &core->recheck_timer,
+                         monotime_earlier(core->recheck_timer.deadline, verdict.again));
+    for (size_t index_in_group = 0; index_in_group < gather.evidence.service_count;
+         index_in_group++) {
+        decide_run(core, gather.registries[index_in_group], now);
+        if (!router->is_decided)
+            continue;
+        move_purging(core, gather.registries[index_in_group], now);
+        apply_cache_setting(core, gather.registries[index_in_group], now);
+    }
+}
+
+static void update_probe_schedules(struct core *core, struct monotime now)
+{
+    struct probe_set *probes = core->world.probes;
+
+    for (size_t i = 0; i < probe_set_count(probes); i++) {
+        const struct probe_params *params = &probe_set_state(probes, i)->params;
+
+        probe_set_applicable(probes, i,
+                             world_ready_is_asked(&core->world, params->name) &&
+                                 world_ready_may_write(&core->world, params),
+                             now);
+    }
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        const struct world_registry *registry = core->world.registries[i];
+
+        /* A cluster that starts serves nobody yet. */
+        probe_set_grace_period(
+            probes, registry->settings.clients,
+            monotime_add(core->world.started, registry->settings.start_timeout_ns));
+        if (registry->settings.ready[0] == '\0')
+            continue;
+        probe_set_grace_period(core->world.probes, registry->settings.ready,
+                               monotime_add((struct monotime){registry->status.started_ns},
+                                            registry->settings.start_timeout_ns));
+        /* Without a ready probe a registry that has survived its start is ready. */
+        if (registry->status.state == REGISTRY_RUNNING &&
+            !world_ready_probe(&core->world, registry))
+            core->world.registries[i]->ready_pid = registry->status.pid;
+        if (world_ready_is_alive(registry) &&
+            core->world.registries[i]->ready_pid != registry->status.pid)
+            (void)loop_timer_set(core->loop, &core->ready_poll_timer, now);
+    }
+}
+
+/* regha-vrrp and regha-launcher have told what they found running, or startup_hold is over. */
+static bool may_send_goals(const struct core *core, struct monotime now)
+{
+    const struct monotime deadline =
+        monotime_add(core->probing_since, core->world.settings->policy.startup_hold_ns);
+
+    return (channel_client_is_ready(core->clients[WORLD_VRRP]) &&
+            channel_client_is_ready(core->clients[WORLD_LAUNCHER])) ||
+           monotime_reached(deadline, now);
+}
+
+void reconcile_run(struct core *core, struct monotime now)
+{
+    core->is_dirty = false;
+    core->may_send_goals = core->may_send_goals || may_send_goals(core, now);
+    shares_evaluate_leave(core, now);
+    for (size_t i = 0; i < core->world.router_count; i++)
+        evaluate_router(core, core->world.routers[i], now);
+    update_probe_schedules(core, now);
+    shares_reconcile(core, now);
+    holds_send(core, now);
+    (void)loop_timer_set(
+        core->loop, &core->recheck_timer,
+        monotime_earlier(core->recheck_timer.deadline, peers_check_drift(core, now)));
+    reconcile_goals_send(core, now);
+}

@@ -1,0 +1,533 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/share/shares.h"
+
+#include <string.h>
+
+#include "base/log.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/world.h"
+#include "supervisord/world/world_lead.h"
+#include "supervisord/world/world_ready.h"
+
+/*
+ * gathers the evidence on each node of a shared port, and keeps policy/share's verdicts.
+ */
+
+/* A node that has not told of a port by then is older, or has another configuration. */
+#define STARTUP_WAIT_NS (3 * NS_PER_S)
+/* Unless it says that it is starting, too. */
+#define PEER_STARTING_WAIT_NS (30 * NS_PER_S)
+/* A node that was cut off has tested all others by then. */
+#define REJOIN_NS (1500 * NS_PER_MS)
+/* The news of a reghad that starts lack its ports. */
+#define REPORT_EXPIRY_NS (30 * NS_PER_S)
+/* A restart of regha-net takes less. */
+#define NET_RESTART_NS (3 * NS_PER_S)
+/* Each client's keepalive has come by then. */
+#define LOSS_WINDOW_NS (60 * NS_PER_S)
+
+/* This node. */
+
+/* A probe that people have disabled counts for nothing. */
+static bool is_ready(const struct world *world, const struct world_share *share)
+{
+    const struct world_registry *registry = share->registry;
+    const struct probe_state *probe = registry
+                                          ? world_ready_probe(world, registry)
+                                          : probe_set_find(world->probes, share->settings.probe);
+
+    if (!registry)
+        return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
+    return registry->wanted && world_ready_is_alive(registry) &&
+           world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
+}
+
+/* The address takes pushes if its holder does, as it is without sharing. */
+static bool readonly_matches_active(const struct world_share *share, struct monotime now)
+{
+    for (size_t i = 0; i < share->node_count && share->router->status.state != VRRP_ACTIVE; i++) {
+        const struct world_node *node = share->nodes[i].node;
+        const struct peer_status_registry *report =
+            peer_status_registry(&node->news, share->settings.registry);
+
+        if (report && !node->self && world_node_is_fresh(node, now) &&
+            world_node_sends_from(node, &share->router->status.active))
+            return share->registry->status.readonly ==
+                   ((report->flags & PEER_STATUS_READONLY) != 0);
+    }
+    return true;
+}
+
+/*
+ * All that would take the address from this node takes its new connections, too. So does a new bundle that
+ * others run already: clients are to meet one configuration, not both.
+ */
+static bool is_reserve(const struct world_share *share, struct monotime now)
+{
+    const struct world_registry *registry = share->registry;
+
+    return registry && ((share->router->verdict.candidate && !share->router->eligible) ||
+                        !readonly_matches_active(share, now) ||
+                        (registry->bundle.digest[0] != '\0' &&
+                         strcmp(registry->bundle.digest, registry->status.digest) != 0));
+}
+
+static uint32_t hash_addresses(const struct vrrp_params *params)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    uint32_t hash = 0;
+
+    for (size_t i = 0; i < params->address_count; i++)
+        hash += peer_status_hash(address_format_host(&params->addresses[i], text));
+    return hash;
+}
+
+static struct peer_status_share
+build_own_report(const struct world *world, const struct world_share *share, struct monotime now)
+{
+    const struct world_process *net = &world->processes[WORLD_NET];
+
+    return (struct peer_status_share){
+        .id = share->id,
+        .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
+                  (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
+                  world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
+                  monotime_reached(share->deaf.until, now),
+        .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
+                                                                : (struct address){0},
+        .is_reserve = is_reserve(share, now),
+        .addresses_hash = hash_addresses(&share->router->settings.params),
+        .orphans_reset = share->ended,
+        .connections = share->status.counters.connections,
+        .sent_bytes = share->status.counters.sent_bytes,
+        .received_bytes = share->status.counters.received_bytes,
+    };
+}
+
+/* Each node. */
+
+/* Ended connections are put down to the node that was lost last. */
+static void count_reset_connections(struct world_share *share, uint32_t count, struct monotime now)
+{
+    struct world_share_node *last = &share->nodes[0];
+
+    for (size_t i = 1; i < share->node_count; i++)
+        if (share->nodes[i].lost.ns > last->lost.ns)
+            last = &share->nodes[i];
+    if (last->lost.ns != 0 && monotime_since(last->lost, now) < LOSS_WINDOW_NS)
+        last->lost_connections += count;
+}
+
+static void apply_report(struct world_share *share, struct world_share_node *node,
+                         const struct peer_status_share *report, struct monotime now)
+{
+    if (report && report->address.family == share->settings.family) {
+        if (report->orphans_reset > node->told.orphans_reset && node->told_at.ns != 0)
+            count_reset_connections(share, report->orphans_reset - node->told.orphans_reset, now);
+        node->told = *report;
+        node->told_at = now;
+        return;
+    }
+    node->told.serves = false;
+    if (!node->node->self && monotime_since(node->told_at, now) < REPORT_EXPIRY_NS)
+        return;
+    node->told.address = (struct address){0};
+    node->path = VRRP_RING_UNTESTED;
+}
+
+/* Without its reghad a node passes packets on by a ring that no longer changes. */
+static bool is_unmanaged(const struct world *world, const struct world_node *node,
+                         struct monotime now)
+{
+    return !node->self && !world_node_is_fresh(node, now) && node->news_at.ns != 0 &&
+           monotime_since(node->news_at, now) >
+               REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
+}
+
+static bool has_regular_server(const struct world_share *share)
+{
+    for (size_t i = 0; i < share->node_count; i++)
+        if (share->nodes[i].state == SHARE_SERVES && !share->nodes[i].told.is_reserve)
+            return true;
+    return false;
+}
+
+static enum share_state evaluate_node(const struct world *world, const struct world_share *share,
+                                      const struct world_share_node *node, struct monotime now)
+{
+    const bool is_self = node->node->self;
+    const struct share_evidence evidence = {
+        .has_address = node->told.address.family != 0,
+        .says_serves = node->told.serves && node->node->settings.weight > 0,
+        .is_passed_over =
+            (node->told.is_reserve && has_regular_server(share)) ||
+            node->told.addresses_hash != hash_addresses(&share->router->settings.params),
+        .has_returned =
+            !is_self && node->lost.ns != 0 &&
+            (!share_is_in_ring(node->state) || monotime_since(node->returned, now) < REJOIN_NS),
+        .is_heard = node->node->reachable,
+        .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
+        .is_unsteered = is_unmanaged(world, node->node, now),
+        .is_beginning = share->begun.ns == 0 || monotime_since(share->begun, now) < STARTUP_WAIT_NS,
+        .path = is_self ? VRRP_RING_ANSWERS : node->path,
+    };
+
+    return share_judge(&evidence);
+}
+
+/* Steps into and out of the ring are told; those within it come with each late frame. */
+static void set_state(struct world *world, const struct world_share *share,
+                      struct world_share_node *node, enum share_state state, struct monotime now)
+{
+    const bool is_in_ring = share_is_in_ring(state), was_in_ring = share_is_in_ring(node->state);
+    const struct journal_entry entry = {
+        WORLD_EVENT_SHARE, is_in_ring || node->node->leaving ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        node->node->settings.name, share_state_name(node->state), share_state_name(state)};
+
+    if (state == node->state)
+        return;
+    node->state = state;
+    node->since = now;
+    if (is_in_ring != was_in_ring)
+        journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", share->settings.port,
+                    share->settings.router, share->settings.family == AF_INET6 ? 6 : 4,
+                    is_in_ring ? "it takes part" : "it takes no part, its connections are ended");
+    if (is_in_ring && !was_in_ring)
+        node->returned = now;
+    if (is_in_ring || !was_in_ring)
+        return;
+    node->lost = now;
+    node->lost_connections = 0;
+}
+
+/* Nodes that are up are heard within three heartbeats. */
+static bool is_startup_complete(const struct world *world, const struct world_share *share,
+                                struct monotime now)
+{
+    const int64_t age_ns = monotime_since(share->made, now);
+    const bool peers_had_time = world->processes[WORLD_VRRP].connected &&
+                                age_ns >= 3 * world->settings->cluster.heartbeat_ns;
+
+    for (size_t i = 0; i < share->node_count && age_ns < PEER_STARTING_WAIT_NS; i++) {
+        const struct world_node *node = share->nodes[i].node;
+
+        if (share->nodes[i].told_at.ns == 0 && !node->settings.witness &&
+            (age_ns < STARTUP_WAIT_NS ? node->reachable || !peers_had_time
+                                      : node->reachable && node->news.shares_pending))
+            return false;
+    }
+    return true;
+}
+
+static void count_failovers(struct world_share *share)
+{
+    const struct vrrp_status *status = &share->router->status;
+    const struct address *active_address =
+        status->state == VRRP_ACTIVE ? &status->source : &status->active;
+    bool any_overdue = false;
+
+    if (active_address->family == 0 || address_is_same(active_address, &share->holder))
+        return;
+    for (size_t i = 0; i < share->node_count; i++)
+        any_overdue |= share->nodes[i].node->is_missed;
+    if (any_overdue && share->holder.family != 0)
+        share->failovers++;
+    share->holder = *active_address;
+}
+
+/* Sets what this node tells, the state of each node, and `begun`. */
+static void share_nodes_evaluate(struct world *world, struct world_share *share,
+                                 struct monotime now)
+{
+    const struct peer_status_share own = build_own_report(world, share, now);
+
+    for (size_t i = 0; i < share->node_count; i++) {
+        struct world_share_node *node = &share->nodes[i];
+
+        apply_report(share, node,
+                     node->node->self ? &own : peer_status_share(&node->node->news, share->id),
+                     now);
+        if (!node->told.is_reserve)
+            set_state(world, share, node, evaluate_node(world, share, node, now), now);
+    }
+    for (size_t i = 0; i < share->node_count; i++) /* these depend on the others */
+        if (share->nodes[i].told.is_reserve)
+            set_state(world, share, &share->nodes[i],
+                      evaluate_node(world, share, &share->nodes[i], now), now);
+    count_failovers(share);
+    if (share->begun.ns == 0 && is_startup_complete(world, share, now))
+        share->begun = now;
+}
+
+/* Goals and states of shared ports. */
+
+#define BUNDLE_APPLY_NS (2 * NS_PER_S) /* from a bundle in force to settings with its port */
+
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES == KERNEL_SHARES,
+               "each is sent, and told of");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
+_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
+
+/* Objects. */
+
+/* Not by the name of the virtual router, which a reload may change on one node after the other. */
+static uint32_t id_of(const struct world_router *router, const struct settings_share *settings)
+{
+    return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
+           (uint32_t)world_lead_number(router) << 16 | settings->port;
+}
+
+static struct world_share *find_share(struct world *world, uint32_t id)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].id == id)
+            return &world->shares[i];
+    return NULL;
+}
+
+static struct world_share_node *find_node(struct world_share *share, uint32_t id)
+{
+    for (size_t i = 0; share && i < share->node_count; i++)
+        if (share->nodes[i].id == id)
+            return &share->nodes[i];
+    return NULL;
+}
+
+/* A port that a reload adds has no rules yet that could be harmed. */
+static void make_share(struct core *core, const struct settings_share *settings,
+                       struct world_share *share, struct monotime now)
+{
+    struct world *world = &core->world;
+    struct world_router *router = world_find_router(world, settings->router, settings->family);
+    struct world_share *previous = router ? find_share(world, id_of(router, settings)) : NULL;
+
+    *share = previous
+                 ? *previous
+                 : (struct world_share){.made = now, .begun.ns = core->any_share_sent ? now.ns : 0};
+    share->id = router ? id_of(router, settings) : 0;
+    share->settings = *settings;
+    share->router = router;
+    share->deaf = (struct share_deaf){.counted = share->status.unanswered};
+    share->registry = world_find_registry(world, settings->registry);
+    share->node_count = world->node_count;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const uint32_t id = peer_status_hash(world->nodes[i]->settings.name);
+        const struct world_share_node *known = find_node(previous, id);
+
+        share->nodes[i] = known ? *known : (struct world_share_node){.id = id, .since = now};
+        share->nodes[i].node = world->nodes[i];
+    }
+}
+
+/* Without a key no node hears of another; a witness neither holds nor serves. */
+void shares_apply(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+    const struct settings *settings = world->settings;
+    const bool takes_part = settings->self != SETTINGS_NO_NODE && core->key_count > 0 &&
+                            !settings->nodes[settings->self].witness;
+    struct world_share shares[SETTINGS_SHARES_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < settings->share_count && takes_part; i++) {
+        make_share(core, &settings->shares[i], &shares[count], now);
+        count += shares[count].router != NULL;
+    }
+    core->are_shares_sent &= count == world->share_count;
+    for (size_t i = 0; i < count; i++)
+        world->shares[i] = shares[i];
+    world->share_count = count;
+}
+
+/* States of the other processes. */
+
+void shares_handle_status(struct core *core, const struct kernel_share_status *status,
+                          struct monotime now)
+{
+    struct world_share *share = find_share(&core->world, status->id);
+
+    if (!share)
+        return;
+    const struct kernel_share_counters *before = &share->status.counters;
+    const uint64_t bytes = status->counters.sent_bytes + status->counters.received_bytes;
+    if (status->unsent > 0 ||
+        bytes - before->sent_bytes - before->received_bytes >= SHARE_BUSY_BYTES)
+        share->leave.busy = now;
+    core->is_dirty |= status->state != share->status.state ||
+                      !address_is_same(&status->address, &share->status.address);
+    share->status = *status;
+    if (!share_deaf_hear(&share->deaf, status->unanswered, now))
+        return;
+    core->is_dirty = true;
+    log_warning("connections to a shared port are not answered, a firewall may drop them",
+                "vrouter=%s port=%u rest_seconds=%lld", share->settings.router,
+                share->settings.port, (long long)(share->deaf.rest_ns / NS_PER_S));
+}
+
+/* A regha-vrrp that has just started knows less than its predecessor did. */
+void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
+{
+    struct world_share *share = find_share(&core->world, state->id);
+
+    if (!share)
+        return;
+    share->ended = state->ended;
+    for (size_t i = 0; i < state->node_count; i++) {
+        struct world_share_node *node = find_node(share, state->nodes[i].id);
+
+        if (!node || state->nodes[i].path == VRRP_RING_UNTESTED)
+            continue;
+        core->is_dirty |= node->path != state->nodes[i].path;
+        node->path = state->nodes[i].path;
+    }
+}
+
+/* This node. */
+
+static void schedule_recheck(struct core *core, struct monotime when)
+{
+    (void)loop_timer_set(core->loop, &core->recheck_timer,
+                         monotime_earlier(core->recheck_timer.deadline, when));
+}
+
+void shares_evaluate_leave(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->share_count; i++) {
+        struct world_share *share = &world->shares[i];
+
+        if (world->operator.mode == OPERATOR_READY) {
+            share->leave.since = (struct monotime){0};
+        } else if (share->leave.since.ns == 0) {
+            share->leave.since = now;
+            share->finishes = true;
+        }
+        share->leave.limit_ns = world->settings->policy.share_drain_ns;
+        share->finishes &= share->status.state <= KERNEL_SHARE_IN_FORCE &&
+                           !world->operator_forced &&
+                           !monotime_reached(share_leave_end(&share->leave), now);
+        if (share->finishes)
+            schedule_recheck(core, share_leave_end(&share->leave));
+    }
+}
+
+/* Goals. */
+
+static void make_goal(const struct world_share *share, struct kernel_share_goal *goal)
+{
+    const struct vrrp_params *params = &share->router->settings.params;
+
+    memset(goal, 0, sizeof(*goal)); /* it is compared as bytes */
+    goal->id = share->id;
+    memcpy(goal->interface, params->interface, sizeof(goal->interface));
+    goal->port = share->settings.port;
+    for (size_t i = 0; i < params->address_count; i++)
+        if (!address_is_link_local(&params->addresses[i]))
+            goal->addresses[goal->address_count++] = params->addresses[i];
+    goal->is_early = share->begun.ns == 0;
+    goal->failovers = share->failovers;
+    goal->leaves = share->finishes;
+    goal->node_count = (uint8_t)share->node_count;
+    for (size_t i = 0; i < share->node_count; i++) {
+        const struct world_share_node *node = &share->nodes[i];
+
+        if (node->node->self)
+            goal->self = (uint8_t)i;
+        else
+            goal->nodes[i].address = node->told.address;
+        goal->nodes[i].id = node->id;
+        goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
+        goal->nodes[i].in_ring = share_is_in_ring(node->state);
+        goal->nodes[i].serves = node->state == SHARE_SERVES;
+    }
+}
+
+/* A process that is away is sent all when it is back. */
+static void send_goals(struct core *core, enum world_process_kind kind)
+{
+    static const struct kernel_share_goal empty_goal;
+    struct channel_client *client = core->clients[kind];
+    const struct world *world = &core->world;
+
+    if (!world->processes[kind].connected)
+        return;
+    for (size_t i = 0; i < world->share_count || i == 0; i++)
+        if (channel_client_send_goal(client, &kernel_message_share_goal,
+                                     world->share_count > 0 ? &world->shares[i].sent
+                                                            : &empty_goal) < 0)
+            return;
+    (void)channel_client_commit(client, true);
+}
+
+/* The port of a registry is in its own configuration, which regha-launcher reads, or in its bundle. */
+static bool are_all_ports_known(const struct core *core, struct monotime now)
+{
+    for (size_t i = 0; i < core->world.registry_count && !core->any_share_sent; i++) {
+        const struct world_registry *registry = core->world.registries[i];
+
+        if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
+            (!world_has_bad_config(registry) ||
+             monotime_since(core->world.started, now) <
+                 registry->settings.bundle_wait_ns + BUNDLE_APPLY_NS))
+            return false;
+    }
+    return true;
+}
+
+void shares_reconcile(struct core *core, struct monotime now)
+{
+    struct kernel_share_goal goal;
+
+    for (size_t i = 0; i < core->world.share_count; i++) {
+        struct world_share *share = &core->world.shares[i];
+
+        share_nodes_evaluate(&core->world, share, now);
+        if (share->begun.ns == 0)
+            schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
+        make_goal(share, &goal);
+        core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
+        memcpy(&share->sent, &goal, sizeof(goal));
+    }
+    if (core->are_shares_sent || !are_all_ports_known(core, now))
+        return;
+    send_goals(core, WORLD_NET);
+    send_goals(core, WORLD_VRRP);
+    core->are_shares_sent = core->any_share_sent = true;
+}
+
+const struct world_share *shares_find_finishing(const struct world *world,
+                                                const struct world_registry *registry)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].finishes && (!registry || world->shares[i].registry == registry))
+            return &world->shares[i];
+    return NULL;
+}
+
+bool shares_are_busy(const struct world *world, const struct world_registry *registry,
+                     struct monotime now)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].registry == registry &&
+            monotime_since(world->shares[i].leave.busy, now) < SHARE_QUIET_NS)
+            return true;
+    return false;
+}
+
+bool shares_survive_move(const struct world *world, const struct world_registry *registry, int node)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < world->share_count && node >= 0; i++) {
+        const struct world_share *share = &world->shares[i];
+
+        if (share->registry != registry)
+            continue;
+        if (share->status.state != KERNEL_SHARE_IN_FORCE ||
+            !share_is_in_ring(share->nodes[node].state))
+            return false;
+        any = true;
+    }
+    return any;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/state/launcher.h"
+
+#include <errno.h>
+#include <string.h>
+
+int launcher_send(struct core *core, const struct wire_layout *layout, const void *goal)
+{
+    return launcher_send_with_fd(core, layout, goal, -1);
+}
+
+int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, const void *goal,
+                          int fd)
+{
+    struct channel_client *client = core->clients[WORLD_LAUNCHER];
+
+    if (!core->may_send_goals || core->needs_all_goals[WORLD_LAUNCHER] || !client ||
+        !channel_client_is_ready(client) ||
+        channel_client_send_goal_fd(client, layout, goal, fd) < 0)
+        return -ENOTCONN;
+    return channel_client_commit(client, true);
+}
+
+int launcher_read_files(struct core *core, struct world_registry *registry, uint32_t *ret_serial,
+                        struct err *err)
+{
+    struct registry_read_goal goal = {.serial = 0};
+
+    /* The launcher may know a greater one, which a reghad before this one asked for. */
+    if (registry->read_serial < registry->status.read_serial)
+        registry->read_serial = registry->status.read_serial;
+    memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
+    *ret_serial = goal.serial = ++registry->read_serial;
+    return launcher_send(core, &registry_message_read_goal, &goal) < 0
+               ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
+               : 0;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/state/maint_query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/net/url.h"
+#include "probes/message.h"
+#include "supervisord/settings/probe_aim.h"
+
+/* MinIO waits 10 s for a peer that is silent; longer, and the answer says nothing any more. */
+#define TIMEOUT_NS  (12 * NS_PER_S)
+#define INTERVAL_NS (3600 * NS_PER_S)
+
+static void set_result(struct maint_query *query, enum maint_answer_kind kind, const char *server,
+                       const char *text)
+{
+    query->result->kind = kind;
+    snprintf(query->result->text, sizeof(query->result->text), "%.60s: %.90s", server, text);
+}
+
+static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
+                          struct monotime now)
+{
+    struct maint_query *query = owner;
+
+    (void)health_changed;
+    if (query->result->kind != MAINT_ANSWER_PENDING)
+        return;
+    if (state->outcome == PROBE_OUTCOME_SUCCESS)
+        set_result(query, MAINT_ANSWER_MAY, state->params.url, state->text);
+    else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_STATUS)
+        set_result(query, state->healing_drives > 0 ? MAINT_ANSWER_HEALING : MAINT_ANSWER_NEEDED,
+                   state->params.url, state->text);
+    else if (query->uses_node_address && state->reason == PROBE_REASON_REFUSED)
+        set_result(query, MAINT_ANSWER_ABSENT, state->params.url, state->text);
+    else
+        set_result(query, MAINT_ANSWER_UNKNOWN, state->params.url, state->text);
+    (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
+}
+
+static void handle_cleanup(struct loop_timer *timer, struct monotime now)
+{
+    struct maint_query *query = timer->owner;
+
+    (void)now;
+    probe_set_free(query->probes);
+    query->probes = NULL;
+}
+
+void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_answer *result_out)
+{
+    *query = (struct maint_query){.loop = loop, .result = result_out};
+    loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup, query);
+}
+
+void maint_query_fini(struct maint_query *query)
+{
+    if (!query->loop)
+        return;
+    loop_timer_cancel(query->loop, &query->cleanup_timer);
+    probe_set_free(query->probes);
+    query->probes = NULL;
+}
+
+/* A probe of the cluster is shared by default, though it may ask the MinIO on this host. */
+static bool is_local(const struct probe_params *minio)
+{
+    struct address address;
+    struct url url;
+
+    if (minio->scope == PROBE_SCOPE_LOCAL)
+        return true;
+    if (url_parse(minio->url, &url) != URL_OK)
+        return false;
+    return strcmp(url.host, "localhost") == 0 ||
+           (address_parse(url.host, &address) == 0 && address_is_loopback(&address));
+}
+
+/* The one on this host, or else the first one. */
+static const struct probe_params *find_minio(const struct settings *settings)
+{
+    const struct probe_params *found = NULL;
+
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *params = &settings->probes[i];
+
+        if (params->type != PROBE_TYPE_MINIO)
+            continue;
+        if (is_local(params))
+            return params;
+        found = found ? found : params;
+    }
+    return found;
+}
+
+/*
+ * Find the MinIO to ask. It subtracts its own drives, so it must be this node's: if the settings
+ * name one elsewhere, this node's address is asked at the same port.
+ */
+static bool choose_target(struct maint_query *query, const struct settings *settings,
+                          const struct probe_params *minio, struct probe_params *ret_params)
+{
+    query->uses_node_address = !is_local(minio);
+    if (!query->uses_node_address) {
+        *ret_params = *minio;
+        return true;
+    }
+    if (settings->self == SETTINGS_NO_NODE ||
+        !probe_aim_at(minio, &settings->nodes[settings->self].address, ret_params))
+        return false;
+    /* The certificate may be for the other name only; this node asks itself, and sends no secret. */
+    ret_params->tls_verify = false;
+    return true;
+}
+
+void maint_query_start(struct maint_query *query, const struct settings *settings,
+                       struct monotime now)
+{
+    const struct probe_params *minio = find_minio(settings);
+    struct probe_params params;
+    struct err err;
+
+    if (query->result->kind == MAINT_ANSWER_PENDING)
+        return;
+    loop_timer_cancel(query->loop, &query->cleanup_timer);
+    handle_cleanup(&query->cleanup_timer, now);
+    if (!minio) {
+        *query->result = (struct maint_answer){.kind = MAINT_ANSWER_NOBODY};
+        return;
+    }
+    if (!choose_target(query, settings, minio, &params)) {
+        set_result(query, MAINT_ANSWER_UNKNOWN, minio->url, "this node's own address is not known");
+        return;
+    }
+    snprintf(params.name, sizeof(params.name), "maintenance");
+    params.check = PROBE_CHECK_MAINTENANCE;
+    params.interval_ns = INTERVAL_NS;
+    params.timeout_ns = TIMEOUT_NS;
+    query->result->kind = MAINT_ANSWER_PENDING;
+    int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
+    if (r == 0)
+        r = probe_set_apply(query->probes, &params, 1, &err);
+    if (r < 0)
+        set_result(query, MAINT_ANSWER_UNKNOWN, "it could not be asked", err.text);
+}

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/state/operator_save.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+
+#define RETRY_NS (5 * NS_PER_S)
+
+/*
+ * A line of words each: what, then its values. The first line names the format, the last one shows
+ * that nothing is missing.
+ */
+#define FILE_HEADER  "regha-operator 1"
+#define FILE_TRAILER "end"
+#define FILE_BYTES   4096
+#define TOKENS_MAX   8
+
+/* Reading. */
+
+struct line {
+    size_t count;
+    char *tokens[TOKENS_MAX];
+};
+
+static struct line split_line(char *text)
+{
+    struct line line = {0};
+    char *token;
+
+    while (line.count < TOKENS_MAX && (token = strsep(&text, " ")))
+        if (token[0] != '\0')
+            line.tokens[line.count++] = token;
+    return line;
+}
+
+static bool parse_number(const char *token, int64_t max, int64_t *ret_number)
+{
+    char *end;
+
+    errno = 0;
+    const long long number = strtoll(token, &end, 10);
+    if (errno != 0 || end == token || *end != '\0' || number < 0 || number > max)
+        return false;
+    *ret_number = number;
+    return true;
+}
+
+static bool parse_uid(const char *token, uid_t *ret_uid)
+{
+    int64_t number;
+
+    if (!parse_number(token, UINT32_MAX, &number))
+        return false;
+    *ret_uid = (uid_t)number;
+    return true;
+}
+
+/* mode NAME WHEN UID [once] */
+static bool parse_mode(const struct line *line, struct operator_state *state)
+{
+    if (line->count < 4 || line->count > 5)
+        return false;
+    for (int mode = 0; mode < OPERATOR_MODES; mode++)
+        if (strcmp(line->tokens[1], operator_mode_name((enum operator_mode)mode)) == 0) {
+            state->mode = (enum operator_mode)mode;
+            state->mode_is_once = line->count == 5 && strcmp(line->tokens[4], "once") == 0;
+            return parse_number(line->tokens[2], INT64_MAX, &state->mode_wall_ns) &&
+                   parse_uid(line->tokens[3], &state->mode_uid);
+        }
+    return false;
+}
+
+/* paused UNTIL WHEN UID */
+static bool parse_paused(const struct line *line, struct operator_state *state)
+{
+    return line->count == 4 &&
+           parse_number(line->tokens[1], INT64_MAX, &state->paused_until_wall_ns) &&
+           parse_number(line->tokens[2], INT64_MAX, &state->paused_wall_ns) &&
+           parse_uid(line->tokens[3], &state->paused_uid);
+}
+
+/* registry NAME RUN WRITE WHEN UID */
+static bool parse_registry(const struct line *line, struct operator_state *state)
+{
+    int64_t run, write;
+
+    if (line->count != 6 || !parse_number(line->tokens[2], OPERATOR_RUN_STOP, &run) ||
+        !parse_number(line->tokens[3], OPERATOR_WRITE_READWRITE, &write))
+        return false;
+    struct operator_registry *registry = operator_add_registry(state, line->tokens[1]);
+    if (!registry)
+        return false;
+    registry->run = (enum operator_run)run;
+    registry->write = (enum operator_write)write;
+    return parse_number(line->tokens[4], INT64_MAX, &registry->wall_ns) &&
+           parse_uid(line->tokens[5], &registry->uid);
+}
+
+/* probe NAME WHEN UID */
+static bool parse_probe(const struct line *line, struct operator_state *state)
+{
+    struct operator_probe probe = {.name = ""};
+
+    if (line->count != 4 || strlen(line->tokens[1]) >= sizeof(probe.name) ||
+        !parse_number(line->tokens[2], INT64_MAX, &probe.wall_ns) ||
+        !parse_uid(line->tokens[3], &probe.uid))
+        return false;
+    memcpy(probe.name, line->tokens[1], strlen(line->tokens[1]));
+    return operator_disable_probe(state, &probe);
+}
+
+static bool parse_line(char *text, struct operator_state *state)
+{
+    const struct line line = split_line(text);
+
+    if (line.count == 0)
+        return true;
+    if (strcmp(line.tokens[0], "mode") == 0)
+        return parse_mode(&line, state);
+    if (strcmp(line.tokens[0], "paused") == 0)
+        return parse_paused(&line, state);
+    if (strcmp(line.tokens[0], "registry") == 0)
+        return parse_registry(&line, state);
+    if (strcmp(line.tokens[0], "probe") == 0)
+        return parse_probe(&line, state);
+    return true; /* a later version said more */
+}
+
+static bool parse_file(char *text, struct operator_state *ret_state)
+{
+    struct operator_state state = {0};
+    char *rest = text, *line = strsep(&rest, "\n");
+
+    if (!line || strcmp(line, FILE_HEADER) != 0)
+        return false;
+    while ((line = strsep(&rest, "\n")) && strcmp(line, FILE_TRAILER) != 0)
+        if (!parse_line(line, &state))
+            return false;
+    if (!line)
+        return false; /* cut short */
+    *ret_state = state;
+    return true;
+}
+
+int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err)
+{
+    struct file file;
+    struct err why;
+
+    *ret_state = (struct operator_state){0};
+    const int r = file_read(path, FILE_BYTES, &file, &why);
+    if (r == -ENOENT)
+        return 0;
+    if (r < 0)
+        return err_set(err, -r, "%s %s", path, why.text);
+    const bool understood =
+        strlen(file.bytes) == file.length_bytes && parse_file(file.bytes, ret_state);
+    file_free(&file);
+    if (!understood)
+        return err_set(err, EINVAL, "%s cannot be understood", path);
+    return 0;
+}
+
+/* Writing. */
+
+static size_t format_state(const struct operator_state *state, char *text, size_t size_bytes)
+{
+    size_t used = (size_t)snprintf(
+        text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
+        operator_mode_name(state->mode), (long long)state->mode_wall_ns,
+        (unsigned long)state->mode_uid, state->mode_is_once ? " once" : "",
+        (long long)state->paused_until_wall_ns, (long long)state->paused_wall_ns,
+        (unsigned long)state->paused_uid);
+
+    for (size_t i = 0; i < state->registry_count; i++) {
+        const struct operator_registry *registry = &state->registries[i];
+        used += (size_t)snprintf(text + used, size_bytes - used, "registry %s %d %d %lld %lu\n",
+                                 registry->name, (int)registry->run, (int)registry->write,
+                                 (long long)registry->wall_ns, (unsigned long)registry->uid);
+    }
+    for (size_t i = 0; i < state->probe_count; i++)
+        used += (size_t)snprintf(text + used, size_bytes - used, "probe %s %lld %lu\n",
+                                 state->probes[i].name, (long long)state->probes[i].wall_ns,
+                                 (unsigned long)state->probes[i].uid);
+    return used + (size_t)snprintf(text + used, size_bytes - used, FILE_TRAILER "\n");
+}
+
+int operator_save_write(const char *path, const struct operator_state *state, struct err *err)
+{
+    const struct file_target target = {
+        .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
+    char text[FILE_BYTES];
+    const int r = file_replace(AT_FDCWD, &target, text, format_state(state, text, sizeof(text)));
+
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+}
+
+/* Saving in the background. */
+
+/* In the child; what it returns becomes the exit status. */
+static int write_state(void *argument)
+{
+    const struct operator_save *save = argument;
+    struct err err;
+
+    return -operator_save_write(save->path, &save->state, &err) & 0xff;
+}
+
+static int start_write(struct operator_save *save, struct monotime now)
+{
+    save->is_dirty = false;
+    return work_begin(&save->work, now);
+}
+
+static void report_result(struct operator_save *save, int result, struct monotime now)
+{
+    const bool should_report = result == 0 || !save->has_failed;
+
+    save->has_failed = result < 0;
+    loop_timer_cancel(save->loop, &save->retry_timer);
+    if (result < 0)
+        (void)loop_timer_set(save->loop, &save->retry_timer, monotime_add(now, RETRY_NS));
+    if (should_report && save->done)
+        save->done(save->owner, result, now);
+}
+
+static void handle_retry(struct loop_timer *timer, struct monotime now)
+{
+    struct operator_save *save = timer->owner;
+    const int r = work_is_busy(&save->work) ? 0 : start_write(save, now);
+
+    if (r < 0)
+        report_result(save, r, now);
+}
+
+static void handle_written(void *argument, int status, struct monotime now)
+{
+    struct operator_save *save = argument;
+    int result = status > 0 ? -status : status;
+
+    if (save->is_dirty)
+        result = start_write(save, now);
+    if (!work_is_busy(&save->work))
+        report_result(save, result, now);
+}
+
+void operator_save_init(struct operator_save *save, struct loop *loop, const char *path)
+{
+    *save = (struct operator_save){.loop = loop};
+    snprintf(save->path, sizeof(save->path), "%s", path);
+    work_init(&save->work, loop, "operator's file");
+    save->work.run = write_state;
+    save->work.done = handle_written;
+    save->work.argument = save;
+    loop_timer_init(&save->retry_timer, "operator's file again", handle_retry, save);
+}
+
+void operator_save_fini(struct operator_save *save)
+{
+    if (!save->loop)
+        return;
+    loop_timer_cancel(save->loop, &save->retry_timer);
+    work_fini(&save->work);
+}
+
+void operator_save_submit(struct operator_save *save, const struct operator_state *state,
+                          struct monotime now)
+{
+    int r = 0;
+
+    save->state = *state;
+    save->is_dirty = true;
+    save->has_failed = false;
+    if (!work_is_busy(&save->work))
+        r = start_write(save, now);
+    if (r < 0)
+        report_result(save, r, now);
+}
