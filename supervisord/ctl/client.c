@@ -14,15 +14,15 @@
 #include "base/monotime.h"
 
 /* EAGAIN: the backlog is full, for reghad is busy or stands still. */
-#define RETRY_NS (50 * NS_PER_MS)
-#define PART     65536
+#define RETRY_NS    (50 * NS_PER_MS)
+#define CHUNK_BYTES 65536
 
-struct answer {
+struct response {
     char *text;
-    size_t used, told; /* bytes there; bytes whose lines were looked at for progress */
+    size_t used, scanned; /* bytes there; bytes whose lines were looked at for progress */
 };
 
-static int say_errno(struct err *err, int code, const char *path)
+static int set_socket_error(struct err *err, int code, const char *path)
 {
     switch (code) {
     case ENOENT:
@@ -42,16 +42,16 @@ static int say_errno(struct err *err, int code, const char *path)
     }
 }
 
-static void pause_for(int64_t span_ns)
+static void sleep_ns(int64_t duration_ns)
 {
-    const struct timespec span = {span_ns / NS_PER_S, span_ns % NS_PER_S};
+    const struct timespec duration = {duration_ns / NS_PER_S, duration_ns % NS_PER_S};
 
-    (void)nanosleep(&span, NULL); /* a signal only makes it shorter */
+    (void)nanosleep(&duration, NULL); /* a signal only makes it shorter */
 }
 
-static int connect_to(const struct ctl_client_params *params, struct err *err)
+static int connect_control_socket(const struct ctl_client_params *params, struct err *err)
 {
-    const struct monotime deadline = monotime_add(monotime_now(), params->silence_ns);
+    const struct monotime deadline = monotime_add(monotime_now(), params->idle_timeout_ns);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
     if (strlen(params->path) >= sizeof(address.sun_path))
@@ -64,22 +64,22 @@ static int connect_to(const struct ctl_client_params *params, struct err *err)
         return err_errno(err, "cannot open a socket");
     while (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         if (errno != EAGAIN && errno != EINTR)
-            return say_errno(err, errno, params->path);
+            return set_socket_error(err, errno, params->path);
         if (monotime_reached(deadline, monotime_now()))
-            return say_errno(err, ETIMEDOUT, params->path);
-        pause_for(RETRY_NS);
+            return set_socket_error(err, ETIMEDOUT, params->path);
+        sleep_ns(RETRY_NS);
     }
     return cleanup_take_fd(&fd);
 }
 
 /* Returns 1 when `events` came, or a negative errno. */
-static int wait_for(int fd, short events, int64_t silence_ns)
+static int wait_for(int fd, short events, int64_t idle_timeout_ns)
 {
-    struct pollfd wait = {.fd = fd, .events = events};
+    struct pollfd poll_fd = {.fd = fd, .events = events};
     int ready;
 
     do {
-        ready = poll(&wait, 1, (int)(silence_ns / NS_PER_MS));
+        ready = poll(&poll_fd, 1, (int)(idle_timeout_ns / NS_PER_MS));
     } while (ready < 0 && errno == EINTR);
     if (ready < 0)
         return -errno;
@@ -101,7 +101,7 @@ static int send_line(int fd, const struct ctl_client_params *params, const char 
         }
         if (errno != EAGAIN)
             return errno == EPIPE ? 0 : -errno; /* refused already: its answer says why */
-        ready = wait_for(fd, POLLOUT, params->silence_ns);
+        ready = wait_for(fd, POLLOUT, params->idle_timeout_ns);
         if (ready < 0)
             return ready;
     }
@@ -114,82 +114,83 @@ static bool is_progress(const char *line)
 }
 
 /* Tell the lines of progress that are complete, and take them out of the answer. */
-static void take_progress(const struct ctl_client_params *params, struct answer *answer)
+static void extract_progress(const struct ctl_client_params *params, struct response *response)
 {
     char *newline;
 
-    while ((newline = strchr(answer->text + answer->told, '\n')) != NULL) {
-        char *line = answer->text + answer->told;
+    while ((newline = strchr(response->text + response->scanned, '\n')) != NULL) {
+        char *line = response->text + response->scanned;
         const size_t length = (size_t)(newline - line) + 1;
 
         if (!is_progress(line)) {
-            answer->told += length;
+            response->scanned += length;
             continue;
         }
         *newline = '\0';
         if (params->progress)
             params->progress(params->owner, line + 2);
-        memmove(line, line + length, answer->used - answer->told - length + 1);
-        answer->used -= length;
+        memmove(line, line + length, response->used - response->scanned - length + 1);
+        response->used -= length;
     }
 }
 
-static int grow(struct answer *answer)
+static int grow_buffer(struct response *response)
 {
-    char *grown = realloc(answer->text, answer->used + PART + 1);
+    char *grown = realloc(response->text, response->used + CHUNK_BYTES + 1);
 
     if (!grown)
         return -ENOMEM;
-    answer->text = grown;
-    answer->text[answer->used] = '\0';
+    response->text = grown;
+    response->text[response->used] = '\0';
     return 0;
 }
 
-static int receive(int fd, const struct ctl_client_params *params, struct answer *answer)
+static int receive_response(int fd, const struct ctl_client_params *params,
+                            struct response *response)
 {
     for (;;) {
-        ssize_t got;
-        int result = grow(answer);
+        ssize_t received;
+        int result = grow_buffer(response);
 
         if (result == 0)
-            result = wait_for(fd, POLLIN, params->silence_ns);
+            result = wait_for(fd, POLLIN, params->idle_timeout_ns);
         if (result < 0)
             return result;
-        got = recv(fd, answer->text + answer->used, PART, 0);
-        if (got < 0 && (errno == EAGAIN || errno == EINTR))
+        received = recv(fd, response->text + response->used, CHUNK_BYTES, 0);
+        if (received < 0 && (errno == EAGAIN || errno == EINTR))
             continue;
         /* unix(7): what is told to a line that is not read comes with a reset behind it. */
-        if (got < 0 && errno == ECONNRESET && answer->used > 0)
+        if (received < 0 && errno == ECONNRESET && response->used > 0)
             return 0;
-        if (got < 0)
+        if (received < 0)
             return -errno;
-        answer->used += (size_t)got;
-        answer->text[answer->used] = '\0';
-        take_progress(params, answer);
-        if (got == 0)
+        response->used += (size_t)received;
+        response->text[response->used] = '\0';
+        extract_progress(params, response);
+        if (received == 0)
             return 0;
-        if (answer->used > CTL_CLIENT_ANSWER_BYTES)
+        if (response->used > CTL_CLIENT_RESPONSE_BYTES_MAX)
             return -EMSGSIZE;
     }
 }
 
-int ctl_client_ask(const struct ctl_client_params *params, const char *line, char **ret_answer,
-                   struct err *err)
+int ctl_client_request(const struct ctl_client_params *params, const char *line,
+                       char **ret_response, struct err *err)
 {
-    struct answer answer = {0};
+    struct response response = {0};
     int result;
 
     CLEANUP(cleanup_close)
-    int fd = connect_to(params, err);
+    int fd = connect_control_socket(params, err);
     if (fd < 0)
         return fd;
     result = send_line(fd, params, line);
     if (result == 0)
-        result = receive(fd, params, &answer);
+        result = receive_response(fd, params, &response);
     if (result < 0) {
-        free(answer.text);
-        return say_errno(err, -result, params->path);
+        free(response.text);
+        return set_socket_error(err, -result, params->path);
     }
-    *ret_answer = answer.text;
+    *ret_response = response.text;
     return 0;
 }

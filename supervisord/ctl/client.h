@@ -13,11 +13,11 @@
 
 #include "base/err.h"
 
-#define CTL_CLIENT_ANSWER_BYTES (16 * 1024 * 1024)
+#define CTL_CLIENT_RESPONSE_BYTES_MAX (16 * 1024 * 1024)
 
 struct ctl_client_params {
     const char *path;
-    int64_t silence_ns; /* so long without a byte is a timeout */
+    int64_t idle_timeout_ns; /* so long without a byte is a timeout */
     /* Called with each "# ..." line of progress, without its newline; NULL: not wanted. */
     void (*progress)(void *owner, const char *line);
     void *owner;
@@ -28,7 +28,7 @@ struct ctl_client_params {
  * -ENOENT, -ECONNREFUSED: reghad does not run; -EACCES: not allowed; -ETIMEDOUT; -ECONNRESET: the
  * answer was cut; `err` has the sentence.
  */
-int ctl_client_ask(const struct ctl_client_params *params, const char *line, char **ret_answer,
-                   struct err *err);
+int ctl_client_request(const struct ctl_client_params *params, const char *line,
+                       char **ret_response, struct err *err);
 
 #endif

@@ -20,7 +20,7 @@
 #define FINGERPRINT_BYTES 16                  /* the least crypto_generichash() gives */
 #define FILE_BYTES        4096
 
-static void say_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
+static void print_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
 {
     static const char purpose[] = "regha cluster key fingerprint";
     uint8_t hash[FINGERPRINT_BYTES];
@@ -31,7 +31,7 @@ static void say_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
     fprintf(out, "fingerprint %s\n", sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
 }
 
-static int random_key(uint8_t key[KEY_BYTES], struct err *err)
+static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
 {
     if (sodium_init() < 0)
         return err_set(err, EIO, "libsodium cannot be used");
@@ -40,7 +40,7 @@ static int random_key(uint8_t key[KEY_BYTES], struct err *err)
     return 0;
 }
 
-static int give_to_daemon(int fd, struct err *err)
+static int chown_to_daemon(int fd, struct err *err)
 {
     struct err unused;
     uid_t uid;
@@ -55,7 +55,7 @@ static int give_to_daemon(int fd, struct err *err)
     return 0;
 }
 
-static int fill(int fd, const uint8_t key[KEY_BYTES], struct err *err)
+static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
 {
     char text[TEXT_BYTES];
     int result = 0;
@@ -68,7 +68,7 @@ static int fill(int fd, const uint8_t key[KEY_BYTES], struct err *err)
     if (result == 0 && fchmod(fd, 0600) < 0)
         result = err_errno(err, "cannot set the mode of the key");
     if (result == 0)
-        result = give_to_daemon(fd, err);
+        result = chown_to_daemon(fd, err);
     if (result == 0 && fsync(fd) < 0)
         result = err_errno(err, "cannot bring the key to disk");
     return result;
@@ -77,7 +77,7 @@ static int fill(int fd, const uint8_t key[KEY_BYTES], struct err *err)
 int ctl_key_create(const char *path, FILE *out, struct err *err)
 {
     uint8_t key[KEY_BYTES];
-    int result = random_key(key, err);
+    int result = generate_key(key, err);
 
     if (result < 0)
         return result;
@@ -90,18 +90,18 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
                        path, path);
     if (fd < 0)
         return err_errno(err, "cannot create %s", path);
-    result = fill(fd, key, err);
+    result = write_key_file(fd, key, err);
     if (result < 0) {
         (void)unlink(path); /* half a key is none */
         return result;
     }
     fprintf(out, "made %s; copy it to every node\n", path);
-    say_fingerprint(key, out);
+    print_fingerprint(key, out);
     sodium_memzero(key, sizeof(key));
     return 0;
 }
 
-static int check_status(int fd, const char *path, struct err *err)
+static int check_file_mode(int fd, const char *path, struct err *err)
 {
     struct stat status;
 
@@ -115,7 +115,7 @@ static int check_status(int fd, const char *path, struct err *err)
     return 0;
 }
 
-static bool is_blank_key(const uint8_t key[KEY_BYTES])
+static bool has_only_equal_bytes(const uint8_t key[KEY_BYTES])
 {
     uint8_t different = 0;
 
@@ -124,8 +124,8 @@ static bool is_blank_key(const uint8_t key[KEY_BYTES])
     return different == 0;
 }
 
-static int decode(const char *path, const char *text, size_t bytes, uint8_t key[KEY_BYTES],
-                  struct err *err)
+static int decode_key(const char *path, const char *text, size_t bytes, uint8_t key[KEY_BYTES],
+                      struct err *err)
 {
     const char *end = NULL;
     size_t decoded = 0;
@@ -134,7 +134,7 @@ static int decode(const char *path, const char *text, size_t bytes, uint8_t key[
         decoded != KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return err_set(err, EINVAL, "%s is no key: it must hold 64 hexadecimal digits, and no more",
                        path);
-    if (is_blank_key(key))
+    if (has_only_equal_bytes(key))
         return err_set(err, EINVAL, "%s is no key: all its bytes are equal", path);
     return 0;
 }
@@ -151,19 +151,19 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not hold us up */
     if (fd < 0)
         return err_errno(err, "cannot open %s", path);
-    result = check_status(fd, path, err);
+    result = check_file_mode(fd, path, err);
     if (result < 0)
         return result;
     const ssize_t bytes = read(fd, text, FILE_BYTES);
     if (bytes < 0)
         return err_errno(err, "cannot read %s", path);
     text[bytes] = '\0';
-    result = decode(path, text, (size_t)bytes, key, err);
+    result = decode_key(path, text, (size_t)bytes, key, err);
     sodium_memzero(text, sizeof(text));
     if (result < 0)
         return result;
     fprintf(out, "%s is a key that only its owner can read\n", path);
-    say_fingerprint(key, out);
+    print_fingerprint(key, out);
     sodium_memzero(key, sizeof(key));
     return 0;
 }

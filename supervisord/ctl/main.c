@@ -11,19 +11,19 @@
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/os/process.h"
-#include "supervisord/ctl/answer.h"
 #include "supervisord/ctl/key.h"
-#include "supervisord/ctl/talk.h"
+#include "supervisord/ctl/response.h"
+#include "supervisord/ctl/session.h"
 
-#define SOCKET     PROCESS_RUNTIME_DIR "/control.sock"
-#define SILENCE_NS (10 * NS_PER_S)
-#define EVERY_MOST (86400 * NS_PER_S)
+#define DEFAULT_SOCKET          PROCESS_RUNTIME_DIR "/control.sock"
+#define DEFAULT_IDLE_TIMEOUT_NS (10 * NS_PER_S)
+#define DURATION_MAX_NS         (86400 * NS_PER_S)
 
 static const char usage[] =
     "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [WORD...]\n"
     "\n"
     "  -j, --json         JSON instead of tables, with show and gc\n"
-    "  -s, --socket PATH  reghad's control socket, " SOCKET "\n"
+    "  -s, --socket PATH  reghad's control socket, " DEFAULT_SOCKET "\n"
     "  -t, --timeout TIME give up after so long a silence, 10s\n"
     "  -w, --watch TIME   ask again and again, \"2s\"; a bare number is seconds\n"
     "  -h, --help         this\n"
@@ -38,65 +38,68 @@ static const char usage[] =
     "Result: 0 done, 1 failed, 2 usage, 3 no reghad, 4 denied, 5 timeout, 6 precondition not met.\n";
 
 struct options {
-    struct ctl_talk talk;
-    int64_t every_ns; /* 0: once */
+    struct ctl_session session;
+    int64_t watch_interval_ns; /* 0: once */
 };
 
-static int refuse(const char *what, const char *value)
+static int usage_error(const char *what, const char *value)
 {
     fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", what, value);
-    return CTL_ANSWER_USAGE;
+    return CTL_RESPONSE_USAGE;
 }
 
 /* "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
 static int parse_time(const char *text, int64_t *ret_ns)
 {
     char *end = NULL;
-    int64_t span_ns = 0;
+    int64_t duration_ns = 0;
     long seconds;
 
-    if (duration_parse(text, &span_ns) != 0) {
+    if (duration_parse(text, &duration_ns) != 0) {
         errno = 0;
         seconds = strtol(text, &end, 10);
-        if (end == text || *end != '\0' || errno != 0 || seconds > EVERY_MOST / NS_PER_S)
+        if (end == text || *end != '\0' || errno != 0 || seconds > DURATION_MAX_NS / NS_PER_S)
             return -EINVAL;
-        span_ns = seconds * NS_PER_S;
+        duration_ns = seconds * NS_PER_S;
     }
-    if (span_ns < 10 * NS_PER_MS || span_ns > EVERY_MOST)
+    if (duration_ns < 10 * NS_PER_MS || duration_ns > DURATION_MAX_NS)
         return -EINVAL;
-    *ret_ns = span_ns;
+    *ret_ns = duration_ns;
     return 0;
 }
 
 /* Returns -1 to go on, or an exit code. */
-static int take_option(int option, struct options *options)
+static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'j':
-        options->talk.json = true;
+        options->session.json = true;
         return -1;
     case 's':
-        options->talk.path = optarg;
+        options->session.path = optarg;
         return -1;
     case 't':
-        return parse_time(optarg, &options->talk.silence_ns) < 0 ? refuse("no time", optarg) : -1;
+        return parse_time(optarg, &options->session.idle_timeout_ns) < 0
+                   ? usage_error("no time", optarg)
+                   : -1;
     case 'w':
-        return parse_time(optarg, &options->every_ns) < 0 ? refuse("no time", optarg) : -1;
+        return parse_time(optarg, &options->watch_interval_ns) < 0 ? usage_error("no time", optarg)
+                                                                   : -1;
     case 'h':
         fputs(usage, stdout);
-        return CTL_ANSWER_DONE;
+        return CTL_RESPONSE_DONE;
     case 'V':
         puts("reghactl " REGHA_VERSION);
-        return CTL_ANSWER_DONE;
+        return CTL_RESPONSE_DONE;
     default:
         fprintf(stderr, "see reghactl --help\n");
-        return CTL_ANSWER_USAGE;
+        return CTL_RESPONSE_USAGE;
     }
 }
 
-static int take_options(int argc, char **argv, struct options *options)
+static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"json", no_argument, NULL, 'j'},
         {"socket", required_argument, NULL, 's'},
         {"timeout", required_argument, NULL, 't'},
@@ -108,36 +111,36 @@ static int take_options(int argc, char **argv, struct options *options)
     int option, result = -1;
 
     /* "+": options stand before the words, which may hold dashes of their own. */
-    while (result < 0 && (option = getopt_long(argc, argv, "+js:t:w:hV", names, NULL)) >= 0)
-        result = take_option(option, options);
+    while (result < 0 && (option = getopt_long(argc, argv, "+js:t:w:hV", long_options, NULL)) >= 0)
+        result = handle_option(option, options);
     return result;
 }
 
-static int run_key(int count, char **words)
+static int run_key(int count, char **args)
 {
     struct err err;
     int result;
 
-    if (count == 3 && strcmp(words[1], "create") == 0)
-        result = ctl_key_create(words[2], stdout, &err);
-    else if (count == 3 && strcmp(words[1], "check") == 0)
-        result = ctl_key_check(words[2], stdout, &err);
+    if (count == 3 && strcmp(args[1], "create") == 0)
+        result = ctl_key_create(args[2], stdout, &err);
+    else if (count == 3 && strcmp(args[1], "check") == 0)
+        result = ctl_key_check(args[2], stdout, &err);
     else {
         fprintf(stderr, "usage: reghactl key create FILE | key check FILE\n");
-        return CTL_ANSWER_USAGE;
+        return CTL_RESPONSE_USAGE;
     }
     if (result == 0)
-        return CTL_ANSWER_DONE;
+        return CTL_RESPONSE_DONE;
     fprintf(stderr, "reghactl: %s\n", err.text);
-    return result == -EACCES ? CTL_ANSWER_DENIED : CTL_ANSWER_FAILED;
+    return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
 }
 
-static bool is_for_systemd(int count, char **words)
+static bool is_for_systemd(int count, char **args)
 {
     static const char *const verbs[] = {"status", "start", "stop", "restart"};
 
     for (size_t i = 0; count == 1 && i < ARRAY_SIZE(verbs); i++) {
-        if (strcmp(words[0], verbs[i]) == 0)
+        if (strcmp(args[0], verbs[i]) == 0)
             return true;
     }
     return false;
@@ -146,50 +149,51 @@ static bool is_for_systemd(int count, char **words)
 /* Becomes systemctl; its exit code is ours. */
 static int run_systemd(const char *verb)
 {
-    char program[] = "systemctl", word[16], unit[] = "reghad.service";
-    char *const arguments[] = {program, word, unit, NULL};
+    char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";
+    char *const arguments[] = {program, verb_arg, unit, NULL};
 
-    snprintf(word, sizeof(word), "%s", verb);
+    snprintf(verb_arg, sizeof(verb_arg), "%s", verb);
     execvp(program, arguments);
     fprintf(stderr,
             "reghactl: cannot run systemctl: %s; without systemd regha-init starts and stops "
             "reghad\n",
             strerror(errno));
-    return CTL_ANSWER_FAILED;
+    return CTL_RESPONSE_FAILED;
 }
 
 /* Becomes regha-setup, which has the options behind the word. */
-static int run_setup(char **words)
+static int run_setup(char **args)
 {
     char path[PATH_MAX];
     struct err err;
 
     if (process_find_program("", "regha-setup", path, &err) == 0) {
-        execv(path, words);
+        execv(path, args);
         err_errno(&err, "cannot run %s", path);
     }
     fprintf(stderr, "reghactl: %s\n", err.text);
-    return CTL_ANSWER_FAILED;
+    return CTL_RESPONSE_FAILED;
 }
 
 int main(int argc, char **argv)
 {
-    struct options options = {.talk = {.path = SOCKET, .silence_ns = SILENCE_NS}};
-    const int early = take_options(argc, argv, &options);
+    struct options options = {
+        .session = {.path = DEFAULT_SOCKET, .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
+    const int early_exit_status = parse_options(argc, argv, &options);
     const int count = argc - optind;
-    char **words = argv + optind;
+    char **args = argv + optind;
 
-    if (early >= 0)
-        return early;
+    if (early_exit_status >= 0)
+        return early_exit_status;
     if (count == 0)
-        return ctl_talk_lines(&options.talk);
-    if (strcmp(words[0], "key") == 0)
-        return run_key(count, words);
-    if (strcmp(words[0], "setup") == 0)
-        return run_setup(words);
-    if (is_for_systemd(count, words))
-        return run_systemd(words[0]);
-    if (options.every_ns > 0)
-        return ctl_talk_again(&options.talk, words, count, options.every_ns);
-    return ctl_talk_words(&options.talk, words, count);
+        return ctl_session_run_stdin(&options.session);
+    if (strcmp(args[0], "key") == 0)
+        return run_key(count, args);
+    if (strcmp(args[0], "setup") == 0)
+        return run_setup(args);
+    if (is_for_systemd(count, args))
+        return run_systemd(args[0]);
+    if (options.watch_interval_ns > 0)
+        return ctl_session_watch(&options.session, args, count, options.watch_interval_ns);
+    return ctl_session_run(&options.session, args, count);
 }

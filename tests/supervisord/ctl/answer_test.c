@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/answer.h"
+#include "supervisord/ctl/response.h"
 
 static void test_parts(void **state)
 {
@@ -29,12 +29,12 @@ static void test_parts(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct ctl_answer_part part;
+        struct ctl_response_part part;
         char shown[256] = "";
         size_t at = 0, used = 0;
 
         print_message("%s\n", rows[i].rule);
-        while (ctl_answer_next(rows[i].answer, &at, &part))
+        while (ctl_response_next(rows[i].answer, &at, &part))
             used += (size_t)snprintf(shown + used, sizeof(shown) - used, "%.*s|%d;",
                                      (int)part.text_bytes, part.text, part.code);
         assert_string_equal(shown, rows[i].want);

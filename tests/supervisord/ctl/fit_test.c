@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/fit.h"
+#include "supervisord/ctl/table_fit.h"
 
 static char *fit(const char *text, size_t width)
 {
@@ -16,7 +16,7 @@ static char *fit(const char *text, size_t width)
     size_t bytes = 0;
     FILE *out = open_memstream(&fitted, &bytes);
 
-    ctl_fit_write(text, strlen(text), width, out);
+    ctl_table_fit_write(text, strlen(text), width, out);
     fclose(out);
     return fitted;
 }

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/ctl/paint.h"
+#include "supervisord/ctl/colour.h"
 
 #define GREEN(word)  "\033[32m" word "\033[0m"
 #define RED(word)    "\033[31m" word "\033[0m"
@@ -37,7 +37,7 @@ static void test_words(void **state)
         FILE *out = open_memstream(&text, &bytes);
 
         print_message("%s\n", rows[i].rule);
-        ctl_paint_write(rows[i].text, strlen(rows[i].text), out);
+        ctl_colour_write(rows[i].text, strlen(rows[i].text), out);
         fclose(out);
         assert_string_equal(text, rows[i].want);
         free(text);
@@ -51,7 +51,7 @@ static void test_terminals_only(void **state)
     (void)state;
     setenv("TERM", "xterm", 1);
     unsetenv("NO_COLOR");
-    assert_false(ctl_paint_wanted(out));
+    assert_false(ctl_colour_is_enabled(out));
     fclose(out);
 }
 

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/ctl/session.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/macro.h"
+#include "base/monotime.h"
+#include "supervisord/ctl/client.h"
+#include "supervisord/ctl/colour.h"
+#include "supervisord/ctl/response.h"
+#include "supervisord/ctl/table_fit.h"
+
+#define LINE_BYTES     4096 /* as much as reghad takes */
+#define REQUEST_PREFIX "set exit-status on; "
+
+static int exit_status_of(int result)
+{
+    switch (-result) {
+    case ENOENT:
+    case ECONNREFUSED:
+    case ECONNRESET:
+        return CTL_RESPONSE_NO_DAEMON;
+    case EACCES:
+        return CTL_RESPONSE_DENIED;
+    case ETIMEDOUT:
+        return CTL_RESPONSE_TIMEOUT;
+    default:
+        return CTL_RESPONSE_FAILED;
+    }
+}
+
+/* On a terminal: the state of what takes longer, on one line that is written over. */
+static void show_progress(void *owner, const char *line)
+{
+    bool *progress_shown = owner;
+
+    if (!isatty(STDERR_FILENO))
+        return;
+    fprintf(stderr, "\r\033[K%s", line);
+    *progress_shown = true;
+}
+
+static void clear_progress(bool progress_shown)
+{
+    if (progress_shown)
+        fputs("\r\033[K", stderr);
+}
+
+/*
+ * Mistakes go to stderr, so that they do not end up in a pipe; a nagios line is always an answer.
+ */
+static FILE *stream_of(int code, bool nagios)
+{
+    return code == CTL_RESPONSE_DONE || nagios ? stdout : stderr;
+}
+
+/* For people: as wide as their terminal, and in colours. A program gets what reghad wrote. */
+static void print_part(const struct ctl_response_part *part, FILE *out)
+{
+    const size_t width = ctl_table_fit_width(out);
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *fitted = width > 0 ? open_memstream(&text, &bytes) : NULL;
+
+    if (fitted)
+        ctl_table_fit_write(part->text, part->text_bytes, width, fitted);
+    const bool is_fitted = fitted && fclose(fitted) == 0;
+    const char *output = is_fitted ? text : part->text;
+    const size_t output_bytes = is_fitted ? bytes : part->text_bytes;
+    if (ctl_colour_is_enabled(out))
+        ctl_colour_write(output, output_bytes, out);
+    else
+        fwrite(output, 1, output_bytes, out);
+    free(text);
+}
+
+static int print_response(const char *response, bool nagios)
+{
+    struct ctl_response_part part;
+    size_t offset = 0;
+    int worst = CTL_RESPONSE_TRUNCATED;
+
+    while (ctl_response_next(response, &offset, &part)) {
+        print_part(&part, stream_of(part.code, nagios));
+        if (part.code == CTL_RESPONSE_TRUNCATED) {
+            worst = CTL_RESPONSE_TRUNCATED;
+            break;
+        }
+        worst = worst == CTL_RESPONSE_TRUNCATED || part.code > worst ? part.code : worst;
+    }
+    if (worst != CTL_RESPONSE_TRUNCATED)
+        return worst;
+    fprintf(stderr, "reghactl: reghad ended the connection within its answer\n");
+    return CTL_RESPONSE_NO_DAEMON;
+}
+
+/* A monitoring system reads standard output, and 3 is its UNKNOWN. */
+static int report_failure(const struct err *err, int code, bool nagios)
+{
+    if (nagios)
+        printf("REGHA UNKNOWN - %s\n", err->text);
+    else
+        fprintf(stderr, "reghactl: %s\n", err->text);
+    return nagios ? 3 : code;
+}
+
+static int send_and_print(const struct ctl_session *session, const char *line, bool nagios)
+{
+    bool progress_shown = false;
+    const struct ctl_client_params params = {
+        .path = session->path,
+        .idle_timeout_ns = session->idle_timeout_ns,
+        .progress = show_progress,
+        .owner = &progress_shown,
+    };
+    char *response = NULL;
+    struct err err;
+    int code;
+
+    const int result = ctl_client_request(&params, line, &response, &err);
+    clear_progress(progress_shown);
+    if (result < 0)
+        return report_failure(&err, exit_status_of(result), nagios);
+    code = print_response(response, nagios);
+    free(response);
+    if (fflush(stdout) != 0)
+        return CTL_RESPONSE_FAILED;
+    return code;
+}
+
+/* Returns false if the words do not fit, or hold what would begin another line. */
+static bool build_request_line(const struct ctl_session *session, char *const *args, int count,
+                               char line[LINE_BYTES])
+{
+    int used = snprintf(line, LINE_BYTES, REQUEST_PREFIX);
+
+    for (int i = 0; i < count && used < LINE_BYTES; i++) {
+        if (strpbrk(args[i], "\r\n"))
+            return false;
+        used += snprintf(line + used, (size_t)(LINE_BYTES - used), "%s%s", i ? " " : "", args[i]);
+    }
+    if (used < LINE_BYTES)
+        used +=
+            snprintf(line + used, (size_t)(LINE_BYTES - used), "%s\n", session->json ? " -j" : "");
+    return used < LINE_BYTES;
+}
+
+/* Commands that only change how the socket itself answers. */
+static bool is_connection_command(const char *command)
+{
+    return strcmp(command, "prompt") == 0 || strcmp(command, "quit") == 0 ||
+           strcmp(command, "set") == 0 || strncmp(command, "set exit-status", 15) == 0;
+}
+
+int ctl_session_run(const struct ctl_session *session, char *const *args, int count)
+{
+    const bool nagios = count == 1 && strcmp(args[0], "nagios") == 0;
+    char line[LINE_BYTES];
+
+    if (is_connection_command(args[0])) {
+        fprintf(stderr,
+                "reghactl: %s is for the socket itself; reghactl without words reads "
+                "lines\n",
+                args[0]);
+        return CTL_RESPONSE_USAGE;
+    }
+    if (!build_request_line(session, args, count, line)) {
+        fprintf(stderr, "reghactl: the words are too long, or hold a line break\n");
+        return CTL_RESPONSE_USAGE;
+    }
+    return send_and_print(session, line, nagios);
+}
+
+int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
+                      int64_t interval_ns)
+{
+    const struct timespec pause = {interval_ns / NS_PER_S, interval_ns % NS_PER_S};
+    const bool terminal = isatty(STDOUT_FILENO);
+    int code;
+
+    do {
+        if (terminal)
+            fputs("\033[H\033[2J", stdout);
+        code = ctl_session_run(session, args, count);
+        if (!terminal)
+            putchar('\n');
+        fflush(stdout);
+        if (code == CTL_RESPONSE_USAGE || code == CTL_RESPONSE_DENIED)
+            return code;
+        (void)nanosleep(&pause, NULL); /* a signal that does not end us makes it shorter */
+    } while (!ferror(stdout));
+    return CTL_RESPONSE_FAILED;
+}
+
+static bool is_quit_command(const char *line)
+{
+    return strcmp(line, "quit") == 0 || strcmp(line, "exit") == 0;
+}
+
+int ctl_session_run_stdin(const struct ctl_session *session)
+{
+    const bool terminal = isatty(STDIN_FILENO);
+    int worst = CTL_RESPONSE_DONE;
+    char *line = NULL;
+    size_t capacity = 0;
+
+    for (;;) {
+        if (terminal)
+            fputs("regha> ", stdout);
+        fflush(stdout);
+        if (getline(&line, &capacity, stdin) < 0)
+            break;
+        line[strcspn(line, "\r\n")] = '\0';
+        if (is_quit_command(line))
+            break;
+        if (line[strspn(line, " \t")] != '\0') {
+            const int code = ctl_session_run(session, &line, 1);
+
+            worst = MAX(code, worst);
+        }
+    }
+    if (terminal)
+        putchar('\n');
+    free(line);
+    return worst;
+}

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/ctl/table_fit.h"
+
+#include <stdbool.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#include "base/macro.h"
+
+#define COLUMNS_MAX    48
+#define LINE_WIDTH_MAX 1024 /* of all columns but the last */
+#define COLUMN_GAP     2    /* blanks between two columns */
+#define WRAP_WIDTH_MIN 20   /* a sentence is not made narrower */
+
+struct column {
+    size_t start, width;
+    bool is_empty; /* "-" in each row */
+};
+
+struct table {
+    const char *text, *end;
+    size_t count;
+    struct column columns[COLUMNS_MAX];
+};
+
+struct line {
+    const char *text;
+    size_t length;
+};
+
+size_t ctl_table_fit_width(FILE *out)
+{
+    struct winsize size = {0};
+
+    return ioctl(fileno(out), TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+/* Lines. */
+
+/* The line at `*at`, which moves behind it; false: there is none. */
+static bool next_line(const struct table *table, const char **cursor, struct line *ret_line)
+{
+    const char *end = memchr(*cursor, '\n', (size_t)(table->end - *cursor));
+
+    if (*cursor == table->end)
+        return false;
+    *ret_line = (struct line){*cursor, (size_t)((end ? end : table->end) - *cursor)};
+    *cursor = end ? end + 1 : table->end;
+    return true;
+}
+
+/* The part of a line that stands in this column, without blanks around it. */
+static struct line cell_of(const struct table *table, size_t column_index, const struct line *line)
+{
+    const struct column *column = &table->columns[column_index];
+    size_t from = column->start, to = line->length;
+
+    if (column_index + 1 < table->count && to > from + column->width)
+        to = from + column->width;
+    while (from < to && line->text[from] == ' ')
+        from++;
+    while (to > from && line->text[to - 1] == ' ')
+        to--;
+    return (struct line){line->text + from, to > from ? to - from : 0};
+}
+
+/* Titles have no small letter, and there are two at least. */
+static bool is_header_line(const struct line *line)
+{
+    for (size_t i = 0; i < line->length; i++)
+        if (line->text[i] >= 'a' && line->text[i] <= 'z')
+            return false;
+    return line->length < LINE_WIDTH_MAX &&
+           memmem(line->text, line->length, "  ", COLUMN_GAP) != NULL;
+}
+
+/* Finding the columns. */
+
+/* The last column is not padded and may hold anything: its title says where it begins. */
+static size_t last_column_start(const struct line *header)
+{
+    size_t pos = header->length;
+
+    while (pos > COLUMN_GAP && (header->text[pos - 1] != ' ' || header->text[pos - 2] != ' '))
+        pos--;
+    return pos;
+}
+
+/* Where no line has anything for two characters one column ends. */
+static void find_columns(struct table *table, size_t last)
+{
+    bool used[LINE_WIDTH_MAX] = {false};
+    const char *cursor = table->text;
+    struct line line;
+
+    while (next_line(table, &cursor, &line))
+        for (size_t pos = 0; pos < line.length && pos < last; pos++)
+            used[pos] |= line.text[pos] != ' ';
+    for (size_t pos = 0; pos < last && table->count + 1 < COLUMNS_MAX;) {
+        size_t end = pos;
+
+        while (end < last && (used[end] || used[end + 1]))
+            end++;
+        table->columns[table->count++] = (struct column){.start = pos, .width = end - pos};
+        while (end < last && !used[end])
+            end++;
+        pos = end;
+    }
+    table->columns[table->count++] = (struct column){.start = last};
+}
+
+static void measure_columns(struct table *table)
+{
+    struct column *last = &table->columns[table->count - 1];
+
+    for (size_t column_index = 0; column_index < table->count; column_index++) {
+        const char *cursor = table->text;
+        struct line line;
+        bool is_empty = column_index > 0, is_first = true;
+
+        while (next_line(table, &cursor, &line)) {
+            const struct line cell = cell_of(table, column_index, &line);
+
+            is_empty &= is_first || (cell.length == 1 && cell.text[0] == '-');
+            is_first = false;
+            if (&table->columns[column_index] == last && cell.length > last->width)
+                last->width = cell.length;
+        }
+        table->columns[column_index].is_empty = is_empty;
+    }
+}
+
+/* Writing. */
+
+/* Where a line may be broken so that the first part has at most `room`. */
+static size_t find_line_break(const struct line *cell, size_t max_width)
+{
+    size_t pos = max_width;
+
+    if (cell->length <= max_width)
+        return cell->length;
+    while (pos > 0 && cell->text[pos] != ' ')
+        pos--;
+    return pos > 0 ? pos : max_width;
+}
+
+static void write_wrapped(struct line cell, size_t indent, size_t max_width, FILE *out)
+{
+    for (;;) {
+        const size_t length = find_line_break(&cell, max_width);
+
+        fprintf(out, "%.*s\n", (int)length, cell.text);
+        cell.text += length;
+        cell.length -= length;
+        while (cell.length > 0 && cell.text[0] == ' ') {
+            cell.text++;
+            cell.length--;
+        }
+        if (cell.length == 0)
+            return;
+        fprintf(out, "%*s", (int)indent, "");
+    }
+}
+
+/* Some columns, the first one before them. */
+struct band {
+    size_t from, to; /* without `to` */
+    size_t width;    /* of the terminal */
+};
+
+static size_t remaining_width(const struct band *band, size_t used)
+{
+    return band->width > used + WRAP_WIDTH_MIN ? band->width - used : WRAP_WIDTH_MIN;
+}
+
+static void write_line(const struct table *table, const struct band *band, const struct line *line,
+                       FILE *out)
+{
+    size_t used = 0, written = 0;
+
+    for (size_t column_index = 0; column_index < band->to; column_index++) {
+        const struct column *column = &table->columns[column_index];
+        const struct line cell = cell_of(table, column_index, line);
+        const size_t padding =
+            cell.length > 0 ? (size_t)(cell.text - line->text) - column->start : 0;
+
+        if ((column_index > 0 && column_index < band->from) || column->is_empty)
+            continue;
+        fprintf(out, "%*s", cell.length > 0 ? (int)(used + padding - written) : 0, "");
+        if (column_index + 1 == table->count) {
+            write_wrapped(cell, used, remaining_width(band, used), out);
+            return;
+        }
+        fprintf(out, "%.*s", (int)cell.length, cell.text);
+        written = cell.length > 0 ? used + padding + cell.length : written;
+        used += column->width + COLUMN_GAP;
+    }
+    fputc('\n', out);
+}
+
+/* How many columns fit beside the first one, at least one of them. */
+static size_t end_of_band(const struct table *table, size_t from, size_t width)
+{
+    size_t used = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;
+
+    for (; to < table->count; to++) {
+        const struct column *column = &table->columns[to];
+        const bool is_last = to + 1 == table->count;
+        const size_t min_width =
+            is_last && column->width > WRAP_WIDTH_MIN ? WRAP_WIDTH_MIN : column->width;
+
+        if (column->is_empty)
+            continue;
+        if (used + min_width > width && to > from)
+            break;
+        used += column->width + COLUMN_GAP;
+    }
+    return to;
+}
+
+static void write_bands(const struct table *table, size_t width, FILE *out)
+{
+    for (size_t from = 0; from < table->count;) {
+        const struct band band = {from, end_of_band(table, from, width), width};
+        const char *cursor = table->text;
+        struct line line;
+
+        fputs(from > 0 ? "\n" : "", out);
+        while (next_line(table, &cursor, &line))
+            write_line(table, &band, &line, out);
+        from = band.to;
+        while (from < table->count && table->columns[from].is_empty)
+            from++;
+    }
+}
+
+static size_t max_line_length(const struct table *table)
+{
+    const char *cursor = table->text;
+    struct line line;
+    size_t longest = 0;
+
+    while (next_line(table, &cursor, &line))
+        longest = MAX(line.length, longest);
+    return longest;
+}
+
+void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out)
+{
+    struct table table = {.text = text, .end = text + bytes};
+    const char *cursor = text;
+    struct line header;
+
+    if (width < 2 * WRAP_WIDTH_MIN || max_line_length(&table) <= width ||
+        !next_line(&table, &cursor, &header) || !is_header_line(&header)) {
+        fwrite(text, 1, bytes, out);
+        return;
+    }
+    find_columns(&table, last_column_start(&header));
+    measure_columns(&table);
+    write_bands(&table, width, out);
+}
