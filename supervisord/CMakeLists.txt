@@ -5,7 +5,7 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   settings/registry_place settings/router_family settings/yaml_value policy/breaker policy/handover
   policy/run_policy policy/role policy/role_store policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/settings_check_probe
-  import/import_word setup/setup_answers setup/setup_config gc/gc_key gc/gc_manifest gc/gc_plan)
+  import/import_word setup/setup_answers setup/setup_config gc/key gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
@@ -19,7 +19,7 @@ target_link_libraries(import_reader PUBLIC base supervisord_pure)
 get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/setup_reach.c)
-list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/gc_message.c)
+list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/message.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
 set(more_settings distribution/*.c)
 set(more_core configtest/*.c)
@@ -36,7 +36,7 @@ regha_floor(cluster settings PkgConfig::SODIUM)
 add_library(setup_reach STATIC setup/setup_reach.c)
 target_link_libraries(setup_reach PUBLIC base)
 # All of gc/ that is in reghad.
-add_library(gc_message STATIC gc/gc_message.c)
+add_library(gc_message STATIC gc/message.c)
 target_link_libraries(gc_message PUBLIC base)
 regha_floor(world gc_message import_reader settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
 regha_floor(bundle world probes PkgConfig::SODIUM)

@@ -18,9 +18,9 @@
 #include "base/file.h"
 #include "base/os/options.h"
 #include "base/registry_environment.h"
-#include "supervisord/gc/gc_bucket.h"
-#include "supervisord/gc/gc_directory.h"
-#include "supervisord/gc/gc_run.h"
+#include "supervisord/gc/bucket.h"
+#include "supervisord/gc/directory.h"
+#include "supervisord/gc/run.h"
 #include "supervisord/settings/registry_release.h"
 #include "supervisord/settings/registry_yaml.h"
 

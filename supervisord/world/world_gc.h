@@ -5,7 +5,7 @@
 #ifndef SUPERVISORD_WORLD_WORLD_GC_H
 #define SUPERVISORD_WORLD_WORLD_GC_H
 
-#include "supervisord/gc/gc_message.h"
+#include "supervisord/gc/message.h"
 
 #define WORLD_GC_WORDS_BYTES 512
 

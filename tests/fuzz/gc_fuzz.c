@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisord/gc/gc_mark.h"
-#include "supervisord/gc/gc_page.h"
+#include "supervisord/gc/mark.h"
+#include "supervisord/gc/page.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 

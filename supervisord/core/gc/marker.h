@@ -8,7 +8,7 @@
 #define SUPERVISORD_CORE_GC_MARKER_H
 
 #include "base/os/work.h"
-#include "supervisord/gc/gc_message.h"
+#include "supervisord/gc/message.h"
 
 struct gc_marker {
     const char *dir;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_key.h"
+#include "supervisord/gc/key.h"
 
 #include <string.h>
 

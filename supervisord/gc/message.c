@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_message.h"
+#include "supervisord/gc/message.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -7,12 +7,12 @@
  * once. Objects that block garbage collection are recorded for gc_offender and are no error here.
  * Functions return 0, or a negative errno with a message in the store's `err`.
  */
-#ifndef SUPERVISORD_GC_GC_MARK_H
-#define SUPERVISORD_GC_GC_MARK_H
+#ifndef SUPERVISORD_GC_MARK_H
+#define SUPERVISORD_GC_MARK_H
 
 #include "base/arena.h"
-#include "supervisord/gc/gc_plan.h"
-#include "supervisord/gc/gc_store.h"
+#include "supervisord/gc/plan.h"
+#include "supervisord/gc/store.h"
 
 enum gc_bad_key_reason {
     GC_BAD_KEY_HIDES,     /* named like a directory, whose content listings may therefore omit */

@@ -4,12 +4,12 @@
  *
  * Functions return 0, or a negative errno with a message in the store's `err`.
  */
-#ifndef SUPERVISORD_GC_GC_HTTP_H
-#define SUPERVISORD_GC_GC_HTTP_H
+#ifndef SUPERVISORD_GC_HTTP_H
+#define SUPERVISORD_GC_HTTP_H
 
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
-#include "supervisord/gc/gc_page.h"
+#include "supervisord/gc/page.h"
 
 #define GC_HTTP_TRIES    4
 #define GC_HTTP_RETRY_NS (20 * NS_PER_MS) /* multiplied by the number of tries so far */

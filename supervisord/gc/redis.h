@@ -6,10 +6,10 @@
  * blob. Entries are removed before their blob is deleted, so the collector may die at any moment.
  * The key layout is that of registry/storage/cache/redis in Distribution.
  */
-#ifndef SUPERVISORD_GC_GC_REDIS_H
-#define SUPERVISORD_GC_GC_REDIS_H
+#ifndef SUPERVISORD_GC_REDIS_H
+#define SUPERVISORD_GC_REDIS_H
 
-#include "supervisord/gc/gc_plan.h"
+#include "supervisord/gc/plan.h"
 #include "supervisord/settings/registry_storage.h"
 
 /*

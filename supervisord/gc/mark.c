@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_mark.h"
+#include "supervisord/gc/mark.h"
 
 #include <errno.h>
 #include <search.h>

@@ -8,8 +8,8 @@
  * Every `digest` or `blobSum` member outside `annotations` counts, because a superfluous reference
  * only keeps a blob.
  */
-#ifndef SUPERVISORD_GC_GC_MANIFEST_H
-#define SUPERVISORD_GC_GC_MANIFEST_H
+#ifndef SUPERVISORD_GC_MANIFEST_H
+#define SUPERVISORD_GC_MANIFEST_H
 
 #include <stddef.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_run.h"
+#include "supervisord/gc/run.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -12,8 +12,8 @@
 #include <sodium.h>
 
 #include "base/macro.h"
-#include "supervisord/gc/gc_offender.h"
-#include "supervisord/gc/gc_redis.h"
+#include "supervisord/gc/offender.h"
+#include "supervisord/gc/redis.h"
 
 #define REGHAD_TIMEOUT_NS (10 * NS_PER_S) /* in addition to the time that reghad gives the nodes */
 #define REPORT_NS         (250 * NS_PER_MS)

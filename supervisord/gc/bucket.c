@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_bucket.h"
+#include "supervisord/gc/bucket.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
-#include "supervisord/gc/gc_lock.h"
+#include "supervisord/gc/lock.h"
 
 #define LANES      8 /* concurrent requests */
 #define POLL_MS    100

@@ -5,10 +5,10 @@
  * A missed key can cost an image. A page must therefore be complete, state whether another page
  * follows, and contain as many entries as it announces.
  */
-#ifndef SUPERVISORD_GC_GC_PAGE_H
-#define SUPERVISORD_GC_GC_PAGE_H
+#ifndef SUPERVISORD_GC_PAGE_H
+#define SUPERVISORD_GC_PAGE_H
 
-#include "supervisord/gc/gc_store.h"
+#include "supervisord/gc/store.h"
 
 #define GC_PAGE_TOKEN_BYTES 4096
 

@@ -5,8 +5,8 @@
  * reghad sends one gc_job. The collector sends gc_report and gc_offender at any time, and gc_order,
  * which reghad forwards to every node and answers with one gc_answer. Orders travel between versions.
  */
-#ifndef SUPERVISORD_GC_GC_MESSAGE_H
-#define SUPERVISORD_GC_GC_MESSAGE_H
+#ifndef SUPERVISORD_GC_MESSAGE_H
+#define SUPERVISORD_GC_MESSAGE_H
 
 #include <stdbool.h>
 

@@ -5,8 +5,8 @@
  * Pure. The layout is that of registry/storage/paths.go in Distribution. No component of a
  * repository name starts with an underscore, so the first such component ends the name.
  */
-#ifndef SUPERVISORD_GC_GC_KEY_H
-#define SUPERVISORD_GC_GC_KEY_H
+#ifndef SUPERVISORD_GC_KEY_H
+#define SUPERVISORD_GC_KEY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,10 +4,10 @@
  *
  * Descriptions contain only printable ASCII, because keys are written by others.
  */
-#ifndef SUPERVISORD_GC_GC_OFFENDER_H
-#define SUPERVISORD_GC_GC_OFFENDER_H
+#ifndef SUPERVISORD_GC_OFFENDER_H
+#define SUPERVISORD_GC_OFFENDER_H
 
-#include "supervisord/gc/gc_mark.h"
+#include "supervisord/gc/mark.h"
 
 /* Returns 0, or a negative errno with a message in the store's `err`. */
 typedef int gc_offender_callback(void *owner, const struct gc_offender *offender);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_manifest.h"
+#include "supervisord/gc/manifest.h"
 
 #include <errno.h>
 #include <stdint.h>
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/gc/gc_key.h"
+#include "supervisord/gc/key.h"
 
 #define DEPTH_MAX    10000 /* the limit of encoding/json */
 #define STRING_BYTES GC_KEY_DIGEST_BYTES

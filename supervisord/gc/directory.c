@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_directory.h"
+#include "supervisord/gc/directory.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -7,12 +7,12 @@
  * every listing was read to its end. Functions block, and return 0 or a negative errno with a
  * message in `err`.
  */
-#ifndef SUPERVISORD_GC_GC_STORE_H
-#define SUPERVISORD_GC_GC_STORE_H
+#ifndef SUPERVISORD_GC_STORE_H
+#define SUPERVISORD_GC_STORE_H
 
 #include "base/err.h"
 #include "base/monotime.h"
-#include "supervisord/gc/gc_key.h"
+#include "supervisord/gc/key.h"
 
 #define GC_STORE_LOCK       "regha/gc-lock"
 #define GC_STORE_BODY_BYTES ((size_t)64 * 1024 * 1024)

@@ -5,12 +5,12 @@
  * Pure. No other file makes that decision. A manifest is a blob too. Blobs are evaluated by digest
  * for all repositories at once, so a tag in one repository keeps the manifest in all of them.
  */
-#ifndef SUPERVISORD_GC_GC_PLAN_H
-#define SUPERVISORD_GC_GC_PLAN_H
+#ifndef SUPERVISORD_GC_PLAN_H
+#define SUPERVISORD_GC_PLAN_H
 
-#include "supervisord/gc/gc_key.h"
-#include "supervisord/gc/gc_manifest.h"
-#include "supervisord/gc/gc_message.h"
+#include "supervisord/gc/key.h"
+#include "supervisord/gc/manifest.h"
+#include "supervisord/gc/message.h"
 
 struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */

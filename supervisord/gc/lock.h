@@ -7,10 +7,10 @@
  * MinIO ignores the condition of a DELETE. Functions return 0, or a negative errno with a message in
  * the store's `err`.
  */
-#ifndef SUPERVISORD_GC_GC_LOCK_H
-#define SUPERVISORD_GC_GC_LOCK_H
+#ifndef SUPERVISORD_GC_LOCK_H
+#define SUPERVISORD_GC_LOCK_H
 
-#include "supervisord/gc/gc_http.h"
+#include "supervisord/gc/http.h"
 
 #define GC_LOCK_HOLDER_BYTES    128
 #define GC_LOCK_CONDITION_BYTES (GC_STORE_ID_BYTES + 16)

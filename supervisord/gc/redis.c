@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_redis.h"
+#include "supervisord/gc/redis.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/gc/gc_plan.h"
+#include "supervisord/gc/plan.h"
 
 static bool is_parsed(const struct gc_blob *blob)
 {

@@ -21,11 +21,11 @@
  *
  * `socket` leads to reghad. Functions block, and return 0 or a negative errno with a message.
  */
-#ifndef SUPERVISORD_GC_GC_RUN_H
-#define SUPERVISORD_GC_GC_RUN_H
+#ifndef SUPERVISORD_GC_RUN_H
+#define SUPERVISORD_GC_RUN_H
 
-#include "supervisord/gc/gc_message.h"
-#include "supervisord/gc/gc_store.h"
+#include "supervisord/gc/message.h"
+#include "supervisord/gc/store.h"
 #include "supervisord/settings/registry_storage.h"
 
 int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err);
