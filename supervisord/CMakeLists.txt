@@ -5,12 +5,12 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   settings/registry_place settings/router_family settings/yaml_value policy/breaker policy/handover
   policy/run_policy policy/role policy/role_store policy/operator policy/share policy/turn
   settings/settings_check settings/settings_check_environment settings/settings_check_probe
-  import/import_word setup/setup_answers setup/setup_config gc/key gc/manifest gc/plan)
+  import/token setup/setup_answers setup/setup_config gc/key gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
-set(reader import/import_expand.c import/import_host.c import/import_note.c
-  import/import_rival.c import/import_text.c import/import_tree.c)
+set(reader import/expand.c import/host.c import/diag.c
+  import/other_daemon.c import/text.c import/tree.c)
 list(TRANSFORM reader PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 add_library(import_reader STATIC ${reader})
 target_link_libraries(import_reader PUBLIC base supervisord_pure)

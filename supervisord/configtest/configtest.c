@@ -7,7 +7,7 @@
 
 #include "supervisord/configtest/drain_order.h"
 #include "supervisord/configtest/store.h"
-#include "supervisord/import/import_rival.h"
+#include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/setup_reach.h"
 
@@ -51,15 +51,15 @@ static void write_valid(const char *path, const struct settings *settings, FILE 
 /* Both would be Active, for they do not hear each other. */
 static void warn_of_other_daemon(const struct settings *settings, FILE *err)
 {
-    struct import_rival other_daemon = {.is_there = false};
+    struct import_other_daemon other_daemon = {.is_running = false};
 
-    (void)import_rival_look(&other_daemon);
-    if (other_daemon.is_there && !other_daemon.is_read)
-        fputs("warning: another VRRP daemon runs on this machine, and " IMPORT_RIVAL_PATH
+    (void)import_other_daemon_poll(&other_daemon);
+    if (other_daemon.is_running && !other_daemon.has_vrids)
+        fputs("warning: another VRRP daemon runs on this machine, and " IMPORT_KEEPALIVED_CONF
               " cannot be read\n",
               err);
     for (size_t i = 0; i < settings->router_count; i++)
-        if (import_rival_holds(&other_daemon, &settings->routers[i].params))
+        if (import_other_daemon_uses_vrid(&other_daemon, &settings->routers[i].params))
             fprintf(err,
                     "warning: a keepalived on this machine holds VRID %u: virtual router %s takes "
                     "no part here until it has gone\n",

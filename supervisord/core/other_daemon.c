@@ -16,7 +16,7 @@ static const char *list_used_vrids(const struct world *world, char text[VRIDS_BY
     text[0] = '\0';
     for (size_t i = 0; i < world->router_count && used + 8 < VRIDS_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
-        if (params->vrid == last || !import_rival_holds(&world->rival, params))
+        if (params->vrid == last || !import_other_daemon_uses_vrid(&world->rival, params))
             continue;
         last = params->vrid; /* which both families have */
         used += (size_t)snprintf(text + used, VRIDS_BYTES - used, "%s%u", used > 0 ? " " : "",
@@ -27,21 +27,21 @@ static const char *list_used_vrids(const struct world *world, char text[VRIDS_BY
 
 void other_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_rival *const other = &core->world.rival;
+    const struct import_other_daemon *const other = &core->world.rival;
     char vrids[VRIDS_BYTES];
 
-    if (!import_rival_look(&core->world.rival))
+    if (!import_other_daemon_poll(&core->world.rival))
         return;
     const char *const used_vrids = list_used_vrids(&core->world, vrids);
     const struct journal_entry entry = {
-        WORLD_EVENT_PROCESS, other->is_there ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "keepalived",
-        other->is_there ? "" : "runs here", other->is_there ? "runs here" : "gone"};
+        WORLD_EVENT_PROCESS, other->is_running ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "keepalived",
+        other->is_running ? "" : "runs here", other->is_running ? "runs here" : "gone"};
 
-    if (!other->is_there)
+    if (!other->is_running)
         journal_add(&core->world, now, &entry, "its VRIDs are free for regha");
-    else if (!other->is_read)
+    else if (!other->has_vrids)
         journal_add(&core->world, now, &entry,
-                    "another VRRP daemon, and " IMPORT_RIVAL_PATH
+                    "another VRRP daemon, and " IMPORT_KEEPALIVED_CONF
                     " cannot be read: if it holds a VRID of ours, two nodes are Active");
     else if (used_vrids[0] != '\0')
         journal_add(&core->world, now, &entry, "it holds VRID %s, which regha leaves alone here",

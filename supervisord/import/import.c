@@ -5,17 +5,17 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import_merge.h"
-#include "supervisord/import/import_model.h"
-#include "supervisord/import/import_notify.h"
-#include "supervisord/import/import_text.h"
-#include "supervisord/import/import_translate.h"
+#include "supervisord/import/merge.h"
+#include "supervisord/import/model.h"
+#include "supervisord/import/notify.h"
+#include "supervisord/import/text.h"
+#include "supervisord/import/translate.h"
 
 /*
  * the imported configuration as a regha.conf, and its notes.
  */
 
-struct writing {
+struct writer {
     const struct import_config *config;
     struct arena *arena;
     FILE *out;
@@ -35,27 +35,26 @@ static const char *const keys[IMPORT_KEYS] = {
     [IMPORT_KEY_GROUP] = "group",
 };
 
-static void write_list(const struct writing *writing, const struct import_list *list)
+static void write_list(const struct writer *writer, const struct import_list *list)
 {
-    fputs("( ", writing->out);
+    fputs("( ", writer->out);
     for (const struct import_item *item = list->first; item != NULL; item = item->next)
-        fprintf(writing->out, "%s%s", item->text, item->next ? ", " : "");
-    fputs(" );\n", writing->out);
+        fprintf(writer->out, "%s%s", item->text, item->next ? ", " : "");
+    fputs(" );\n", writer->out);
 }
 
-static void write_node(const struct writing *writing, const struct import_node_line *node)
+static void write_node(const struct writer *writer, const struct import_cluster_node *node)
 {
-    FILE *const out = writing->out;
+    FILE *const out = writer->out;
 
     fprintf(
-        out, "  { name = %s; address = %s;", import_model_quote(writing->arena, node->name),
-        import_model_quote(writing->arena, node->address.text ? node->address.text : "COMPLETE"));
+        out, "  { name = %s; address = %s;", import_model_quote(writer->arena, node->name),
+        import_model_quote(writer->arena, node->address.text ? node->address.text : "COMPLETE"));
     for (const struct import_item *item = node->addresses.first; item != NULL; item = item->next)
         fprintf(out, "%s%s%s", item == node->addresses.first ? " addresses = ( " : ", ",
-                import_model_quote(writing->arena, item->text), item->next ? "" : " );");
+                import_model_quote(writer->arena, item->text), item->next ? "" : " );");
     if (node->link_local.text != NULL)
-        fprintf(out, " link_local = %s;",
-                import_model_quote(writing->arena, node->link_local.text));
+        fprintf(out, " link_local = %s;", import_model_quote(writer->arena, node->link_local.text));
     if (node->priority.text != NULL)
         fprintf(out, " priority = %s;", node->priority.text);
     if (node->interface.text != NULL)
@@ -63,141 +62,141 @@ static void write_node(const struct writing *writing, const struct import_node_l
     fprintf(out, " }%s\n", node->next ? "," : "");
 }
 
-static void write_announce(const struct writing *writing, const struct import_router *router)
+static void write_announce(const struct writer *writer, const struct import_router *router)
 {
     const struct import_value *const repeat = &router->values[IMPORT_KEY_ANNOUNCE_REPEAT];
     const struct import_value *const refresh = &router->values[IMPORT_KEY_ANNOUNCE_REFRESH];
 
     if (repeat->text == NULL && refresh->text == NULL)
         return;
-    fputs("    announce = {", writing->out);
+    fputs("    announce = {", writer->out);
     if (repeat->text != NULL)
-        fprintf(writing->out, " repeat = %s;", repeat->text);
+        fprintf(writer->out, " repeat = %s;", repeat->text);
     if (refresh->text != NULL)
-        fprintf(writing->out, " refresh = %s;", refresh->text);
-    fputs(" };\n", writing->out);
+        fprintf(writer->out, " refresh = %s;", refresh->text);
+    fputs(" };\n", writer->out);
 }
 
-static void write_router(const struct writing *writing, const struct import_router *router)
+static void write_router(const struct writer *writer, const struct import_router *router)
 {
-    const char *const program = import_notify_path(writing->arena, router);
-    FILE *const out = writing->out;
+    const char *const program = import_notify_path(writer->arena, router);
+    FILE *const out = writer->out;
 
     fprintf(out, "  {\n    name = %s;\n    vrid = %s;\n    addresses = ",
-            import_model_quote(writing->arena, router->name),
+            import_model_quote(writer->arena, router->name),
             router->vrid.text ? router->vrid.text : "0");
-    write_list(writing, &router->addresses);
+    write_list(writer, &router->addresses);
     for (size_t key = 0; key < IMPORT_KEY_ANNOUNCE_REPEAT; key++)
         if (router->values[key].text != NULL)
             fprintf(out, "    %s = %s;\n", keys[key], router->values[key].text);
     if (router->priorities.count > 0) {
         fputs("    priorities = ", out);
-        write_list(writing, &router->priorities);
+        write_list(writer, &router->priorities);
     }
-    write_announce(writing, router);
+    write_announce(writer, router);
     if (router->requires.count > 0) {
         fputs("    requires = ", out);
-        write_list(writing, &router->requires);
+        write_list(writer, &router->requires);
     }
     if (program != NULL)
         fprintf(out, "    on_transition = ( %s );\n", program);
     fprintf(out, "  }%s\n", router->next ? "," : "");
 }
 
-static void write_probe(const struct writing *writing, const struct import_probe *probe)
+static void write_probe(const struct writer *writer, const struct import_probe *probe)
 {
-    FILE *const out = writing->out;
-    const char *const url = probe->port != NULL
-                                ? probe->port
-                                : import_model_format(writing->arena, "exec://%s", probe->program);
+    FILE *const out = writer->out;
+    const char *const url = probe->tcp_url != NULL
+                                ? probe->tcp_url
+                                : import_model_format(writer->arena, "exec://%s", probe->program);
 
     fprintf(out, "  {\n    name = %s;\n    type = \"%s\";\n    url = %s;\n",
-            import_model_quote(writing->arena, probe->name), probe->port ? "tcp" : "exec",
-            import_model_quote(writing->arena, url ? url : ""));
-    if (probe->words.count > 0) {
+            import_model_quote(writer->arena, probe->name), probe->tcp_url ? "tcp" : "exec",
+            import_model_quote(writer->arena, url ? url : ""));
+    if (probe->arguments.count > 0) {
         fputs("    arguments = ", out);
-        write_list(writing, &probe->words);
+        write_list(writer, &probe->arguments);
     }
     fprintf(out, "    interval = %s;\n    timeout = %s;\n    rise = %d;\n    fall = %d;\n  }%s\n",
-            import_model_duration(writing->arena, probe->interval_us),
-            import_model_duration(writing->arena, probe->timeout_us), (int)probe->rise,
+            import_model_duration(writer->arena, probe->interval_us),
+            import_model_duration(writer->arena, probe->timeout_us), (int)probe->rise,
             (int)probe->fall, probe->next ? "," : "");
 }
 
-static void write_lists(const struct writing *writing)
+static void write_lists(const struct writer *writer)
 {
-    const struct import_config *const config = writing->config;
+    const struct import_config *const config = writer->config;
 
-    fputs("nodes = (\n", writing->out);
-    for (const struct import_node_line *node = config->nodes; node != NULL; node = node->next)
-        write_node(writing, node);
-    fputs(");\n\nvirtual_routers = (\n", writing->out);
+    fputs("nodes = (\n", writer->out);
+    for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
+        write_node(writer, node);
+    fputs(");\n\nvirtual_routers = (\n", writer->out);
     for (const struct import_router *router = config->routers; router; router = router->next)
-        write_router(writing, router);
-    fputs(");\n", writing->out);
+        write_router(writer, router);
+    fputs(");\n", writer->out);
     if (config->probes == NULL)
         return;
-    fputs("\nprobes = (\n", writing->out);
+    fputs("\nprobes = (\n", writer->out);
     for (const struct import_probe *probe = config->probes; probe != NULL; probe = probe->next)
-        write_probe(writing, probe);
-    fputs(");\n", writing->out);
+        write_probe(writer, probe);
+    fputs(");\n", writer->out);
 }
 
 /* Programs that call the scripts for one state. */
-static void write_programs(const struct writing *writing)
+static void write_wrappers(const struct writer *writer)
 {
-    for (const struct import_router *router = writing->config->routers; router != NULL;
+    for (const struct import_router *router = writer->config->routers; router != NULL;
          router = router->next)
-        import_notify_write(router, writing->out);
+        import_notify_write(router, writer->out);
 }
 
 static const struct {
-    enum import_note_kind kind;
-    const char *head;
+    enum import_diag_kind kind;
+    const char *heading;
 } sections[] = {
-    {IMPORT_NOTE_BY_HAND, "To be completed or decided by hand"},
-    {IMPORT_NOTE_REFUSED, "Refused by reghad -t until it is mended"},
-    {IMPORT_NOTE_BROKEN, "Not understood"},
-    {IMPORT_NOTE_CHANGED, "Carried in other words"},
-    {IMPORT_NOTE_LEFT_OUT, "Not carried"},
+    {IMPORT_DIAG_MANUAL, "To be completed or decided by hand"},
+    {IMPORT_DIAG_REFUSED, "Refused by reghad -t until it is mended"},
+    {IMPORT_DIAG_INVALID, "Not understood"},
+    {IMPORT_DIAG_CHANGED, "Carried in other words"},
+    {IMPORT_DIAG_LEFT_OUT, "Not carried"},
 };
 
-static void write_sections(const struct import_notes *notes, const char *prefix, FILE *out)
+static void write_sections(const struct import_diag_list *diags, const char *prefix, FILE *out)
 {
-    for (size_t at = 0; at < ARRAY_SIZE(sections); at++) {
-        if (notes->of_kind[sections[at].kind] == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
+        if (diags->count_by_kind[sections[i].kind] == 0)
             continue;
-        fprintf(out, "%s%s%s:\n", at > 0 && *prefix ? "#\n" : "", prefix, sections[at].head);
+        fprintf(out, "%s%s%s:\n", i > 0 && *prefix ? "#\n" : "", prefix, sections[i].heading);
         char indented[8];
         snprintf(indented, sizeof(indented), "%s  ", prefix);
-        import_note_write(notes, sections[at].kind, indented, out);
+        import_diag_write(diags, sections[i].kind, indented, out);
     }
 }
 
 /* The file; notes follow as comments at its end. */
 static void import_write_config(const struct import_config *config, struct arena *arena,
-                                const char *from, FILE *out)
+                                const char *file_list, FILE *out)
 {
-    const struct writing writing = {config, arena, out};
+    const struct writer writer = {config, arena, out};
     bool has_password = false;
 
     for (const struct import_router *router = config->routers; router; router = router->next)
         has_password = has_password || router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL;
-    fprintf(out, "# Made by reghad --import from%s.\n", from);
+    fprintf(out, "# Made by reghad --import from%s.\n", file_list);
     fputs("# The same file goes to every node. What is to be done by hand is at the end.\n", out);
     if (has_password)
         fputs("# There is a password in it: mode 0640, root and group regha.\n", out);
     fputc('\n', out);
-    write_lists(&writing);
-    write_programs(&writing);
+    write_lists(&writer);
+    write_wrappers(&writer);
 }
 
 /* All notes, as comments or for a terminal. */
-static void import_write_notes(const struct import_notes *notes, bool as_comments, FILE *out)
+static void import_write_diags(const struct import_diag_list *diags, bool as_comments, FILE *out)
 {
-    if (as_comments && notes->first != NULL)
+    if (as_comments && diags->first != NULL)
         fputc('\n', out);
-    write_sections(notes, as_comments ? "# " : "", out);
+    write_sections(diags, as_comments ? "# " : "", out);
 }
 
 /* Reading, translating and merging the files. */
@@ -206,12 +205,12 @@ struct request {
     const char *node;
     const char *address;
     const char *path;
-    bool is_here;
+    bool is_local;
 };
 
 /* The name of the file without folder and ending; of a plain keepalived.conf the host's. */
-static void name_request(struct arena *arena, const struct import_host *host,
-                         struct request *request)
+static void derive_node_name(struct arena *arena, const struct import_host *host,
+                             struct request *request)
 {
     const char *const slash = strrchr(request->path, '/');
     char *const stem = arena_strdup(arena, slash ? slash + 1 : request->path);
@@ -220,16 +219,16 @@ static void name_request(struct arena *arena, const struct import_host *host,
         return;
     if (strchr(stem, '.') != NULL)
         *strchr(stem, '.') = '\0';
-    request->is_here = strcmp(stem, "keepalived") == 0;
-    request->node = request->is_here && host->name[0] != '\0' ? host->name : stem;
+    request->is_local = strcmp(stem, "keepalived") == 0;
+    request->node = request->is_local && host->name[0] != '\0' ? host->name : stem;
 }
 
 /*
  * A path may have '=' in it, a name may not: what stands before the first '=' is a name without
  * '/'.
  */
-static bool read_request(struct arena *arena, const struct import_host *host, const char *text,
-                         struct request *ret_request)
+static bool parse_request(struct arena *arena, const struct import_host *host, const char *text,
+                          struct request *ret_request)
 {
     char *const copy = arena_strdup(arena, text);
     char *const equals = copy != NULL ? strchr(copy, '=') : NULL;
@@ -239,51 +238,51 @@ static bool read_request(struct arena *arena, const struct import_host *host, co
         return false;
     if (equals != NULL && memchr(copy, '/', (size_t)(equals - copy)) == NULL) {
         *equals = '\0';
-        char *const at = strchr(copy, '@');
-        if (at != NULL) {
-            *at = '\0';
-            ret_request->address = at + 1;
+        char *const at_sign = strchr(copy, '@');
+        if (at_sign != NULL) {
+            *at_sign = '\0';
+            ret_request->address = at_sign + 1;
         }
         ret_request->node = copy;
         ret_request->path = equals + 1;
     } else {
-        name_request(arena, host, ret_request);
+        derive_node_name(arena, host, ret_request);
     }
     return ret_request->node != NULL;
 }
 
-static bool is_named_twice(const struct import_source *sources, size_t at)
+static bool is_duplicate_name(const struct import_source *sources, size_t i)
 {
-    for (size_t before = 0; before < at; before++)
-        if (strcmp(sources[before].node, sources[at].node) == 0)
+    for (size_t j = 0; j < i; j++)
+        if (strcmp(sources[j].node, sources[i].node) == 0)
             return true;
     return false;
 }
 
 /* One node's file into its source. Returns false once it is said why not. */
-static bool read_source(struct import_source *sources, size_t at, const struct request *request,
+static bool read_source(struct import_source *sources, size_t i, const struct request *request,
                         FILE *err)
 {
-    struct import_source *const source = &sources[at];
+    struct import_source *const source = &sources[i];
     const struct import_text_params params = {.path = request->path,
                                               .id = request->node,
                                               .host = source->host,
                                               .arena = source->arena,
-                                              .notes = source->notes};
-    struct err why;
+                                              .diags = source->diags};
+    struct err read_err;
 
     source->node = import_model_name(source->arena, request->node);
     source->address = request->address;
-    source->is_here = request->is_here;
+    source->is_local = request->is_local;
     if (source->node == NULL)
         return false;
-    if (is_named_twice(sources, at)) {
+    if (is_duplicate_name(sources, i)) {
         fprintf(err, "reghad: two nodes are called %s: say --import NAME=FILE\n", source->node);
         return false;
     }
-    const struct import_node *const root = import_text_read(&params, &why);
+    const struct import_node *const root = import_text_read(&params, &read_err);
     if (root == NULL) {
-        fprintf(err, "reghad: %s: %s\n", request->path, why.text);
+        fprintf(err, "reghad: %s: %s\n", request->path, read_err.text);
         return false;
     }
     import_translate_all(source, root);
@@ -295,31 +294,33 @@ static const char *list_files(struct arena *arena, const struct request *request
 {
     const char *list = "";
 
-    for (size_t at = 0; at < count && list != NULL; at++)
-        list = import_model_format(arena, "%s %s%s", list, requests[at].path,
-                                   at + 1 < count ? "," : "");
+    for (size_t i = 0; i < count && list != NULL; i++)
+        list =
+            import_model_format(arena, "%s %s%s", list, requests[i].path, i + 1 < count ? "," : "");
     return list != NULL ? list : "";
 }
 
 /* The mistakes that reghad -t would find become notes: printed at the end, they move no line. */
-static void judge(const struct import_host *host, const char *text, struct import_notes *notes)
+static void validate_output(const struct import_host *host, const char *text,
+                            struct import_diag_list *diags)
 {
-    char *mistakes = NULL, *line;
-    size_t mistakes_bytes = 0;
-    FILE *const out = host->find_mistakes ? open_memstream(&mistakes, &mistakes_bytes) : NULL;
+    char *errors = NULL, *line;
+    size_t errors_bytes = 0;
+    FILE *const out = host->find_errors ? open_memstream(&errors, &errors_bytes) : NULL;
 
     if (out == NULL)
         return;
-    host->find_mistakes(host->owner, text, out);
+    host->find_errors(host->owner, text, out);
     fclose(out);
-    for (char *rest = mistakes; (line = strsep(&rest, "\n")) != NULL;)
+    for (char *rest = errors; (line = strsep(&rest, "\n")) != NULL;)
         if (*line != '\0')
-            import_note_add(notes, IMPORT_NOTE_REFUSED, (struct import_place){NULL, 0}, "", line);
-    free(mistakes);
+            import_diag_add(diags, IMPORT_DIAG_REFUSED, (struct import_location){NULL, 0}, "",
+                            line);
+    free(errors);
 }
 
-static int write_all(const struct import_config *config, struct import_notes *notes,
-                     const struct import_host *host, const char *from, FILE *streams[2])
+static int write_all(const struct import_config *config, struct import_diag_list *diags,
+                     const struct import_host *host, const char *file_list, FILE *streams[2])
 {
     char *text = NULL;
     size_t text_bytes = 0;
@@ -327,38 +328,39 @@ static int write_all(const struct import_config *config, struct import_notes *no
 
     if (out == NULL)
         return IMPORT_FAILED;
-    import_write_config(config, notes->arena, from, out);
+    import_write_config(config, diags->arena, file_list, out);
     if (fclose(out) != 0)
         return IMPORT_FAILED;
-    judge(host, text, notes);
+    validate_output(host, text, diags);
     fputs(text, streams[0]);
     free(text);
-    import_write_notes(notes, true, streams[0]);
-    import_write_notes(notes, false, streams[1]);
-    const size_t left = notes->of_kind[IMPORT_NOTE_BY_HAND] + notes->of_kind[IMPORT_NOTE_REFUSED] +
-                        notes->of_kind[IMPORT_NOTE_BROKEN];
-    return left > 0 ? IMPORT_INCOMPLETE : IMPORT_DONE;
+    import_write_diags(diags, true, streams[0]);
+    import_write_diags(diags, false, streams[1]);
+    const size_t open_count = diags->count_by_kind[IMPORT_DIAG_MANUAL] +
+                              diags->count_by_kind[IMPORT_DIAG_REFUSED] +
+                              diags->count_by_kind[IMPORT_DIAG_INVALID];
+    return open_count > 0 ? IMPORT_INCOMPLETE : IMPORT_DONE;
 }
 
-static int run(struct arena *arena, const struct import_host *host, const char *const *texts,
-               size_t count, FILE *streams[2])
+static int run_import(struct arena *arena, const struct import_host *host, const char *const *args,
+                      size_t count, FILE *streams[2])
 {
-    struct import_notes notes = {.arena = arena};
+    struct import_diag_list diags = {.arena = arena};
     struct import_source *const sources = arena_allocate(arena, count, sizeof(*sources));
     struct request *const requests = arena_allocate(arena, count, sizeof(*requests));
     struct import_config config;
 
     if (sources == NULL || requests == NULL)
         return IMPORT_FAILED;
-    for (size_t at = 0; at < count; at++) {
-        sources[at] = (struct import_source){.arena = arena, .notes = &notes, .host = host};
-        if (!read_request(arena, host, texts[at], &requests[at]) ||
-            !read_source(sources, at, &requests[at], streams[1]))
+    for (size_t i = 0; i < count; i++) {
+        sources[i] = (struct import_source){.arena = arena, .diags = &diags, .host = host};
+        if (!parse_request(arena, host, args[i], &requests[i]) ||
+            !read_source(sources, i, &requests[i], streams[1]))
             return IMPORT_FAILED;
     }
     import_merge_all(sources, count, &config);
-    import_notify_judge(&config, host, &notes);
-    return write_all(&config, &notes, host, list_files(arena, requests, count), streams);
+    import_notify_check(&config, host, &diags);
+    return write_all(&config, &diags, host, list_files(arena, requests, count), streams);
 }
 
 int import_run(const struct import_host *host, const char *const *requests, size_t count,
@@ -371,7 +373,7 @@ int import_run(const struct import_host *host, const char *const *requests, size
         arena_free(arena);
         return IMPORT_FAILED;
     }
-    const int status = run(arena, host, requests, count, streams);
+    const int status = run_import(arena, host, requests, count, streams);
     arena_free(arena);
     return status;
 }

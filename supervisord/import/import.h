@@ -11,7 +11,7 @@
 #ifndef SUPERVISORD_IMPORT_H
 #define SUPERVISORD_IMPORT_H
 
-#include "supervisord/import/import_host.h"
+#include "supervisord/import/host.h"
 
 #define IMPORT_SOURCES_MAX 32 /* files, one of each node */
 

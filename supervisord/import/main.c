@@ -20,7 +20,7 @@ static const char usage[] =
     "  -V, --version  print the version\n";
 
 /* This machine need not be a node: -t refuses nothing for that, and warnings are not asked for. */
-static void find_mistakes(void *owner, const char *text, FILE *out)
+static void find_errors(void *owner, const char *text, FILE *out)
 {
     struct host *host;
     struct err err;
@@ -30,17 +30,17 @@ static void find_mistakes(void *owner, const char *text, FILE *out)
         fprintf(out, "%s\n", err.text);
         return;
     }
-    const struct settings_host answers = host_settings(host);
-    settings_find_mistakes(text, &answers, out);
+    const struct settings_host host_queries = host_settings(host);
+    settings_find_mistakes(text, &host_queries, out);
     host_free(host);
 }
 
 int main(int argc, char **argv)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0}};
-    const int option = getopt_long(argc, argv, "+hV", names, NULL);
-    struct import_host host = import_host_here();
+    const int option = getopt_long(argc, argv, "+hV", long_options, NULL);
+    struct import_host host = import_host_local();
     const char *requests[IMPORT_SOURCES_MAX];
     FILE *streams[2] = {stdout, stderr};
     size_t count = 0;
@@ -53,7 +53,7 @@ int main(int argc, char **argv)
     for (; optind < argc; optind++, count++)
         if (count < IMPORT_SOURCES_MAX)
             requests[count] = argv[optind];
-    host.find_mistakes = find_mistakes;
+    host.find_errors = find_errors;
     const int status = import_run(&host, requests, count, streams);
     return fflush(stdout) == 0 ? status : EXIT_FAILURE;
 }

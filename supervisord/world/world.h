@@ -11,7 +11,7 @@
 #include "base/os/process.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
-#include "supervisord/import/import_rival.h"
+#include "supervisord/import/other_daemon.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/bundle_order.h"
 #include "supervisord/policy/operator.h"
@@ -252,7 +252,7 @@ struct world {
     bool operator_forced;                          /* the mode, even if nobody can take over */
     bool waiting_for_address;                      /* none of the nodes' addresses is local yet */
     const struct requests_counters *requests;      /* between the nodes; NULL: none are taken */
-    struct import_rival rival;                     /* another VRRP daemon on this machine */
+    struct import_other_daemon rival;              /* another VRRP daemon on this machine */
     struct saved_rules saved_rules;                /* of the packet filter */
     bool stopping, has_no_key;                     /* of the cluster, and there are other nodes */
 };

@@ -374,7 +374,7 @@ static void gather_members(const struct core *core, const struct world_router *r
             continue;
         gather_requirements(core, world->routers[i], gather, now);
         gather->evidence.has_rival |=
-            import_rival_holds(&world->rival, &world->routers[i]->settings.params);
+            import_other_daemon_uses_vrid(&world->rival, &world->routers[i]->settings.params);
     }
 }
 

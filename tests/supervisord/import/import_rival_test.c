@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import_rival.h"
+#include "supervisord/import/other_daemon.h"
 
 #define OURS 990
 
@@ -53,7 +53,7 @@ static void test_sockets(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (import_rival_has_socket(rows[at].line, 112, OURS) != rows[at].is_rival)
+        if (import_other_daemon_has_socket(rows[at].line, 112, OURS) != rows[at].is_rival)
             fail_msg("%s", rows[at].rule);
 }
 
@@ -98,7 +98,7 @@ static void test_vrids(void **state)
     };
     const struct import_host host = {
         .name = "n1", .read_file = read_file, .find_program = find_nothing};
-    struct import_rival rival = {.is_there = true};
+    struct import_other_daemon rival = {.is_running = true};
     struct err err;
 
     (void)state;
@@ -107,8 +107,8 @@ static void test_vrids(void **state)
            "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
            "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
            "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
-    assert_int_equal(import_rival_read(&host, "k", &rival.vrids, &err), 0);
-    rival.is_read = true;
+    assert_int_equal(import_other_daemon_read(&host, "k", &rival.vrids, &err), 0);
+    rival.has_vrids = true;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         struct vrrp_params params = {
             .vrid = rows[at].vrid,
@@ -116,14 +116,14 @@ static void test_vrids(void **state)
             .addresses = {{.family = rows[at].family}},
         };
         snprintf(params.interface, sizeof(params.interface), "%s", rows[at].interface);
-        if (import_rival_holds(&rival, &params) != rows[at].is_held)
+        if (import_other_daemon_uses_vrid(&rival, &params) != rows[at].is_held)
             fail_msg("%s", rows[at].rule);
-        rival.is_there = false;
-        assert_false(import_rival_holds(&rival, &params));
-        rival.is_there = true;
+        rival.is_running = false;
+        assert_false(import_other_daemon_uses_vrid(&rival, &params));
+        rival.is_running = true;
     }
     text = NULL;
-    assert_int_equal(import_rival_read(&host, "k", &rival.vrids, &err), -EACCES);
+    assert_int_equal(import_other_daemon_read(&host, "k", &rival.vrids, &err), -EACCES);
 }
 
 int main(void)

@@ -48,12 +48,12 @@ static void find_mistakes(void *owner, const char *text, FILE *out)
 
 static struct import_host fixture(void)
 {
-    struct import_host host = import_host_here();
+    struct import_host host = import_host_local();
 
     strcpy(host.name, "here");
     host.find_program = find_program;
     host.find_address = find_address;
-    host.find_mistakes = find_mistakes;
+    host.find_errors = find_mistakes;
     return host;
 }
 

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import_text.h"
+#include "supervisord/import/text.h"
 
 struct disk {
     const char *text;     /* of main.conf */
@@ -45,8 +45,8 @@ static int find_files(void *owner, const char *pattern, void (*take)(void *taker
 static void show(const struct import_node *block, FILE *out)
 {
     for (const struct import_node *node = block->first; node != NULL; node = node->next) {
-        for (size_t at = 0; at < node->word_count; at++)
-            fprintf(out, "%s%s", at > 0 ? " " : "", node->words[at]);
+        for (size_t at = 0; at < node->token_count; at++)
+            fprintf(out, "%s%s", at > 0 ? " " : "", node->tokens[at]);
         if (node->is_block) {
             fputc('{', out);
             show(node, out);
@@ -64,9 +64,9 @@ static char *read_text(const char *text, const char *included, size_t *ret_notes
     const struct import_host host = {
         .owner = &disk, .read_file = read_file, .find_files = find_files};
     struct arena *const arena = arena_new();
-    struct import_notes notes = {.arena = arena};
+    struct import_diag_list notes = {.arena = arena};
     const struct import_text_params params = {
-        .path = "/etc/main.conf", .id = "n1", .host = &host, .arena = arena, .notes = &notes};
+        .path = "/etc/main.conf", .id = "n1", .host = &host, .arena = arena, .diags = &notes};
     char *shown = NULL;
     size_t shown_bytes = 0;
     FILE *const out = open_memstream(&shown, &shown_bytes);

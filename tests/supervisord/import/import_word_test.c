@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import_word.h"
+#include "supervisord/import/token.h"
 
 #define WORD_BYTES 32
 
@@ -38,7 +38,7 @@ static void test_comments(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         char line[64];
         snprintf(line, sizeof(line), "%s", rows[at].line);
-        import_word_cut_comment(line);
+        import_token_strip_comment(line);
         if (strcmp(line, rows[at].kept) != 0)
             fail_msg("%s: \"%s\"", rows[at].rule, line);
     }
@@ -46,17 +46,17 @@ static void test_comments(void **state)
 
 struct word_row {
     const char *rule, *text, *word;
-    enum import_word_kind kind;
+    enum import_token_kind kind;
     const char *rest;
 };
 
 static void check_word(const struct word_row *row,
-                       enum import_word_kind (*next)(const char **rest, char *word,
-                                                     size_t size_bytes))
+                       enum import_token_kind (*next)(const char **rest, char *word,
+                                                      size_t size_bytes))
 {
     char word[WORD_BYTES] = "";
     const char *rest = row->text;
-    const enum import_word_kind kind = next(&rest, word, sizeof(word));
+    const enum import_token_kind kind = next(&rest, word, sizeof(word));
 
     if (kind != row->kind || strcmp(word, row->word) != 0 || strcmp(rest, row->rest) != 0)
         fail_msg("%s: %d \"%s\" \"%s\"", row->rule, kind, word, rest);
@@ -65,50 +65,50 @@ static void check_word(const struct word_row *row,
 static void test_words(void **state)
 {
     static const struct word_row rows[] = {
-        {"plain", "  state MASTER", "state", IMPORT_WORD_PLAIN, " MASTER"},
-        {"nothing", " \t", "", IMPORT_WORD_END, ""},
-        {"quotes join", "abcd\" efg h jkl \"mnop x", "abcd efg h jkl mnop", IMPORT_WORD_QUOTED,
+        {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
+        {"nothing", " \t", "", IMPORT_TOKEN_END, ""},
+        {"quotes join", "abcd\" efg h jkl \"mnop x", "abcd efg h jkl mnop", IMPORT_TOKEN_QUOTED,
          " x"},
-        {"quotes alone", "\"efg h\" m", "efg h", IMPORT_WORD_QUOTED, " m"},
-        {"empty", "\"\" m", "", IMPORT_WORD_QUOTED, " m"},
-        {"single within double", "\"a 'b c' d\"", "a 'b c' d", IMPORT_WORD_QUOTED, ""},
-        {"escaped quote", "a\\\"b c", "a\"b", IMPORT_WORD_QUOTED, " c"},
-        {"escaped blank", "a\\ b c", "a b", IMPORT_WORD_QUOTED, " c"},
-        {"octal, at most 3", "\\1012", "A2", IMPORT_WORD_QUOTED, ""},
-        {"hexadecimal", "\\x41 b", "A", IMPORT_WORD_QUOTED, " b"},
-        {"control", "\\cA", "\x01", IMPORT_WORD_QUOTED, ""},
-        {"a NUL is none", "\\0", "?", IMPORT_WORD_QUOTED, ""},
-        {"a letter", "\\n\\q", "\nq", IMPORT_WORD_QUOTED, ""},
-        {"a lone backslash", "\\", "\\", IMPORT_WORD_PLAIN, ""},
-        {"not closed", "\"abc", "abc", IMPORT_WORD_UNCLOSED, ""},
+        {"quotes alone", "\"efg h\" m", "efg h", IMPORT_TOKEN_QUOTED, " m"},
+        {"empty", "\"\" m", "", IMPORT_TOKEN_QUOTED, " m"},
+        {"single within double", "\"a 'b c' d\"", "a 'b c' d", IMPORT_TOKEN_QUOTED, ""},
+        {"escaped quote", "a\\\"b c", "a\"b", IMPORT_TOKEN_QUOTED, " c"},
+        {"escaped blank", "a\\ b c", "a b", IMPORT_TOKEN_QUOTED, " c"},
+        {"octal, at most 3", "\\1012", "A2", IMPORT_TOKEN_QUOTED, ""},
+        {"hexadecimal", "\\x41 b", "A", IMPORT_TOKEN_QUOTED, " b"},
+        {"control", "\\cA", "\x01", IMPORT_TOKEN_QUOTED, ""},
+        {"a NUL is none", "\\0", "?", IMPORT_TOKEN_QUOTED, ""},
+        {"a letter", "\\n\\q", "\nq", IMPORT_TOKEN_QUOTED, ""},
+        {"a lone backslash", "\\", "\\", IMPORT_TOKEN_PLAIN, ""},
+        {"not closed", "\"abc", "abc", IMPORT_TOKEN_UNCLOSED, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
-         "1234567890123456789012345678901", IMPORT_WORD_TOO_LONG, " b"},
+         "1234567890123456789012345678901", IMPORT_TOKEN_TOO_LONG, " b"},
     };
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_word(&rows[at], import_word_next);
+        check_word(&rows[at], import_token_next);
 }
 
 static void test_plain_words(void **state)
 {
     static const struct word_row rows[] = {
-        {"plain", "  state MASTER", "state", IMPORT_WORD_PLAIN, " MASTER"},
-        {"nothing", " \t", "", IMPORT_WORD_END, ""},
-        {"a backslash is one", "a\\b12", "a\\b12", IMPORT_WORD_PLAIN, ""},
-        {"a quote ends a word", "x\"y\"z", "x", IMPORT_WORD_PLAIN, "\"y\"z"},
-        {"and begins one", "\"y z\"w", "y z", IMPORT_WORD_QUOTED, "w"},
-        {"a single quote is none", "'q q'", "'q", IMPORT_WORD_PLAIN, " q'"},
-        {"nor within a word", "it's1", "it's1", IMPORT_WORD_PLAIN, ""},
-        {"empty", "\"\" m", "", IMPORT_WORD_QUOTED, " m"},
-        {"not closed", "\"abc d", "abc d", IMPORT_WORD_UNCLOSED, ""},
+        {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
+        {"nothing", " \t", "", IMPORT_TOKEN_END, ""},
+        {"a backslash is one", "a\\b12", "a\\b12", IMPORT_TOKEN_PLAIN, ""},
+        {"a quote ends a word", "x\"y\"z", "x", IMPORT_TOKEN_PLAIN, "\"y\"z"},
+        {"and begins one", "\"y z\"w", "y z", IMPORT_TOKEN_QUOTED, "w"},
+        {"a single quote is none", "'q q'", "'q", IMPORT_TOKEN_PLAIN, " q'"},
+        {"nor within a word", "it's1", "it's1", IMPORT_TOKEN_PLAIN, ""},
+        {"empty", "\"\" m", "", IMPORT_TOKEN_QUOTED, " m"},
+        {"not closed", "\"abc d", "abc d", IMPORT_TOKEN_UNCLOSED, ""},
         {"too long: cut", "1234567890123456789012345678901234567890 b",
-         "1234567890123456789012345678901", IMPORT_WORD_TOO_LONG, " b"},
+         "1234567890123456789012345678901", IMPORT_TOKEN_TOO_LONG, " b"},
     };
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_word(&rows[at], import_word_plain);
+        check_word(&rows[at], import_token_next_plain);
 }
 
 static void test_seconds(void **state)
@@ -136,7 +136,7 @@ static void test_seconds(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         int64_t us = -1;
-        assert_int_equal(import_word_seconds(rows[at].text, &us), rows[at].us >= 0);
+        assert_int_equal(import_token_seconds(rows[at].text, &us), rows[at].us >= 0);
         if (us != rows[at].us)
             fail_msg("%s: %lld", rows[at].text, (long long)us);
     }
@@ -147,12 +147,12 @@ static void test_numbers(void **state)
     int64_t number = 7;
 
     (void)state;
-    assert_true(import_word_number("-30", &number) && number == -30);
-    assert_true(import_word_number("+30", &number) && number == 30);
-    assert_false(import_word_number("", &number));
-    assert_false(import_word_number("-", &number));
-    assert_false(import_word_number("30x", &number));
-    assert_false(import_word_number("99999999999999999999", &number));
+    assert_true(import_token_number("-30", &number) && number == -30);
+    assert_true(import_token_number("+30", &number) && number == 30);
+    assert_false(import_token_number("", &number));
+    assert_false(import_token_number("-", &number));
+    assert_false(import_token_number("30x", &number));
+    assert_false(import_token_number("99999999999999999999", &number));
     assert_int_equal(number, 30);
 }
 

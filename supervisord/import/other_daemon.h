@@ -7,14 +7,14 @@
  * VRIDs are those of /etc/keepalived/keepalived.conf, if that may be read. Two VRRP daemons of one
  * machine do not hear each other: both would be Active.
  */
-#ifndef SUPERVISORD_IMPORT_RIVAL_H
-#define SUPERVISORD_IMPORT_RIVAL_H
+#ifndef SUPERVISORD_IMPORT_OTHER_DAEMON_H
+#define SUPERVISORD_IMPORT_OTHER_DAEMON_H
 
-#include "supervisord/import/import_host.h"
+#include "supervisord/import/host.h"
 #include "vrrp/params.h"
 
-#define IMPORT_RIVAL_PATH  "/etc/keepalived/keepalived.conf"
-#define IMPORT_RIVAL_VRIDS 255
+#define IMPORT_KEEPALIVED_CONF "/etc/keepalived/keepalived.conf"
+#define IMPORT_VRIDS_MAX       255
 
 /* Which VRIDs a keepalived.conf would have, and on which interfaces. */
 struct import_vrids {
@@ -23,29 +23,30 @@ struct import_vrids {
         uint8_t vrid;
         uint8_t family;
         char interface[IFNAMSIZ]; /* "": not said */
-    } list[IMPORT_RIVAL_VRIDS];
+    } list[IMPORT_VRIDS_MAX];
 };
 
-struct import_rival {
-    bool knows_user; /* `uid` is regha-vrrp's, or that of no user */
+struct import_other_daemon {
+    bool has_uid; /* `uid` is regha-vrrp's, or that of no user */
     unsigned uid;
-    bool is_there;         /* a VRRP daemon that is not ours */
-    bool is_read;          /* its VRIDs are known */
+    bool is_running;       /* a VRRP daemon that is not ours */
+    bool has_vrids;        /* its VRIDs are known */
     int64_t read_mtime_ns; /* of the file as read; 0: not read */
     struct import_vrids vrids;
 };
 
 /* Whether a row of /proc/net/raw is a socket of `protocol` that is of another user than `uid`. */
-bool import_rival_has_socket(const char *table, unsigned protocol, unsigned uid);
+bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid);
 
 /* Read the file; a negative errno and why if it cannot be read. */
-int import_rival_read(const struct import_host *host, const char *path,
-                      struct import_vrids *ret_vrids, struct err *err);
+int import_other_daemon_read(const struct import_host *host, const char *path,
+                             struct import_vrids *ret_vrids, struct err *err);
 
 /* Look again. Returns whether anything changed. */
-bool import_rival_look(struct import_rival *rival);
+bool import_other_daemon_poll(struct import_other_daemon *other);
 
 /* Whether it holds this VRID there. */
-bool import_rival_holds(const struct import_rival *rival, const struct vrrp_params *params);
+bool import_other_daemon_uses_vrid(const struct import_other_daemon *other,
+                                   const struct vrrp_params *params);
 
 #endif

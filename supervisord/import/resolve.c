@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/import/import_judge.h"
+#include "supervisord/import/resolve.h"
 
 #include <string.h>
 
@@ -9,74 +9,73 @@
 #define US_PER_S         1000000
 #define PRIORITY_OWNER   255
 #define PRIORITY_DEFAULT 100
-#define TTL_OF_SEGMENT   255
+#define REQUIRED_TTL     255
 
 /* Without a priority the state decides, and the owner is above what may be configured. */
-static void complete_priority(struct import_source *source, struct import_router *router,
-                              const struct import_node *node)
+static void apply_default_priority(struct import_source *source, struct import_router *router,
+                                   const struct import_node *node)
 {
     if (router->priority.text != NULL)
         return;
     router->is_owner = router->is_master;
-    router->said_priority = router->is_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
-    router->priority = (struct import_value){router->is_master ? "254" : "100", router->place};
+    router->original_priority = router->is_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
+    router->priority = (struct import_value){router->is_master ? "254" : "100", router->loc};
     if (router->is_master)
-        import_rule_note(source, IMPORT_NOTE_CHANGED, node,
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
                          "priority 254: without one keepalived gives \"state MASTER\" 255, which "
                          "says that the node owns the addresses; write 255 if it does");
 }
 
 /* Values that are not in the file: those of global_defs, else keepalived's defaults. */
-static void complete(struct import_source *source, struct import_router *router,
-                     const struct import_node *node)
+static void apply_defaults(struct import_source *source, struct import_router *router,
+                           const struct import_node *node)
 {
     const struct import_value *const globals = source->globals.values;
     struct import_value *const values = router->values;
 
     if (values[IMPORT_KEY_VERSION].text == NULL && router->has_ipv6)
         values[IMPORT_KEY_VERSION] = (struct import_value){
-            "3",
-            globals[IMPORT_KEY_VERSION].text ? globals[IMPORT_KEY_VERSION].place : router->place};
+            "3", globals[IMPORT_KEY_VERSION].text ? globals[IMPORT_KEY_VERSION].loc : router->loc};
     for (size_t key = 0; key < IMPORT_KEYS; key++)
         if (values[key].text == NULL && globals[key].text != NULL)
             values[key] = globals[key];
     if (values[IMPORT_KEY_VERSION].text == NULL)
-        values[IMPORT_KEY_VERSION] = (struct import_value){"2", router->place};
+        values[IMPORT_KEY_VERSION] = (struct import_value){"2", router->loc};
     if (values[IMPORT_KEY_PREEMPT].text == NULL)
-        values[IMPORT_KEY_PREEMPT] = (struct import_value){"true", router->place};
-    complete_priority(source, router, node);
+        values[IMPORT_KEY_PREEMPT] = (struct import_value){"true", router->loc};
+    apply_default_priority(source, router, node);
 }
 
 /* Version 2 counts seconds, version 3 hundredths of them. */
-static void judge_interval(struct import_source *source, struct import_router *router,
+static void round_interval(struct import_source *source, struct import_router *router,
                            const struct import_node *node)
 {
     struct import_value *const value = &router->values[IMPORT_KEY_ADVERT_INTERVAL];
-    const bool is_whole = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
-    const int64_t step_us = is_whole ? US_PER_S : US_PER_CS;
-    const int64_t said_us = router->interval_us > 0 ? router->interval_us : US_PER_S;
-    int64_t interval_us = (said_us + step_us / 2) / step_us * step_us;
+    const bool whole_seconds = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
+    const int64_t step_us = whole_seconds ? US_PER_S : US_PER_CS;
+    const int64_t configured_us = router->interval_us > 0 ? router->interval_us : US_PER_S;
+    int64_t interval_us = (configured_us + step_us / 2) / step_us * step_us;
 
     if (interval_us == 0)
         interval_us = step_us;
-    if (interval_us != said_us)
-        import_note_add(source->notes, IMPORT_NOTE_CHANGED, value->place, "advert_int",
-                        is_whole ? "a whole second, which is what version 2 counts"
-                                 : "a multiple of 10ms");
+    if (interval_us != configured_us)
+        import_diag_add(source->diags, IMPORT_DIAG_CHANGED, value->loc, "advert_int",
+                        whole_seconds ? "a whole second, which is what version 2 counts"
+                                      : "a multiple of 10ms");
     if (interval_us * 1000 > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node, "advert_int must be at most 40s");
-    if (value->place.file == NULL)
-        value->place = router->place;
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "advert_int must be at most 40s");
+    if (value->loc.file == NULL)
+        value->loc = router->loc;
     value->text = import_model_duration(source->arena, interval_us);
 }
 
 /*
  * keepalived leaves these addresses out of its adverts, and drops those of regha, which name all.
  */
-static void judge_excluded(struct import_source *source, const struct import_router *router)
+static void check_excluded(struct import_source *source, const struct import_router *router)
 {
     for (const struct import_item *item = router->excluded.first; item; item = item->next)
-        import_note_add(source->notes, IMPORT_NOTE_BY_HAND, item->place, item->text,
+        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, item->loc, item->text,
                         (strchr(item->text, ':') != NULL) != router->has_ipv6
                             ? "excluded: left out, for a keepalived instance has adverts of one "
                               "family; add it to the addresses of this virtual router once no "
@@ -91,24 +90,24 @@ static void judge_excluded(struct import_source *source, const struct import_rou
  * RFC 9568 section 7.1: a receiver must verify that a packet is of its own segment. keepalived
  * sends to single nodes with TTL 255 over IPv4, but over IPv6 with the hop limit of the host.
  */
-static void judge_unicast(struct import_source *source, const struct import_router *router,
+static void check_unicast(struct import_source *source, const struct import_router *router,
                           const struct import_node *node)
 {
-    if (router->peers.count == 0 || router->unicast_ttl == TTL_OF_SEGMENT)
+    if (router->peers.count == 0 || router->unicast_ttl == REQUIRED_TTL)
         return;
     if (router->unicast_ttl == 0 && router->has_ipv6)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
                          "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
                          "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
                          "keepalived.conf before you migrate");
     if (router->unicast_ttl != 0)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
                          "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
                          "Active: change it in every keepalived.conf before you migrate");
 }
 
 /* keepalived forgets nopreempt and preempt_delay where they contradict what else is said. */
-static void judge_preempt(struct import_source *source, struct import_router *router,
+static void check_preempt(struct import_source *source, struct import_router *router,
                           const struct import_node *node, bool is_strict)
 {
     const bool begins_as_master =
@@ -116,80 +115,80 @@ static void judge_preempt(struct import_source *source, struct import_router *ro
     struct import_value *const preempt = &router->values[IMPORT_KEY_PREEMPT];
     struct import_value *const delay = &router->values[IMPORT_KEY_PREEMPT_DELAY];
 
-    if ((begins_as_master || router->is_owner) && import_note_is_same(preempt->text, "false")) {
-        import_rule_note(source, IMPORT_NOTE_CHANGED, node,
+    if ((begins_as_master || router->is_owner) && import_diag_streq(preempt->text, "false")) {
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
                          "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
                          "nopreempt");
         preempt->text = "true";
     }
     if (delay->text == NULL ||
-        !(begins_as_master || is_strict || import_note_is_same(preempt->text, "false")))
+        !(begins_as_master || is_strict || import_diag_streq(preempt->text, "false")))
         return;
-    import_note_add(
-        source->notes, IMPORT_NOTE_LEFT_OUT, delay->place, "preempt_delay",
+    import_diag_add(
+        source->diags, IMPORT_DIAG_LEFT_OUT, delay->loc, "preempt_delay",
         "keepalived ignores it with \"state MASTER\", with nopreempt and in strict mode");
     *delay = (struct import_value){0};
 }
 
 /* Version 3 has no authentication, and keepalived ignores it there. */
-static void judge(struct import_source *source, struct import_router *router,
-                  const struct import_node *node)
+static void check_instance(struct import_source *source, struct import_router *router,
+                           const struct import_node *node)
 {
     struct import_value *const password = &router->values[IMPORT_KEY_LEGACY_PASSWORD];
-    const bool is_strict = router->says_strict ? router->is_strict : source->is_strict;
+    const bool is_strict = router->has_strict_mode ? router->is_strict : source->is_strict;
 
     if (password->text != NULL && is_strict) {
-        import_rule_note(source, IMPORT_NOTE_LEFT_OUT, node,
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
                          "its password: in strict mode keepalived 2 sends none; one that still "
                          "does is seen in \"reghactl show errors\" as authentication");
         password->text = NULL;
     }
-    judge_preempt(source, router, node, is_strict);
+    check_preempt(source, router, node, is_strict);
     if (router->requires.count > 0 && router->scripts[IMPORT_STATE_FAULT].text != NULL)
-        import_rule_note(source, IMPORT_NOTE_CHANGED, node,
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
                          "notify_fault is told when the link is lost; a node whose check fails is "
                          "a Backup, and notify_backup is told");
-    judge_interval(source, router, node);
-    judge_excluded(source, router);
-    judge_unicast(source, router, node);
+    round_interval(source, router, node);
+    check_excluded(source, router);
+    check_unicast(source, router, node);
     if (password->text != NULL && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") != 0) {
-        import_rule_note(source, IMPORT_NOTE_LEFT_OUT, node,
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
                          "its authentication: version 3 has none, keepalived did not send it");
         password->text = NULL;
     }
     if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->peers.count == 0)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
                          "names no interface, and keepalived does not start with it: see that this "
                          "is the file in use, with the node's name as in its @ lines, and name the "
                          "interface; else it is the one whose network has the first address");
     if (router->vrid.text == NULL)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node, "has no virtual_router_id");
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "has no virtual_router_id");
     if (router->has_ipv6 && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node, "version 2 has no IPv6: say version 3");
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "version 2 has no IPv6: say version 3");
     if (router->addresses.count == 0)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node, "has no address");
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "has no address");
     if (router->addresses.count > VRRP_PARAMS_ADDRESSES)
-        import_rule_note(source, IMPORT_NOTE_BY_HAND, node,
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
                          "has more than 20 addresses: make two virtual routers of it, once no "
                          "keepalived is left");
 }
 
-void import_judge_instance(struct import_source *source, struct import_router *router,
-                           const struct import_node *node)
+void import_resolve_instance(struct import_source *source, struct import_router *router,
+                             const struct import_node *node)
 {
-    complete(source, router, node);
-    judge(source, router, node);
+    apply_defaults(source, router, node);
+    check_instance(source, router, node);
 }
 
 /* The line shows what the check is for, so it is required all the same. */
-void import_judge_weights(struct import_source *source)
+void import_resolve_weights(struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
         const bool is_grouped =
             router->values[IMPORT_KEY_GROUP].text != NULL && !router->has_group_weights;
         for (const struct import_item *item = router->weighted.first;
              item != NULL && (router->is_owner || is_grouped); item = item->next)
-            import_note_add(source->notes, IMPORT_NOTE_CHANGED, item->place, item->text,
+            import_diag_add(source->diags, IMPORT_DIAG_CHANGED, item->loc, item->text,
                             "required: keepalived ignores a script with a weight where the "
                             "priority is 255 and in a vrrp_sync_group");
     }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/import/import_notify.h"
+#include "supervisord/import/notify.h"
 
 #include <string.h>
 #include <strings.h>
 
 #include "base/macro.h"
-#include "supervisord/import/import_rule.h"
-#include "supervisord/import/import_word.h"
+#include "supervisord/import/rule.h"
+#include "supervisord/import/token.h"
 
-#define PROGRAM "/etc/regha/notify-%s" /* its instance */
+#define WRAPPER_PATH "/etc/regha/notify-%s" /* its instance */
 
 static const struct {
     const char *keyword;
@@ -28,11 +28,11 @@ const char *import_notify_keyword(enum import_state state)
 
 static size_t state_of(const char *keyword)
 {
-    size_t at = 0;
+    size_t i = 0;
 
-    while (at < IMPORT_STATES && strcmp(states[at].keyword, keyword) != 0)
-        at++;
-    return at;
+    while (i < IMPORT_STATES && strcmp(states[i].keyword, keyword) != 0)
+        i++;
+    return i;
 }
 
 static bool is_printable(const char *text)
@@ -44,45 +44,46 @@ static bool is_printable(const char *text)
 }
 
 /* "notify_master /x.sh MASTER": the second word is a user, and nobody is called so. */
-static bool is_state(const char *word)
+static bool is_state_name(const char *token)
 {
     static const char *const names[] = {"master", "backup", "fault", "stop"};
-    size_t at = 0;
+    size_t i = 0;
 
-    while (word != NULL && at < ARRAY_SIZE(names) && strcasecmp(word, names[at]) != 0)
-        at++;
-    return word != NULL && at < ARRAY_SIZE(names);
+    while (token != NULL && i < ARRAY_SIZE(names) && strcasecmp(token, names[i]) != 0)
+        i++;
+    return token != NULL && i < ARRAY_SIZE(names);
 }
 
-void import_notify_take(struct import_source *source, const struct import_node *node, void *target)
+void import_notify_handle(struct import_source *source, const struct import_node *node,
+                          void *target)
 {
     struct import_router *const router = target;
-    const size_t state = state_of(node->words[0]);
-    const char *const command = import_tree_word(node, 1);
+    const size_t state = state_of(node->tokens[0]);
+    const char *const command = import_tree_token(node, 1);
 
     if (command == NULL || command[0] == '\0' || state == IMPORT_STATES || !is_printable(command)) {
-        import_rule_note(source, IMPORT_NOTE_BROKEN, node, "names no script");
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "names no script");
         return;
     }
-    if (import_word_has_curly_quote(command)) {
-        import_rule_note(source, IMPORT_NOTE_BROKEN, node, IMPORT_WORD_CURLY_QUOTES);
+    if (import_token_has_curly_quote(command)) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
         return;
     }
-    if (is_state(import_tree_word(node, 2))) {
-        import_rule_note(source, IMPORT_NOTE_BROKEN, node,
+    if (is_state_name(import_tree_token(node, 2))) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
                          "left out, as by keepalived: its second word is a user, and there is none "
                          "of this name; a command with arguments stands in quotes");
         return;
     }
     if (router->scripts[state].text != NULL) {
-        import_rule_note(source, IMPORT_NOTE_LEFT_OUT, node,
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
                          "keepalived ignores it: the first line of the kind counts");
         return;
     }
-    router->scripts[state] = (struct import_value){command, node->place};
-    router->script_user[state] = import_tree_word(node, 2);
-    if (node->word_count > 2)
-        import_rule_note(source, IMPORT_NOTE_CHANGED, node,
+    router->scripts[state] = (struct import_value){command, node->loc};
+    router->script_user[state] = import_tree_token(node, 2);
+    if (node->token_count > 2)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
                          "its user: all programs run as hook_user, regha-hook if nothing is said; "
                          "where there is no such user keepalived ignores the line");
 }
@@ -95,46 +96,47 @@ static const char *plain_notify(const struct import_router *router)
 }
 
 /* Whether the path is of a program that must be saved first. */
-static bool is_made(const struct import_router *router)
+static bool needs_wrapper(const struct import_router *router)
 {
-    for (size_t at = 0; at < IMPORT_STATE_ANY; at++)
-        if (router->scripts[at].text != NULL)
+    for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
+        if (router->scripts[i].text != NULL)
             return true;
     return router->scripts[IMPORT_STATE_ANY].text != NULL && plain_notify(router) == NULL;
 }
 
 const char *import_notify_path(struct arena *arena, const struct import_router *router)
 {
-    if (is_made(router))
-        return import_model_format(arena, "\"" PROGRAM "\"", router->name);
+    if (needs_wrapper(router))
+        return import_model_format(arena, "\"" WRAPPER_PATH "\"", router->name);
     const char *const plain = plain_notify(router);
     return plain != NULL ? import_model_quote(arena, plain) : NULL;
 }
 
-void import_notify_judge(const struct import_config *config, const struct import_host *host,
-                         struct import_notes *notes)
+void import_notify_check(const struct import_config *config, const struct import_host *host,
+                         struct import_diag_list *diags)
 {
     char found[IMPORT_HOST_PATH_BYTES];
 
     for (const struct import_router *router = config->routers; router; router = router->next) {
-        const char *const path = import_model_format(notes->arena, PROGRAM, router->name);
-        if (is_made(router) && path != NULL && host->find_program(host->owner, path, found) < 0)
-            import_note_add(notes, IMPORT_NOTE_BY_HAND, router->place, path,
+        const char *const path = import_model_format(diags->arena, WRAPPER_PATH, router->name);
+        if (needs_wrapper(router) && path != NULL &&
+            host->find_program(host->owner, path, found) < 0)
+            import_diag_add(diags, IMPORT_DIAG_MANUAL, router->loc, path,
                             "is not there: save it on every node as it is printed, mode 0755");
     }
 }
 
 void import_notify_write(const struct import_router *router, FILE *out)
 {
-    if (!is_made(router))
+    if (!needs_wrapper(router))
         return;
-    fprintf(out, "\n# To be saved as " PROGRAM ", mode 0755; it is told each change:\n#\n",
+    fprintf(out, "\n# To be saved as " WRAPPER_PATH ", mode 0755; it is told each change:\n#\n",
             router->name);
     fputs("#     #!/bin/sh\n#     # Arguments: INSTANCE name state priority.\n#     case $3 in\n",
           out);
-    for (size_t at = 0; at < IMPORT_STATE_ANY; at++)
-        if (router->scripts[at].text != NULL)
-            fprintf(out, "#     %s) %s ;;\n", states[at].pattern, router->scripts[at].text);
+    for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
+        if (router->scripts[i].text != NULL)
+            fprintf(out, "#     %s) %s ;;\n", states[i].pattern, router->scripts[i].text);
     fputs("#     esac\n", out);
     if (router->scripts[IMPORT_STATE_ANY].text != NULL)
         fprintf(out, "#     %s \"$@\"\n", router->scripts[IMPORT_STATE_ANY].text);

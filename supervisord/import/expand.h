@@ -12,7 +12,7 @@
 
 #include <stdbool.h>
 
-#include "supervisord/import/import_note.h"
+#include "supervisord/import/diag.h"
 
 #define IMPORT_EXPAND_LINES_MAX 20000
 #define IMPORT_EXPAND_BYTES_MAX (8 * 1024 * 1024) /* of all texts made on the way */
@@ -27,23 +27,23 @@ struct import_expand_name {
 
 struct import_expand {
     struct arena *arena;
-    struct import_notes *notes;
+    struct import_diag_list *diags;
     const char *id; /* what "@" compares with */
     void *owner;
-    void (*take_line)(void *owner, struct import_place place, const char *line);
+    void (*emit_line)(void *owner, struct import_location loc, const char *line);
     struct import_expand_name *names;
     size_t name_count;
-    struct import_place place; /* of the line at work */
+    struct import_location loc; /* of the line at work */
     size_t lines;
     size_t bytes;
-    bool is_given_up; /* too much: nothing more comes out */
+    bool is_aborted; /* too much: nothing more comes out */
 };
 
 /* Define or redefine; texts must outlive `expand`. */
 void import_expand_define(struct import_expand *expand, const char *name, const char *value);
 
 /* One line, or a definition of several lines with line breaks in it. */
-void import_expand_line(struct import_expand *expand, struct import_place place, const char *line);
+void import_expand_line(struct import_expand *expand, struct import_location loc, const char *line);
 
 /*
  * Whether `line` begins a definition, which may go on in the next ones; conditions may stand

@@ -9,21 +9,21 @@
 #ifndef SUPERVISORD_IMPORT_TRANSLATE_H
 #define SUPERVISORD_IMPORT_TRANSLATE_H
 
-#include "supervisord/import/import_rule.h"
+#include "supervisord/import/rule.h"
 
 /* Fill the source's globals, probes and routers; what is not carried is noted. */
 void import_translate_all(struct import_source *source, const struct import_node *root);
 
 /* A vrrp_script and a vrrp_track_process become probes. */
-import_rule_taker import_track_take_script, import_track_take_process;
+import_rule_handler import_track_handle_script, import_track_handle_process;
 
 /* A vrrp_instance becomes a virtual router. */
-import_rule_taker import_instance_take;
+import_rule_handler import_instance_handle;
 
 /*
  * Parts of a vrrp_instance; `target` is its virtual router: notify, track_script or
  * track_process, and track_interface.
  */
-import_rule_taker import_notify_take, import_track_scripts, import_track_interfaces;
+import_rule_handler import_notify_handle, import_track_scripts, import_track_interfaces;
 
 #endif

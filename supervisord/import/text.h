@@ -7,8 +7,8 @@
 #ifndef SUPERVISORD_IMPORT_TEXT_H
 #define SUPERVISORD_IMPORT_TEXT_H
 
-#include "supervisord/import/import_host.h"
-#include "supervisord/import/import_tree.h"
+#include "supervisord/import/host.h"
+#include "supervisord/import/tree.h"
 
 #define IMPORT_TEXT_DEPTH_MAX 8
 #define IMPORT_TEXT_FILES_MAX 256
@@ -18,7 +18,7 @@ struct import_text_params {
     const char *id; /* of "@id" lines and ${_INSTANCE} */
     const struct import_host *host;
     struct arena *arena;
-    struct import_notes *notes;
+    struct import_diag_list *diags;
 };
 
 /*

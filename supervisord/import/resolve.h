@@ -5,16 +5,16 @@
  *
  * Seen with keepalived 2.2.7, whose dump (-d) shows what is in force.
  */
-#ifndef SUPERVISORD_IMPORT_JUDGE_H
-#define SUPERVISORD_IMPORT_JUDGE_H
+#ifndef SUPERVISORD_IMPORT_RESOLVE_H
+#define SUPERVISORD_IMPORT_RESOLVE_H
 
-#include "supervisord/import/import_rule.h"
+#include "supervisord/import/rule.h"
 
 /* Complete the virtual router of the instance `node`, and note what is not as it is written. */
-void import_judge_instance(struct import_source *source, struct import_router *router,
-                           const struct import_node *node);
+void import_resolve_instance(struct import_source *source, struct import_router *router,
+                             const struct import_node *node);
 
 /* Note the scripts that keepalived ignores for their weight, once the groups are known. */
-void import_judge_weights(struct import_source *source);
+void import_resolve_weights(struct import_source *source);
 
 #endif

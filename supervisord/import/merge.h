@@ -7,7 +7,7 @@
 #ifndef SUPERVISORD_IMPORT_MERGE_H
 #define SUPERVISORD_IMPORT_MERGE_H
 
-#include "supervisord/import/import_model.h"
+#include "supervisord/import/model.h"
 
 /* `sources` share arena, notes and host; their routers and probes become the configuration's. */
 void import_merge_all(struct import_source *sources, size_t count,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/import/import_host.h"
+#include "supervisord/import/host.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,33 +18,33 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
     return file_read(path, IMPORT_HOST_FILE_BYTES, ret_file, err);
 }
 
-static int find_files(void *owner, const char *pattern, void (*take)(void *taker, const char *path),
-                      void *taker)
+static int find_files(void *owner, const char *pattern,
+                      void (*on_match)(void *match_owner, const char *path), void *match_owner)
 {
     glob_t found;
 
     (void)owner;
-    const int failed = glob(pattern, GLOB_BRACE, NULL, &found);
-    if (failed != 0)
-        return failed == GLOB_NOSPACE ? -ENOMEM : -ENOENT;
-    for (size_t at = 0; at < found.gl_pathc; at++)
-        take(taker, found.gl_pathv[at]);
+    const int r = glob(pattern, GLOB_BRACE, NULL, &found);
+    if (r != 0)
+        return r == GLOB_NOSPACE ? -ENOMEM : -ENOENT;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        on_match(match_owner, found.gl_pathv[i]);
     globfree(&found);
     return 0;
 }
 
 static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
 {
-    static const char *const folders[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
-                                          "/usr/bin"};
+    static const char *const dirs[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
+                                       "/usr/bin"};
 
     (void)owner;
     if (strchr(name, '/') != NULL) {
         snprintf(path, IMPORT_HOST_PATH_BYTES, "%s", name);
         return access(name, X_OK) == 0 ? 0 : -ENOENT;
     }
-    for (size_t at = 0; at < ARRAY_SIZE(folders); at++) {
-        const int length = snprintf(path, IMPORT_HOST_PATH_BYTES, "%s/%s", folders[at], name);
+    for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
+        const int length = snprintf(path, IMPORT_HOST_PATH_BYTES, "%s/%s", dirs[i], name);
         if (length > 0 && length < IMPORT_HOST_PATH_BYTES && access(path, X_OK) == 0)
             return 0;
     }
@@ -80,7 +80,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
     return result;
 }
 
-struct import_host import_host_here(void)
+struct import_host import_host_local(void)
 {
     struct import_host host = {
         .read_file = read_file,

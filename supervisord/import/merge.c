@@ -1,37 +1,38 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/import/import_merge.h"
+#include "supervisord/import/merge.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "supervisord/import/import_notify.h"
+#include "supervisord/import/notify.h"
 #include "vrrp/params.h"
 
 /* The list of nodes. */
 
-static struct import_node_line *add_node(struct import_config *config, struct arena *arena,
-                                         const char *name)
+static struct import_cluster_node *add_node(struct import_config *config, struct arena *arena,
+                                            const char *name)
 {
-    struct import_node_line *const node = arena_allocate(arena, 1, sizeof(*node));
-    struct import_node_line **end = &config->nodes;
+    struct import_cluster_node *const node = arena_allocate(arena, 1, sizeof(*node));
+    struct import_cluster_node **tail = &config->nodes;
 
     if (node == NULL)
         return NULL;
     node->name = name;
-    while (*end != NULL)
-        end = &(*end)->next;
-    *end = node;
+    while (*tail != NULL)
+        tail = &(*tail)->next;
+    *tail = node;
     return node;
 }
 
 /* If the file is this machine's own, the address of its interface; NULL: not known. */
-static const char *ask_host(const struct import_source *source, const struct import_router *router)
+static const char *local_address(const struct import_source *source,
+                                 const struct import_router *router)
 {
     const char *const quoted = router->values[IMPORT_KEY_INTERFACE].text;
     char interface[IMPORT_HOST_NAME_BYTES], text[ADDRESS_TEXT_BYTES];
     struct address address;
 
-    if (!source->is_here || quoted == NULL || strlen(quoted) - 2 >= sizeof(interface))
+    if (!source->is_local || quoted == NULL || strlen(quoted) - 2 >= sizeof(interface))
         return NULL;
     memcpy(interface, quoted + 1, strlen(quoted) - 2);
     interface[strlen(quoted) - 2] = '\0';
@@ -48,8 +49,8 @@ static bool is_link_local(const char *text)
 }
 
 /* The first one is what the other nodes know it by, if the command line names none. */
-static void take_address(const struct import_source *source, struct import_node_line *node,
-                         struct import_value address)
+static void add_node_address(const struct import_source *source, struct import_cluster_node *node,
+                             struct import_value address)
 {
     if (address.text == NULL ||
         (node->address.text != NULL && strcmp(node->address.text, address.text) == 0))
@@ -59,7 +60,7 @@ static void take_address(const struct import_source *source, struct import_node_
     else if (node->address.text == NULL)
         node->address = address;
     else
-        import_model_append(source->arena, &node->addresses, address.text, address.place);
+        import_model_append(source->arena, &node->addresses, address.text, address.loc);
 }
 
 /*
@@ -68,7 +69,7 @@ static void take_address(const struct import_source *source, struct import_node_
  */
 static void import_nodes_add(struct import_config *config, const struct import_source *source)
 {
-    struct import_node_line *const node = add_node(config, source->arena, source->node);
+    struct import_cluster_node *const node = add_node(config, source->arena, source->node);
 
     if (node == NULL)
         return;
@@ -76,19 +77,19 @@ static void import_nodes_add(struct import_config *config, const struct import_s
         node->priority = source->routers->priority;
     node->address.text = source->address;
     for (const struct import_router *router = source->routers; router; router = router->next)
-        take_address(source, node, router->address);
+        add_node_address(source, node, router->address);
     for (const struct import_router *router = source->routers; router; router = router->next)
         if (router->address.text == NULL && !router->has_ipv6)
-            take_address(source, node,
-                         (struct import_value){ask_host(source, router), router->place});
+            add_node_address(source, node,
+                             (struct import_value){local_address(source, router), router->loc});
 }
 
 static bool is_node(const struct import_config *config, const char *address)
 {
-    for (const struct import_node_line *node = config->nodes; node != NULL; node = node->next)
+    for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
         if ((node->address.text != NULL && strcmp(node->address.text, address) == 0) ||
             (node->link_local.text != NULL && strcmp(node->link_local.text, address) == 0) ||
-            import_model_has(&node->addresses, address))
+            import_model_contains(&node->addresses, address))
             return true;
     return false;
 }
@@ -96,27 +97,28 @@ static bool is_node(const struct import_config *config, const char *address)
 static bool is_peer_of(const struct import_source *source, const char *address)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
-        if (import_model_has(&router->peers, address))
+        if (import_model_contains(&router->peers, address))
             return true;
     return false;
 }
 
 /* The only peer of other nodes that is none of its own, and that no other node has; NULL: no such. */
-static struct import_value find_own(const struct import_config *config,
-                                    const struct import_source *sources, size_t count, size_t own)
+static struct import_value infer_node_address(const struct import_config *config,
+                                              const struct import_source *sources, size_t count,
+                                              size_t own_index)
 {
     struct import_value found = {0};
 
-    for (size_t at = 0; at < count; at++)
-        for (const struct import_router *router = sources[at].routers; at != own && router;
+    for (size_t i = 0; i < count; i++)
+        for (const struct import_router *router = sources[i].routers; i != own_index && router;
              router = router->next)
             for (const struct import_item *peer = router->peers.first; peer; peer = peer->next) {
-                if (is_peer_of(&sources[own], peer->text) || is_node(config, peer->text) ||
+                if (is_peer_of(&sources[own_index], peer->text) || is_node(config, peer->text) ||
                     (found.text != NULL && strcmp(found.text, peer->text) == 0))
                     continue;
                 if (found.text != NULL)
                     return (struct import_value){0};
-                found = (struct import_value){peer->text, peer->place};
+                found = (struct import_value){peer->text, peer->loc};
             }
     return found;
 }
@@ -128,13 +130,13 @@ static struct import_value find_own(const struct import_config *config,
 static void import_nodes_complete(struct import_config *config, const struct import_source *sources,
                                   size_t count)
 {
-    struct import_node_line *node = config->nodes;
+    struct import_cluster_node *node = config->nodes;
 
-    for (size_t at = 0; at < count && node != NULL; at++, node = node->next) {
+    for (size_t i = 0; i < count && node != NULL; i++, node = node->next) {
         if (node->address.text == NULL)
-            node->address = find_own(config, sources, count, at);
+            node->address = infer_node_address(config, sources, count, i);
         if (node->address.text == NULL)
-            import_note_add(sources->notes, IMPORT_NOTE_BY_HAND, node->address.place, node->name,
+            import_diag_add(sources->diags, IMPORT_DIAG_MANUAL, node->address.loc, node->name,
                             "its address is not in the file: complete it, or say "
                             "NAME@ADDRESS=FILE");
     }
@@ -144,28 +146,28 @@ static void add_peer(struct import_config *config, const struct import_source *s
                      const struct import_item *peer)
 {
     const char *const name = import_model_format(source->arena, "node-%s", peer->text);
-    struct import_node_line *const node =
+    struct import_cluster_node *const node =
         add_node(config, source->arena, name ? import_model_name(source->arena, name) : NULL);
 
     if (node == NULL)
         return;
-    node->address = (struct import_value){peer->text, peer->place};
-    import_note_add(source->notes, IMPORT_NOTE_BY_HAND, peer->place, peer->text,
+    node->address = (struct import_value){peer->text, peer->loc};
+    import_diag_add(source->diags, IMPORT_DIAG_MANUAL, peer->loc, peer->text,
                     "a node of which this file says no more: complete its name and its "
                     "priority, or give its file, too");
 }
 
 /* In each network a machine has another address, and one file does not say which belong together. */
-static void judge_peer(const struct import_source *source, const struct import_router *own,
+static void check_peer(const struct import_source *source, const struct import_router *router,
                        const struct import_item *peer)
 {
     const struct import_router *other = source->routers;
 
-    while (other != NULL && (other->peers.count == 0 || other->family != own->family ||
-                             import_model_has(&other->peers, peer->text)))
+    while (other != NULL && (other->peers.count == 0 || other->family != router->family ||
+                             import_model_contains(&other->peers, peer->text)))
         other = other->next;
     if (other != NULL)
-        import_note_add(source->notes, IMPORT_NOTE_BY_HAND, peer->place, peer->text,
+        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, peer->loc, peer->text,
                         "is not a peer of every instance, but each node runs all virtual routers: "
                         "if it is a further address of another node, move it to the addresses of "
                         "that one");
@@ -178,22 +180,22 @@ static void import_nodes_add_peers(struct import_config *config, const struct im
         for (const struct import_item *peer = router->peers.first; peer; peer = peer->next)
             if (!is_node(config, peer->text)) {
                 add_peer(config, source, peer);
-                judge_peer(source, router, peer);
+                check_peer(source, router, peer);
             }
 }
 
 /* Merging of globals, probes and virtual routers. */
 
-#define WHY_BYTES 512
+#define REASON_BYTES 512
 
 struct merge {
     struct arena *arena;
-    struct import_notes *notes;
+    struct import_diag_list *diags;
     struct import_config *config;
-    bool has_several; /* interfaces of a node that other nodes call otherwise */
+    bool has_interface_conflict; /* interfaces of a node that other nodes call otherwise */
 };
 
-static const char *const key_words[IMPORT_KEYS] = {
+static const char *const key_keywords[IMPORT_KEYS] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
     [IMPORT_KEY_ADVERT_INTERVAL] = "advert_int",
@@ -209,31 +211,32 @@ static const char *const key_words[IMPORT_KEYS] = {
 };
 
 /* Noted at the line of the second file, without the values: one may be a secret. */
-static void note_difference(struct merge *merge, const char *word, struct import_place first,
-                            struct import_place other, bool is_left_out)
+static void report_difference(struct merge *merge, const char *keyword,
+                              struct import_location first, struct import_location other,
+                              bool is_left_out)
 {
-    char why[WHY_BYTES];
+    char reason[REASON_BYTES];
 
-    snprintf(why, sizeof(why),
+    snprintf(reason, sizeof(reason),
              is_left_out ? "is not in %s:%u, and must be the same on every node: left out"
                          : "differs from %s:%u, and must be the same on every node: that one's is "
                            "taken",
              first.file ? first.file : "", first.line);
-    import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, other, word, why);
+    import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, other, keyword, reason);
 }
 
 /* A router that does not set the value is named by its own line. */
-static void compare_value(struct merge *merge, const char *word, struct import_value first,
+static void compare_value(struct merge *merge, const char *keyword, struct import_value first,
                           struct import_value other)
 {
-    if (!import_note_is_same(first.text, other.text))
-        note_difference(merge, word, first.place, other.place, first.text == NULL);
+    if (!import_diag_streq(first.text, other.text))
+        report_difference(merge, keyword, first.loc, other.loc, first.text == NULL);
 }
 
 static struct import_value value_of(const struct import_router *router,
                                     const struct import_value *value)
 {
-    return (struct import_value){value->text, value->place.file ? value->place : router->place};
+    return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
 
 /* The first file's values are taken, so each other one is noted. Interfaces may differ. */
@@ -242,7 +245,7 @@ static void compare_values(struct merge *merge, const struct import_router *firs
 {
     for (size_t key = 0; key < IMPORT_KEYS; key++)
         if (key != IMPORT_KEY_INTERFACE)
-            compare_value(merge, key_words[key], value_of(first, &first->values[key]),
+            compare_value(merge, key_keywords[key], value_of(first, &first->values[key]),
                           value_of(other, &other->values[key]));
     for (size_t state = 0; state < IMPORT_STATES; state++)
         compare_value(merge, import_notify_keyword((enum import_state)state),
@@ -250,47 +253,48 @@ static void compare_values(struct merge *merge, const struct import_router *firs
                       value_of(other, &other->scripts[state]));
 }
 
-static void compare_lists(struct merge *merge, const char *word, const struct import_list *first,
+static void compare_lists(struct merge *merge, const char *keyword, const struct import_list *first,
                           const struct import_list *other)
 {
     for (const struct import_item *item = other->first; item != NULL; item = item->next)
-        if (!import_model_has(first, item->text))
-            import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, item->place, word,
+        if (!import_model_contains(first, item->text))
+            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, item->loc, keyword,
                             "is not in the first node's list, and must be the same on every node: "
                             "left out");
     for (const struct import_item *item = first->first; item != NULL; item = item->next)
-        if (!import_model_has(other, item->text))
-            import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, item->place, word,
+        if (!import_model_contains(other, item->text))
+            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, item->loc, keyword,
                             "is not in another node's list, and must be the same on every node: "
                             "taken");
 }
 
-static bool is_same_number(const struct import_router *a, const struct import_router *b)
+static bool is_same_vrid(const struct import_router *a, const struct import_router *b)
 {
-    return import_note_is_same(a->vrid.text, b->vrid.text) && a->has_ipv6 == b->has_ipv6;
+    return import_diag_streq(a->vrid.text, b->vrid.text) && a->has_ipv6 == b->has_ipv6;
 }
 
-static size_t count_number(const struct import_router *routers, const struct import_router *like)
+static size_t count_same_vrid(const struct import_router *routers,
+                              const struct import_router *reference)
 {
     size_t count = 0;
 
     for (; routers != NULL; routers = routers->next)
-        count += is_same_number(routers, like);
+        count += is_same_vrid(routers, reference);
     return count;
 }
 
 static bool shares_address(const struct import_router *a, const struct import_router *b)
 {
     for (const struct import_item *item = a->addresses.first; item != NULL; item = item->next)
-        if (import_model_has(&b->addresses, item->text))
+        if (import_model_contains(&b->addresses, item->text))
             return true;
     return false;
 }
 
 static bool is_same_interface(const struct import_router *a, const struct import_router *b)
 {
-    return import_note_is_same(a->values[IMPORT_KEY_INTERFACE].text,
-                               b->values[IMPORT_KEY_INTERFACE].text);
+    return import_diag_streq(a->values[IMPORT_KEY_INTERFACE].text,
+                             b->values[IMPORT_KEY_INTERFACE].text);
 }
 
 /*
@@ -301,14 +305,15 @@ static struct import_router *find_router(const struct merge *merge,
                                          const struct import_source *source,
                                          const struct import_router *router)
 {
-    static bool (*const is_it[])(const struct import_router *, const struct import_router *) = {
-        shares_address, is_same_interface, is_same_number};
-    const bool is_only =
-        count_number(merge->config->routers, router) + count_number(source->routers, router) == 2;
+    static bool (*const matchers[])(const struct import_router *, const struct import_router *) = {
+        shares_address, is_same_interface, is_same_vrid};
+    const bool is_unambiguous = count_same_vrid(merge->config->routers, router) +
+                                    count_same_vrid(source->routers, router) ==
+                                2;
 
-    for (size_t at = 0; at < (is_only ? 3 : 2); at++)
+    for (size_t i = 0; i < (is_unambiguous ? 3 : 2); i++)
         for (struct import_router *found = merge->config->routers; found; found = found->next)
-            if (is_same_number(found, router) && is_it[at](found, router))
+            if (is_same_vrid(found, router) && matchers[i](found, router))
                 return found;
     return NULL;
 }
@@ -316,9 +321,9 @@ static struct import_router *find_router(const struct merge *merge,
 /* No place says that the nodes differ; each then names its interface itself. */
 static void compare_interface(struct import_router *first, const struct import_router *other)
 {
-    if (!import_note_is_same(first->values[IMPORT_KEY_INTERFACE].text,
-                             other->values[IMPORT_KEY_INTERFACE].text))
-        first->values[IMPORT_KEY_INTERFACE].place.file = NULL;
+    if (!import_diag_streq(first->values[IMPORT_KEY_INTERFACE].text,
+                           other->values[IMPORT_KEY_INTERFACE].text))
+        first->values[IMPORT_KEY_INTERFACE].loc.file = NULL;
 }
 
 /* Returns the virtual router of the configuration; without `source` it is of the first file. */
@@ -329,7 +334,7 @@ static struct import_router *merge_router(struct merge *merge, struct import_rou
 
     if (first == NULL) {
         if (source)
-            import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, router->place, router->written,
+            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->loc, router->original_name,
                             "is not in the first node's file: regha runs it on every node");
         import_model_add_router(&merge->config->routers, router);
         return router;
@@ -343,13 +348,13 @@ static struct import_router *merge_router(struct merge *merge, struct import_rou
 
 static bool is_same_probe(const struct import_probe *a, const struct import_probe *b)
 {
-    const struct import_item *left = a->words.first, *right = b->words.first;
+    const struct import_item *left = a->arguments.first, *right = b->arguments.first;
 
-    while (left != NULL && right != NULL && import_note_is_same(left->text, right->text)) {
+    while (left != NULL && right != NULL && import_diag_streq(left->text, right->text)) {
         left = left->next;
         right = right->next;
     }
-    return left == NULL && right == NULL && import_note_is_same(a->program, b->program) &&
+    return left == NULL && right == NULL && import_diag_streq(a->program, b->program) &&
            a->interval_us == b->interval_us && a->timeout_us == b->timeout_us &&
            a->rise == b->rise && a->fall == b->fall;
 }
@@ -358,46 +363,46 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
 {
     struct import_probe *first = merge->config->probes;
 
-    while (first != NULL && !import_note_is_same(first->name, probe->name))
+    while (first != NULL && !import_diag_streq(first->name, probe->name))
         first = first->next;
     if (first == NULL) {
         import_model_add_probe(&merge->config->probes, probe);
     } else if (!is_same_probe(first, probe)) {
-        note_difference(merge, probe->written, first->place, probe->place, false);
+        report_difference(merge, probe->original_name, first->loc, probe->loc, false);
     }
 }
 
 /* The routers of a group have one election, with the priority of the first one. */
-static const struct import_router *lead_of(const struct import_source *source,
-                                           const struct import_router *router)
+static const struct import_router *group_leader(const struct import_source *source,
+                                                const struct import_router *router)
 {
     const char *const group = router->values[IMPORT_KEY_GROUP].text;
-    const struct import_router *lead = source->routers;
+    const struct import_router *leader = source->routers;
 
-    while (group != NULL && lead != router &&
-           !import_note_is_same(lead->values[IMPORT_KEY_GROUP].text, group))
-        lead = lead->next;
-    return group != NULL ? lead : router;
+    while (group != NULL && leader != router &&
+           !import_diag_streq(leader->values[IMPORT_KEY_GROUP].text, group))
+        leader = leader->next;
+    return group != NULL ? leader : router;
 }
 
 /* Where a node has not the priority that it has for its first one. */
-static void spread_priorities(struct merge *merge, const struct import_source *source,
-                              const struct import_node_line *node)
+static void assign_priorities(struct merge *merge, const struct import_source *source,
+                              const struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
-        const char *const priority = lead_of(source, router)->priority.text;
+        const char *const priority = group_leader(source, router)->priority.text;
 
-        if (!import_note_is_same(router->priority.text, priority))
-            import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, router->priority.place,
-                            router->written,
+        if (!import_diag_streq(router->priority.text, priority))
+            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->priority.loc,
+                            router->original_name,
                             "its priority differs from that of its group's first instance, and a "
                             "group has one election: that one is taken");
-        if (router->merged != NULL && !import_note_is_same(priority, node->priority.text))
+        if (router->merged != NULL && !import_diag_streq(priority, node->priority.text))
             import_model_append(merge->arena, &router->merged->priorities,
                                 import_model_format(merge->arena, "{ node = %s; priority = %s; }",
                                                     import_model_quote(merge->arena, node->name),
                                                     priority),
-                                router->priority.place);
+                                router->priority.loc);
     }
 }
 
@@ -407,43 +412,44 @@ static void compare_priorities(struct merge *merge, const struct import_source *
 {
     for (const struct import_router *a = first->routers; a != NULL; a = a->next)
         for (const struct import_router *b = other->routers; b != NULL; b = b->next)
-            if (a->merged == b->merged && a->said_priority != b->said_priority &&
-                import_note_is_same(a->priority.text, b->priority.text))
-                import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, b->priority.place, b->written,
+            if (a->merged == b->merged && a->original_priority != b->original_priority &&
+                import_diag_streq(a->priority.text, b->priority.text))
+                import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, b->priority.loc, b->original_name,
                                 "two nodes have one priority now, which keepalived told apart: "
                                 "give them others in the old order, 9 to 254");
 }
 
 /* Where the nodes do not agree on a virtual router's interface, each node says its own. */
-static void spread_interfaces(struct merge *merge, const struct import_source *source,
-                              struct import_node_line *node)
+static void assign_interfaces(struct merge *merge, const struct import_source *source,
+                              struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router != NULL;
          router = router->next) {
         const struct import_router *const first = router->merged;
-        const struct import_value *const own = &router->values[IMPORT_KEY_INTERFACE];
-        if (first == NULL || own->text == NULL ||
-            first->values[IMPORT_KEY_INTERFACE].place.file != NULL)
+        const struct import_value *const node_interface = &router->values[IMPORT_KEY_INTERFACE];
+        if (first == NULL || node_interface->text == NULL ||
+            first->values[IMPORT_KEY_INTERFACE].loc.file != NULL)
             continue;
         if (node->interface.text == NULL)
-            node->interface = *own;
-        else if (!import_note_is_same(node->interface.text, own->text))
-            import_note_add(merge->notes, IMPORT_NOTE_BY_HAND, router->place, router->written,
+            node->interface = *node_interface;
+        else if (!import_diag_streq(node->interface.text, node_interface->text))
+            import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->loc, router->original_name,
                             "its interface differs from node to node, and so does that of another "
                             "one, for which a node has one key: each is put where the network of "
                             "its first address is");
-        merge->has_several |= !import_note_is_same(node->interface.text, own->text);
+        merge->has_interface_conflict |=
+            !import_diag_streq(node->interface.text, node_interface->text);
     }
 }
 
 static void drop_interfaces(const struct merge *merge)
 {
-    for (struct import_node_line *node = merge->config->nodes; merge->has_several && node;
-         node = node->next)
+    for (struct import_cluster_node *node = merge->config->nodes;
+         merge->has_interface_conflict && node; node = node->next)
         node->interface.text = NULL;
     for (struct import_router *router = merge->config->routers; router; router = router->next) {
         struct import_value *const value = &router->values[IMPORT_KEY_INTERFACE];
-        if (value->place.file == NULL)
+        if (value->loc.file == NULL)
             value->text = NULL;
     }
 }
@@ -453,21 +459,21 @@ static bool has_same_items(const struct import_list *a, const struct import_list
     bool has_all = a->count == b->count;
 
     for (const struct import_item *item = a->first; item != NULL; item = item->next)
-        has_all &= import_model_has(b, item->text);
+        has_all &= import_model_contains(b, item->text);
     return has_all;
 }
 
-static bool is_alike(const struct import_router *a, const struct import_router *b)
+static bool has_same_settings(const struct import_router *a, const struct import_router *b)
 {
-    bool is = has_same_items(&a->priorities, &b->priorities) &&
-              has_same_items(&a->requires, &b->requires) &&
-              a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
+    bool same = has_same_items(&a->priorities, &b->priorities) &&
+                has_same_items(&a->requires, &b->requires) &&
+                a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
 
     for (size_t key = 0; key < IMPORT_KEYS; key++)
-        is &= import_note_is_same(a->values[key].text, b->values[key].text);
+        same &= import_diag_streq(a->values[key].text, b->values[key].text);
     for (size_t state = 0; state < IMPORT_STATES; state++)
-        is &= import_note_is_same(a->scripts[state].text, b->scripts[state].text);
-    return is;
+        same &= import_diag_streq(a->scripts[state].text, b->scripts[state].text);
+    return same;
 }
 
 /* One VRID with an instance per family, which differ in nothing else, is one virtual router. */
@@ -475,8 +481,8 @@ static void join_families(struct merge *merge, struct import_router *router,
                           const struct import_router *other)
 {
     for (const struct import_item *item = other->addresses.first; item; item = item->next)
-        import_model_append(merge->arena, &router->addresses, item->text, item->place);
-    import_note_add(merge->notes, IMPORT_NOTE_CHANGED, other->place, other->written,
+        import_model_append(merge->arena, &router->addresses, item->text, item->loc);
+    import_diag_add(merge->diags, IMPORT_DIAG_CHANGED, other->loc, other->original_name,
                     "has the VRID of another instance, of the other family: one virtual router "
                     "has both");
 }
@@ -488,8 +494,8 @@ static void join_all(struct merge *merge)
         while (*link != NULL) {
             struct import_router *const other = *link;
             const bool is_pair = router->vrid.text && other->has_ipv6 != router->has_ipv6 &&
-                                 import_note_is_same(router->vrid.text, other->vrid.text) &&
-                                 is_alike(router, other);
+                                 import_diag_streq(router->vrid.text, other->vrid.text) &&
+                                 has_same_settings(router, other);
             if (!is_pair) {
                 link = &other->next;
                 continue;
@@ -502,41 +508,41 @@ static void join_all(struct merge *merge)
 
 void import_merge_all(struct import_source *sources, size_t count, struct import_config *ret_config)
 {
-    struct merge merge = {sources->arena, sources->notes, ret_config, false};
+    struct merge merge = {sources->arena, sources->diags, ret_config, false};
 
     *ret_config = (struct import_config){NULL, NULL, NULL};
-    for (size_t at = 0; at < count; at++)
-        import_nodes_add(ret_config, &sources[at]);
+    for (size_t i = 0; i < count; i++)
+        import_nodes_add(ret_config, &sources[i]);
     import_nodes_complete(ret_config, sources, count);
-    for (size_t at = 0; at < count; at++)
-        import_nodes_add_peers(ret_config, &sources[at]);
-    for (size_t at = 0; at < count; at++) {
+    for (size_t i = 0; i < count; i++)
+        import_nodes_add_peers(ret_config, &sources[i]);
+    for (size_t i = 0; i < count; i++) {
         /* Copied, for the configuration links them anew while the source's list is still read. */
         struct import_router *next;
-        for (struct import_router *router = sources[at].routers; router; router = next) {
+        for (struct import_router *router = sources[i].routers; router; router = next) {
             next = router->next;
-            struct import_router *const kept = arena_allocate(merge.arena, 1, sizeof(*kept));
-            if (kept == NULL)
+            struct import_router *const copy = arena_allocate(merge.arena, 1, sizeof(*copy));
+            if (copy == NULL)
                 return;
-            *kept = *router;
-            kept->next = NULL;
-            router->merged = merge_router(&merge, kept, at == 0 ? NULL : &sources[at]);
+            *copy = *router;
+            copy->next = NULL;
+            router->merged = merge_router(&merge, copy, i == 0 ? NULL : &sources[i]);
         }
-        for (struct import_probe *probe = sources[at].probes; probe; probe = probe->next) {
-            struct import_probe *const kept = arena_allocate(merge.arena, 1, sizeof(*kept));
-            if (kept == NULL)
+        for (struct import_probe *probe = sources[i].probes; probe; probe = probe->next) {
+            struct import_probe *const copy = arena_allocate(merge.arena, 1, sizeof(*copy));
+            if (copy == NULL)
                 return;
-            *kept = *probe;
-            kept->next = NULL;
-            merge_probe(&merge, kept);
+            *copy = *probe;
+            copy->next = NULL;
+            merge_probe(&merge, copy);
         }
     }
-    struct import_node_line *node = ret_config->nodes;
-    for (size_t at = 0; at < count && node != NULL; at++, node = node->next) {
-        spread_interfaces(&merge, &sources[at], node);
-        spread_priorities(&merge, &sources[at], node);
-        for (size_t before = 0; before < at; before++)
-            compare_priorities(&merge, &sources[before], &sources[at]);
+    struct import_cluster_node *node = ret_config->nodes;
+    for (size_t i = 0; i < count && node != NULL; i++, node = node->next) {
+        assign_interfaces(&merge, &sources[i], node);
+        assign_priorities(&merge, &sources[i], node);
+        for (size_t j = 0; j < i; j++)
+            compare_priorities(&merge, &sources[j], &sources[i]);
     }
     join_all(&merge);
     drop_interfaces(&merge);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/import/import_model.h"
+#include "supervisord/import/model.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -10,9 +10,9 @@
 #include "base/duration.h"
 #include "base/monotime.h"
 
-#define NAME_MOST 31
-#define US_NS     1000
-#define HEX_BYTES 5 /* \x1f */
+#define NAME_LENGTH_MAX 31
+#define NANOS_PER_US    1000
+#define HEX_BYTES       5 /* \x1f */
 
 const char *import_model_format(struct arena *arena, const char *format, ...)
 {
@@ -24,9 +24,9 @@ const char *import_model_format(struct arena *arena, const char *format, ...)
     va_end(arguments);
     if (length < 0)
         return NULL;
-    const char *const kept = arena_strdup(arena, text);
+    const char *const copy = arena_strdup(arena, text);
     free(text);
-    return kept;
+    return copy;
 }
 
 const char *import_model_number(struct arena *arena, int64_t number)
@@ -37,29 +37,29 @@ const char *import_model_number(struct arena *arena, int64_t number)
 const char *import_model_quote(struct arena *arena, const char *text)
 {
     /* As the longest: a byte as \x00. */
-    char *const made = arena_allocate(arena, 1, (HEX_BYTES - 1) * strlen(text) + 4);
-    char *to = made;
+    char *const quoted = arena_allocate(arena, 1, (HEX_BYTES - 1) * strlen(text) + 4);
+    char *out = quoted;
 
-    if (made == NULL)
+    if (quoted == NULL)
         return "\"\"";
-    *to++ = '"';
+    *out++ = '"';
     for (; *text != '\0'; text++) {
         const unsigned char byte = (unsigned char)*text;
         if (byte < ' ' || byte == 0x7f) {
-            to += snprintf(to, HEX_BYTES, "\\x%02x", byte);
+            out += snprintf(out, HEX_BYTES, "\\x%02x", byte);
             continue;
         }
         if (byte == '"' || byte == '\\')
-            *to++ = '\\';
-        *to++ = (char)byte;
+            *out++ = '\\';
+        *out++ = (char)byte;
     }
-    *to++ = '"';
-    return made;
+    *out++ = '"';
+    return quoted;
 }
 
-const char *import_model_duration(struct arena *arena, int64_t span_us)
+const char *import_model_duration(struct arena *arena, int64_t duration_us)
 {
-    const struct duration duration = duration_of(span_us * US_NS);
+    const struct duration duration = duration_of(duration_us * NANOS_PER_US);
 
     return import_model_format(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
 }
@@ -72,10 +72,10 @@ static bool is_name_byte(char byte)
 
 const char *import_model_name(struct arena *arena, const char *text)
 {
-    char name[NAME_MOST + 1];
+    char name[NAME_LENGTH_MAX + 1];
     size_t used = 0;
 
-    for (; *text != '\0' && used < NAME_MOST; text++) {
+    for (; *text != '\0' && used < NAME_LENGTH_MAX; text++) {
         const char byte = is_name_byte(*text) ? *text : '-';
         if (used > 0 || (byte != '-' && byte != '.'))
             name[used++] = byte;
@@ -91,7 +91,7 @@ bool import_model_has_name(const char *text)
     return text != NULL && *text != '\0';
 }
 
-bool import_model_has(const struct import_list *list, const char *text)
+bool import_model_contains(const struct import_list *list, const char *text)
 {
     for (const struct import_item *item = list->first; item != NULL; item = item->next)
         if (strcmp(item->text, text) == 0)
@@ -100,14 +100,14 @@ bool import_model_has(const struct import_list *list, const char *text)
 }
 
 bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
-                         struct import_place place)
+                         struct import_location loc)
 {
-    if (text == NULL || list->count == IMPORT_LIST_MAX || import_model_has(list, text))
+    if (text == NULL || list->count == IMPORT_LIST_MAX || import_model_contains(list, text))
         return false;
     struct import_item *const item = arena_allocate(arena, 1, sizeof(*item));
     if (item == NULL)
         return false;
-    *item = (struct import_item){.text = text, .place = place};
+    *item = (struct import_item){.text = text, .loc = loc};
     if (list->last != NULL)
         list->last->next = item;
     else

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/diag.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SUBJECT_MAX 72 /* characters of a line that are shown */
+
+void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
+                     struct import_location loc, const char *subject, const char *reason)
+{
+    struct import_diag *diag = NULL;
+
+    diags->count_by_kind[kind]++;
+    if (diags->count < IMPORT_DIAG_MAX)
+        diag = arena_allocate(diags->arena, 1, sizeof(*diag));
+    if (diag == NULL)
+        return;
+    *diag = (struct import_diag){.kind = kind, .loc = loc, .serial = diags->count};
+    diag->subject = arena_strdup(diags->arena, subject);
+    diag->reason = arena_strdup(diags->arena, reason);
+    if (diags->last != NULL)
+        diags->last->next = diag;
+    else
+        diags->first = diag;
+    diags->last = diag;
+    diags->count++;
+}
+
+bool import_diag_has(const struct import_diag_list *diags, const char *subject, const char *reason)
+{
+    const struct import_diag *diag = diags->first;
+
+    while (diag != NULL &&
+           !(import_diag_streq(diag->subject, subject) && import_diag_streq(diag->reason, reason)))
+        diag = diag->next;
+    return diag != NULL;
+}
+
+static int compare_by_location(const void *a, const void *b)
+{
+    const struct import_diag *left = *(const struct import_diag *const *)a;
+    const struct import_diag *right = *(const struct import_diag *const *)b;
+    const char *const left_file = left->loc.file ? left->loc.file : "";
+    const int file_order = strcmp(left_file, right->loc.file ? right->loc.file : "");
+
+    if (file_order != 0)
+        return file_order;
+    if (left->loc.line != right->loc.line)
+        return left->loc.line > right->loc.line ? 1 : -1;
+    return left->serial > right->serial ? 1 : -1;
+}
+
+/* One file may have been read for several nodes. */
+static bool is_duplicate(const struct import_diag *a, const struct import_diag *b)
+{
+    return a->loc.line == b->loc.line && import_diag_streq(a->loc.file, b->loc.file) &&
+           import_diag_streq(a->subject, b->subject) && import_diag_streq(a->reason, b->reason);
+}
+
+/* In printable characters, and not for ever. */
+static void write_shortened(const char *text, size_t max_chars, FILE *out)
+{
+    size_t i = 0;
+
+    for (; text != NULL && text[i] != '\0' && i < max_chars; i++) {
+        const unsigned char byte = (unsigned char)text[i];
+        fputc(byte < ' ' || byte == 0x7f ? '?' : byte, out);
+    }
+    if (text != NULL && text[i] != '\0')
+        fputs("...", out);
+}
+
+static void write_diag(const struct import_diag *diag, const char *prefix, FILE *out)
+{
+    fputs(prefix, out);
+    if (diag->loc.file != NULL) {
+        write_shortened(diag->loc.file, SIZE_MAX, out);
+        fprintf(out, ":%u: ", diag->loc.line);
+    }
+    write_shortened(diag->subject, SUBJECT_MAX, out);
+    if (diag->subject != NULL && diag->subject[0] != '\0')
+        fputs(": ", out);
+    write_shortened(diag->reason, SIZE_MAX, out);
+    fputc('\n', out);
+}
+
+void import_diag_write(const struct import_diag_list *diags, enum import_diag_kind kind,
+                       const char *prefix, FILE *out)
+{
+    const struct import_diag **sorted =
+        diags->count > 0 ? calloc(diags->count, sizeof(*sorted)) : NULL;
+    size_t count = 0;
+
+    if (sorted == NULL)
+        return;
+    for (const struct import_diag *diag = diags->first; diag != NULL; diag = diag->next)
+        if (diag->kind == kind)
+            sorted[count++] = diag;
+    qsort(sorted, count, sizeof(*sorted), compare_by_location);
+    for (size_t i = 0; i < count; i++)
+        if (i == 0 || !is_duplicate(sorted[i - 1], sorted[i]))
+            write_diag(sorted[i], prefix, out);
+    free(sorted);
+}

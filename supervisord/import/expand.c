@@ -1,0 +1,417 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/expand.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/import/token.h"
+
+/*
+ * ~SEQ(name, from, step, to), ~SEQx() and ~LST(names, values) of keepalived.conf.
+ *
+ * Source: keepalived.conf(5) of 2.2.7, "Sequence blocks" and "List blocks".
+ */
+
+#define IMPORT_SEQUENCE_NAMES_MAX 8
+#define IMPORT_SEQUENCE_BYTES     64 /* of a name or a value */
+
+/* Names to define, with their values, before `line` is read once more. */
+struct import_sequence_step {
+    size_t count;
+    char names[IMPORT_SEQUENCE_NAMES_MAX][IMPORT_SEQUENCE_BYTES];
+    char values[IMPORT_SEQUENCE_NAMES_MAX][IMPORT_SEQUENCE_BYTES];
+    const char *line;
+    unsigned depth;
+};
+
+struct import_sequence_sink {
+    void *owner;
+    void (*on_step)(void *owner, const struct import_sequence_step *step);
+    const bool *is_aborted; /* once it is true, no more steps are taken */
+    unsigned depth;
+};
+
+#define NUMBERS_MAX 3
+#define NUMBER_MAX  0xffffff /* no part of an address and no VRID is greater */
+#define NOT_IN_NAME " \t,(){}"
+
+/*
+ * Copy up to one of `ends`, without white space around; NULL if it is empty, too long or endless.
+ */
+static const char *read_part(const char *text, const char *delimiters,
+                             char part[IMPORT_SEQUENCE_BYTES])
+{
+    text = import_token_skip_blanks(text);
+    const size_t untrimmed_bytes = strcspn(text, delimiters);
+    size_t part_bytes = untrimmed_bytes;
+
+    while (part_bytes > 0 && (text[part_bytes - 1] == ' ' || text[part_bytes - 1] == '\t'))
+        part_bytes--;
+    if (text[untrimmed_bytes] == '\0' || part_bytes == 0 || part_bytes >= IMPORT_SEQUENCE_BYTES)
+        return NULL;
+    memcpy(part, text, part_bytes);
+    part[part_bytes] = '\0';
+    return text + untrimmed_bytes;
+}
+
+/* "a" or "{a, b}"; NULL if it is neither. */
+static const char *read_parts(const char *text, char parts[][IMPORT_SEQUENCE_BYTES],
+                              size_t *ret_count)
+{
+    size_t count = 0;
+
+    text = import_token_skip_blanks(text);
+    if (*text != '{') {
+        *ret_count = 1;
+        return read_part(text, ",)", parts[0]);
+    }
+    do {
+        if (count == IMPORT_SEQUENCE_NAMES_MAX)
+            return NULL;
+        text = read_part(text + 1, ",}", parts[count++]);
+    } while (text != NULL && *text == ',');
+    *ret_count = count;
+    return text != NULL ? import_token_skip_blanks(text + 1) : NULL;
+}
+
+/* The text behind the closing bracket; NULL without one. */
+static const char *sequence_body(const char *text)
+{
+    const char *const end = strchr(text, ')');
+
+    return end != NULL ? import_token_skip_blanks(end + 1) : NULL;
+}
+
+static bool has_valid_names(const struct import_sequence_step *step)
+{
+    for (size_t i = 0; i < step->count; i++)
+        if (strpbrk(step->names[i], NOT_IN_NAME) != NULL)
+            return false;
+    return true;
+}
+
+static bool run_list(const char *text, const struct import_sequence_sink *sink)
+{
+    struct import_sequence_step step = {.line = sequence_body(text), .depth = sink->depth};
+    const char *cursor = read_parts(text, step.names, &step.count);
+    size_t count = 0;
+
+    if (step.line == NULL || cursor == NULL || *cursor != ',' || !has_valid_names(&step))
+        return false;
+    while (cursor != NULL && *cursor == ',' && !*sink->is_aborted) {
+        cursor = read_parts(cursor + 1, step.values, &count);
+        if (cursor == NULL || count != step.count)
+            return false;
+        sink->on_step(sink->owner, &step);
+    }
+    return cursor != NULL;
+}
+
+static bool read_number(const char *text, int64_t *ret_number)
+{
+    char *end;
+    const long long number = strtoll(text, &end, 0);
+
+    *ret_number = number;
+    return *end == '\0' && number >= -NUMBER_MAX && number <= NUMBER_MAX;
+}
+
+/* from, step, to; without a step it is 1 towards the end, without a start that is 1, too. */
+struct range {
+    int64_t from, step, to;
+};
+
+static bool parse_range(const char *cursor, struct range *ret_range)
+{
+    char part[IMPORT_SEQUENCE_BYTES];
+    int64_t numbers[NUMBERS_MAX] = {0};
+    size_t count = 0;
+
+    while (*cursor == ',' && count < NUMBERS_MAX) {
+        cursor = read_part(cursor + 1, ",)", part);
+        if (cursor == NULL || !read_number(part, &numbers[count++]))
+            return false;
+    }
+    if (*cursor != ')' || count == 0)
+        return false;
+    const int64_t to = numbers[count - 1];
+    const int64_t from = count > 1 ? numbers[0] : to > 0 ? 1 : -1;
+    const int64_t step = count > 2 ? numbers[1] : to >= from ? 1 : -1;
+    *ret_range = (struct range){from, step, to};
+    return step != 0;
+}
+
+static bool run_numbers(const char *text, bool is_hexadecimal,
+                        const struct import_sequence_sink *sink)
+{
+    struct import_sequence_step step = {
+        .count = 1, .line = sequence_body(text), .depth = sink->depth};
+    const char *const cursor = read_part(text, ",)", step.names[0]);
+    struct range range;
+
+    if (step.line == NULL || cursor == NULL || !has_valid_names(&step) ||
+        !parse_range(cursor, &range))
+        return false;
+    for (int64_t value = range.from; range.step > 0 ? value <= range.to : value >= range.to;
+         value += range.step) {
+        if (*sink->is_aborted)
+            break;
+        snprintf(step.values[0], IMPORT_SEQUENCE_BYTES, is_hexadecimal ? "%" PRIx64 : "%" PRId64,
+                 value);
+        sink->on_step(sink->owner, &step);
+    }
+    return true;
+}
+
+/* Take every step of what `text` begins with; false, and none taken, if it is no sequence. */
+static bool import_sequence_run(const char *text, const struct import_sequence_sink *sink)
+{
+    if (strncmp(text, "~LST(", 5) == 0)
+        return run_list(text + 5, sink);
+    if (strncmp(text, "~SEQ(", 5) == 0)
+        return run_numbers(text + 5, false, sink);
+    return strncmp(text, "~SEQx(", 6) == 0 && run_numbers(text + 6, true, sink);
+}
+
+/* Expansion of lines. */
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define BLANKS          " \t\r\n\v\f"
+
+static void expand_text(struct import_expand *expand, const char *text, unsigned depth);
+
+static void abort_expansion(struct import_expand *expand, const char *reason)
+{
+    if (!expand->is_aborted)
+        import_diag_add(expand->diags, IMPORT_DIAG_INVALID, expand->loc, "", reason);
+    expand->is_aborted = true;
+}
+
+/* Room for a text of this length and its end; NULL: there is too much of it all. */
+static char *allocate_string(struct import_expand *expand, size_t length_bytes)
+{
+    char *buffer = NULL;
+
+    expand->bytes += length_bytes + 1;
+    if (expand->bytes <= IMPORT_EXPAND_BYTES_MAX)
+        buffer = arena_allocate(expand->arena, 1, length_bytes + 1);
+    if (buffer == NULL)
+        abort_expansion(expand, "the definitions make too much text: what follows is not read");
+    return buffer;
+}
+
+static char *copy_string(struct import_expand *expand, const char *text, size_t length_bytes)
+{
+    char *const buffer = allocate_string(expand, length_bytes);
+
+    if (buffer != NULL)
+        memcpy(buffer, text, length_bytes);
+    return buffer;
+}
+
+static struct import_expand_name *find_name(const struct import_expand *expand, const char *name,
+                                            size_t name_bytes)
+{
+    struct import_expand_name *found = expand->names;
+
+    while (found != NULL &&
+           (strncmp(found->name, name, name_bytes) != 0 || found->name[name_bytes] != '\0'))
+        found = found->next;
+    return found;
+}
+
+void import_expand_define(struct import_expand *expand, const char *name, const char *value)
+{
+    struct import_expand_name *entry = find_name(expand, name, strlen(name));
+
+    if (entry == NULL) {
+        if (++expand->name_count <= IMPORT_EXPAND_NAMES_MAX)
+            entry = arena_allocate(expand->arena, 1, sizeof(*entry));
+        if (entry == NULL) {
+            abort_expansion(expand, "more than 1000 definitions: what follows is not read");
+            return;
+        }
+        *entry = (struct import_expand_name){.name = name, .next = expand->names};
+        expand->names = entry;
+    }
+    entry->value = value;
+}
+
+/* How long the name is that is defined at `text`; 0: none is. */
+static size_t defined_name_bytes(const char *text)
+{
+    const size_t name_bytes = *text == '$' ? strspn(text + 1, NAME_CHARACTERS) : 0;
+
+    if (name_bytes == 0 || text[1 + name_bytes] != '=' || (text[1] >= '0' && text[1] <= '9'))
+        return 0;
+    return name_bytes;
+}
+
+bool import_expand_is_definition(const char *line)
+{
+    line = import_token_skip_blanks(line);
+    while (*line == '@')
+        line = import_token_skip_blanks(line + strcspn(line, BLANKS));
+    return defined_name_bytes(line) > 0;
+}
+
+static bool parse_definition(struct import_expand *expand, const char *text)
+{
+    const size_t name_bytes = defined_name_bytes(text);
+
+    if (name_bytes == 0)
+        return false;
+    const char *value = text + 1 + name_bytes + 1;
+    /* A definition of several lines has an empty first one. */
+    value = import_token_skip_blanks(value);
+    const char *const name = copy_string(expand, text + 1, name_bytes);
+    const char *const value_copy = copy_string(expand, value, strlen(value));
+    if (name != NULL && value_copy != NULL)
+        import_expand_define(expand, name, value_copy);
+    return true;
+}
+
+/* "@id" and "@^id": what follows if it is for us, else NULL. */
+static const char *evaluate_condition(const struct import_expand *expand, const char *text)
+{
+    const bool is_negative = text[1] == '^';
+    const char *id = text + 1 + is_negative;
+    const size_t id_bytes = strcspn(id, BLANKS);
+    const bool id_matches = strlen(expand->id) == id_bytes && memcmp(expand->id, id, id_bytes) == 0;
+
+    return id_matches != is_negative ? import_token_skip_blanks(id + id_bytes) : NULL;
+}
+
+/* A use of a name: from the '$' on `use_bytes`, and what it stands for. */
+struct reference {
+    const char *start;
+    size_t length_bytes;
+    const char *value;
+};
+
+/* Whether a known name is used at the '$'. */
+static bool parse_reference(const struct import_expand *expand, const char *start,
+                            struct reference *ret_reference)
+{
+    const bool is_braced = start[1] == '{';
+    const char *const name = start + 1 + is_braced;
+    const size_t name_bytes = strspn(name, NAME_CHARACTERS);
+    const char end = name[name_bytes];
+    const bool is_terminated = is_braced ? end == '}' : end == '\0' || strchr(BLANKS, end) != NULL;
+
+    if (name_bytes == 0 || !is_terminated)
+        return false;
+    const struct import_expand_name *const found = find_name(expand, name, name_bytes);
+    if (found == NULL)
+        return false;
+    *ret_reference =
+        (struct reference){start, 1 + 2 * (size_t)is_braced + name_bytes, found->value};
+    return true;
+}
+
+static bool find_reference(const struct import_expand *expand, const char *text,
+                           struct reference *ret_reference)
+{
+    for (const char *dollar = strchr(text, '$'); dollar != NULL; dollar = strchr(dollar + 1, '$'))
+        if (parse_reference(expand, dollar, ret_reference))
+            return true;
+    return false;
+}
+
+static char *substitute(struct import_expand *expand, const char *text,
+                        const struct reference *reference)
+{
+    const size_t prefix_bytes = (size_t)(reference->start - text);
+    const size_t value_bytes = strlen(reference->value);
+    const char *const rest = reference->start + reference->length_bytes;
+    char *const expanded = allocate_string(expand, prefix_bytes + value_bytes + strlen(rest));
+
+    if (expanded == NULL)
+        return NULL;
+    memcpy(expanded, text, prefix_bytes);
+    memcpy(expanded + prefix_bytes, reference->value, value_bytes);
+    memcpy(expanded + prefix_bytes + value_bytes, rest, strlen(rest));
+    return expanded;
+}
+
+static void expand_lines(struct import_expand *expand, char *text, unsigned depth)
+{
+    char *rest = text;
+
+    for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n"))
+        expand_text(expand, line, depth);
+}
+
+static void expand_step(void *owner, const struct import_sequence_step *step)
+{
+    struct import_expand *const expand = owner;
+
+    for (size_t i = 0; i < step->count; i++) {
+        const char *const name = copy_string(expand, step->names[i], strlen(step->names[i]));
+        const char *const value = copy_string(expand, step->values[i], strlen(step->values[i]));
+        if (name != NULL && value != NULL)
+            import_expand_define(expand, name, value);
+    }
+    expand_text(expand, step->line, step->depth);
+}
+
+static void expand_sequence(struct import_expand *expand, const char *text, unsigned depth)
+{
+    const struct import_sequence_sink sink = {expand, expand_step, &expand->is_aborted, depth + 1};
+
+    if (!import_sequence_run(text, &sink))
+        import_diag_add(expand->diags, IMPORT_DIAG_INVALID, expand->loc, text,
+                        "must be ~SEQ(name, from, step, to) or ~LST(name, values), and is not "
+                        "carried");
+}
+
+static void emit(struct import_expand *expand, const char *text)
+{
+    if (*text == '\0')
+        return;
+    if (++expand->lines > IMPORT_EXPAND_LINES_MAX)
+        abort_expansion(expand, "more than 20000 lines: what follows is not read");
+    else
+        expand->emit_line(expand->owner, expand->loc, text);
+}
+
+/* Replace in a line without line breaks until there is nothing more to replace. */
+static void expand_text(struct import_expand *expand, const char *text, unsigned depth)
+{
+    struct reference reference;
+
+    if (depth > IMPORT_EXPAND_DEPTH_MAX)
+        abort_expansion(expand,
+                        "definitions within definitions, too deep: what follows is not read");
+    while (text != NULL && !expand->is_aborted) {
+        text = import_token_skip_blanks(text);
+        if (*text == '@') {
+            text = evaluate_condition(expand, text);
+        } else if (*text == '~') {
+            expand_sequence(expand, text, depth);
+            return;
+        } else if (parse_definition(expand, text)) {
+            return;
+        } else if (!find_reference(expand, text, &reference)) {
+            emit(expand, text);
+            return;
+        } else {
+            char *const expanded = substitute(expand, text, &reference);
+            if (expanded != NULL && strchr(expanded, '\n') != NULL) {
+                expand_lines(expand, expanded, depth + 1);
+                return;
+            }
+            text = expanded;
+        }
+    }
+}
+
+void import_expand_line(struct import_expand *expand, struct import_location loc, const char *line)
+{
+    expand->loc = loc;
+    expand_text(expand, line, 0);
+}

@@ -1,0 +1,561 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/import/resolve.h"
+#include "supervisord/import/token.h"
+#include "supervisord/import/translate.h"
+#include "vrrp/params.h"
+
+/* The virtual addresses of an instance. */
+
+/* The options behind an address: their number of values, and why they are not carried. */
+static const struct option {
+    const char *name;
+    size_t value_count;
+    enum import_diag_kind kind;
+    const char *reason;
+} options[] = {
+    {"brd", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
+    {"broadcast", 1, IMPORT_DIAG_LEFT_OUT, "brd: a virtual address needs no broadcast address"},
+    {"label", 1, IMPORT_DIAG_LEFT_OUT,
+     "label: there are none, \"reghactl show vips\" names the addresses"},
+    {"scope", 1, IMPORT_DIAG_LEFT_OUT, "scope: always global"},
+    {"peer", 1, IMPORT_DIAG_MANUAL, "peer: no point-to-point addresses"},
+    {"home", 0, IMPORT_DIAG_LEFT_OUT, "home: not set"},
+    {"-nodad", 0, IMPORT_DIAG_LEFT_OUT, "-nodad: virtual addresses never wait for DAD"},
+    {"mngtmpaddr", 0, IMPORT_DIAG_LEFT_OUT, "mngtmpaddr: not set"},
+    {"noprefixroute", 0, IMPORT_DIAG_LEFT_OUT, "noprefixroute: /32 and /128 make no route"},
+    {"autojoin", 0, IMPORT_DIAG_LEFT_OUT, "autojoin: not set"},
+    {"no_track", 0, IMPORT_DIAG_LEFT_OUT, "no_track: an address that is taken away is put back"},
+    {"preferred_lft", 1, IMPORT_DIAG_LEFT_OUT, "preferred_lft: set by itself"},
+    {"use_vmac", 0, IMPORT_DIAG_LEFT_OUT, "use_vmac: see virtual_mac"},
+    {"track_group", 1, IMPORT_DIAG_LEFT_OUT, "track_group: no such groups"},
+};
+
+static const struct option *find_option(const char *token)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+        if (strcmp(options[i].name, token) == 0)
+            return &options[i];
+    return NULL;
+}
+
+/* regha keeps all addresses of a virtual router on its one interface. */
+static void check_address_interface(struct import_source *source, const struct import_node *line,
+                                    const struct import_router *router, const char *interface)
+{
+    const char *const quoted = import_model_quote(source->arena, interface);
+    const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
+
+    if (router_interface == NULL || strcmp(router_interface, quoted) != 0)
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
+                         "dev: addresses are on the interface of the adverts; on another one they "
+                         "need a virtual router of their own, in the same group");
+}
+
+static void check_address_options(struct import_source *source, const struct import_node *line,
+                                  size_t i, const struct import_router *router)
+{
+    while (i < line->token_count) {
+        const char *const token = line->tokens[i++];
+        const struct option *const option = find_option(token);
+        if (option != NULL) {
+            import_rule_diag(source, option->kind, line, option->reason);
+            i += option->value_count;
+        } else if (strcmp(token, "dev") == 0 && i < line->token_count) {
+            check_address_interface(source, line, router, line->tokens[i++]);
+        } else {
+            import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line, "what follows the address");
+            return;
+        }
+    }
+}
+
+/* keepalived takes an address whose prefix is none, and gives it the longest. */
+static bool read_address(struct import_source *source, const struct import_node *line,
+                         struct address *ret_address)
+{
+    const char *const token = line->tokens[0];
+    const char *const host =
+        import_model_format(source->arena, "%.*s", (int)strcspn(token, "/"), token);
+
+    if (address_parse(token, ret_address) == 0)
+        return true;
+    if (host == NULL || address_parse(host, ret_address) < 0) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, line, "is no address, and is left out");
+        return false;
+    }
+    import_rule_diag(source, IMPORT_DIAG_CHANGED, line,
+                     "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
+                     "does without it, too");
+    return true;
+}
+
+static void handle_address_line(struct import_source *source, const struct import_node *line,
+                                struct import_router *router)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address;
+
+    if (!read_address(source, line, &address))
+        return;
+    /* The family of the election is that of virtual_ipaddress, not that of the excluded ones. */
+    const bool is_excluded = strcmp(line->parent->tokens[0], "virtual_ipaddress") != 0;
+    if (!is_excluded && router->family == 0)
+        router->family = address.family;
+    if (!is_excluded && router->family != address.family) {
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
+                         "left out, as by keepalived: an instance has the family of its first "
+                         "address; add it to the addresses once no keepalived is left");
+        return;
+    }
+    struct import_list *const list = is_excluded ? &router->excluded : &router->addresses;
+    router->has_ipv6 = router->has_ipv6 || (!is_excluded && address.family == AF_INET6);
+    const char *const formatted = address_format(&address, text);
+    if (!import_model_append(source->arena, list, import_model_quote(source->arena, formatted),
+                             line->loc))
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
+                         "is there already: keepalived names it twice, and drops adverts that do "
+                         "not; take it out of every keepalived.conf before you migrate");
+    check_address_options(source, line, 1, router);
+}
+
+static void import_address_handle(struct import_source *source, const struct import_node *node,
+                                  void *target)
+{
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        handle_address_line(source, line, target);
+}
+
+/* The vrrp_instance block. */
+
+#define PASSWORD_LENGTH_MAX  8 /* RFC 2338 section 5.3.10 */
+#define REPEAT_MAX           20
+#define INTERVAL_MIN_US      10000
+#define INTERVAL_MAX_US      255000000
+#define PREEMPT_DELAY_MAX_US 1000000000
+#define VRID_MAX             255
+#define ROUTERS_MAX          255
+#define PRIORITY_OWNER       255
+#define PRIORITY_DEFAULT     100
+
+static void handle_vrid(struct import_source *source, const struct import_node *node, void *target)
+{
+    struct import_router *const router = target;
+    int64_t vrid;
+
+    if (!import_rule_number(source, node, &vrid))
+        return;
+    if (vrid < 1 || vrid > VRID_MAX)
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "must be 1 to 255");
+    else
+        import_model_set(&router->vrid, import_model_number(source->arena, vrid), node->loc);
+}
+
+/* The degraded band is below, and the owner above what may be configured. */
+static void handle_priority(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    struct import_router *const router = target;
+    int64_t priority;
+
+    if (!import_rule_number(source, node, &priority))
+        priority = PRIORITY_DEFAULT; /* whatever the state is */
+    router->original_priority = priority;
+    router->is_owner = priority == PRIORITY_OWNER;
+    if (router->is_owner) {
+        import_rule_diag(
+            source, IMPORT_DIAG_CHANGED, node,
+            "254: 255 says that the node owns the addresses and takes them whenever it starts; "
+            "write 255 if it does");
+        priority = VRRP_PRIORITY_MAX;
+    }
+    if (priority < 1 || priority > PRIORITY_OWNER) {
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "100: it must be 1 to 255, and keepalived takes its default instead");
+        router->original_priority = priority = PRIORITY_DEFAULT;
+    }
+    if (priority < VRRP_PRIORITY_MIN) {
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "9: lower ones say that a node is degraded");
+        priority = VRRP_PRIORITY_MIN;
+    }
+    import_model_set(&router->priority, import_model_number(source->arena, priority), node->loc);
+}
+
+static void handle_interval(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    struct import_router *const router = target;
+    int64_t interval_us;
+
+    if (!import_rule_seconds(source, node, &interval_us))
+        return;
+    if (interval_us < INTERVAL_MIN_US || interval_us > INTERVAL_MAX_US) {
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
+                         "it must be 0.01 to 255 seconds, and keepalived ignores it");
+        return;
+    }
+    router->interval_us = interval_us;
+    router->values[IMPORT_KEY_ADVERT_INTERVAL].loc = node->loc;
+}
+
+static void handle_nopreempt(struct import_source *source, const struct import_node *node,
+                             void *target)
+{
+    struct import_router *const router = target;
+
+    (void)source;
+    import_model_set(&router->values[IMPORT_KEY_PREEMPT], "false", node->loc);
+}
+
+static void handle_preempt(struct import_source *source, const struct import_node *node,
+                           void *target)
+{
+    struct import_router *const router = target;
+
+    (void)source;
+    (void)node;
+    router->values[IMPORT_KEY_PREEMPT].text = NULL; /* of a nopreempt before it */
+}
+
+static void handle_preempt_delay(struct import_source *source, const struct import_node *node,
+                                 void *target)
+{
+    struct import_router *const router = target;
+    int64_t delay_us;
+
+    if (import_token_seconds(import_tree_token(node, 1) ? node->tokens[1] : "", &delay_us) &&
+        delay_us > PREEMPT_DELAY_MAX_US)
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
+                         "keepalived ignores more than 1000 seconds");
+    else
+        import_rule_read_delay(source, node, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
+}
+
+/* MASTER cannot be taken back by BACKUP, but by any other word. */
+static void handle_state(struct import_source *source, const struct import_node *node, void *target)
+{
+    struct import_router *const router = target;
+    const char *const token = import_tree_token(node, 1);
+
+    (void)source;
+    router->has_state = true;
+    router->is_master = token != NULL && (strcmp(token, "MASTER") == 0 ||
+                                          (router->is_master && strcmp(token, "BACKUP") == 0));
+}
+
+static void handle_strict(struct import_source *source, const struct import_node *node,
+                          void *target)
+{
+    struct import_router *const router = target;
+
+    (void)source;
+    router->has_strict_mode = true;
+    router->is_strict = import_token_is_on(import_tree_token(node, 1));
+}
+
+static void handle_password(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    struct import_router *const router = target;
+    const char *const token = import_tree_token(node, 1);
+
+    if (token == NULL)
+        return;
+    if (strlen(token) > PASSWORD_LENGTH_MAX)
+        import_rule_diag_secret(source, IMPORT_DIAG_CHANGED, node,
+                                "cut to the 8 characters that were ever sent");
+    import_model_set(
+        &router->values[IMPORT_KEY_LEGACY_PASSWORD],
+        import_model_quote(source->arena, import_model_format(source->arena, "%.8s", token)),
+        node->loc);
+}
+
+static void handle_auth_type(struct import_source *source, const struct import_node *node,
+                             void *target)
+{
+    struct import_router *const router = target;
+    const char *const token = import_tree_token(node, 1);
+
+    if (token == NULL)
+        return;
+    if (router->auth_type == NULL || strcmp(token, "PASS") == 0 || strcmp(token, "AH") == 0)
+        router->auth_type = token;
+    if (strcmp(token, "AH") == 0)
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                         "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
+                         "change every keepalived.conf to PASS or to none before you migrate, else "
+                         "two nodes are Active");
+    else if (strcmp(token, "PASS") != 0)
+        import_rule_diag(
+            source, IMPORT_DIAG_LEFT_OUT, node,
+            "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
+}
+
+static void handle_authentication(struct import_source *source, const struct import_node *node,
+                                  void *target)
+{
+    static const struct import_rule rules[] = {
+        {"auth_type", .handle = handle_auth_type},
+        {"auth_pass", .handle = handle_password},
+        {.keyword = NULL},
+    };
+
+    import_rule_apply_all(rules, source, node, target);
+}
+
+/* Type and password may stand in different blocks; the last block gets the note. */
+static void check_authentication(struct import_source *source, const struct import_node *instance,
+                                 struct import_router *router)
+{
+    const char *const type = router->auth_type;
+    const struct import_node *node = instance;
+
+    for (const struct import_node *line = instance->first; line != NULL; line = line->next)
+        if (strcmp(line->tokens[0], "authentication") == 0)
+            node = line;
+    if (type == NULL && router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL)
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
+                         "its password: without an auth_type keepalived sends none");
+    if (type == NULL || strcmp(type, "PASS") != 0)
+        router->values[IMPORT_KEY_LEGACY_PASSWORD].text = NULL;
+    if (router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL && !source->is_strict)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "legacy_password, in clear as it was: it travels in clear, too, and "
+                         "protects from nothing; leave it out once no keepalived is left");
+}
+
+/*
+ * The first address of an instance decides its family, be it of a peer. keepalived takes one with a
+ * prefix here, too, and does without that. NULL: it ignores the address, and that is noted.
+ */
+static const char *parse_host_address(struct import_source *source, const struct import_node *node,
+                                      size_t i, struct import_router *router)
+{
+    const char *const token = import_tree_token(node, i);
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address;
+
+    if (token == NULL || address_parse(token, &address) < 0) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "is no address, and is left out");
+        return NULL;
+    }
+    if (router->family == 0)
+        router->family = address.family;
+    if (router->family != address.family) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                         "left out, as by keepalived: it is not of the family of the instance's "
+                         "first address");
+        return NULL;
+    }
+    return arena_strdup(source->arena, address_format_host(&address, text));
+}
+
+static void handle_unicast_peers(struct import_source *source, const struct import_node *node,
+                                 void *target)
+{
+    struct import_router *const router = target;
+
+    for (const struct import_node *peer = node->first; peer != NULL; peer = peer->next) {
+        const char *const host = parse_host_address(source, peer, 0, router);
+        if (host == NULL)
+            continue;
+        import_model_append(source->arena, &router->peers, host, peer->loc);
+        if (peer->token_count > 1)
+            import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, peer,
+                             "what follows the address: packets must have TTL 255");
+    }
+    if (router->peers.count > 0)
+        import_model_set(&router->values[IMPORT_KEY_TRANSPORT], "\"unicast\"", node->loc);
+}
+
+static void handle_unicast_ttl(struct import_source *source, const struct import_node *node,
+                               void *target)
+{
+    struct import_router *const router = target;
+
+    (void)import_rule_number(source, node, &router->unicast_ttl); /* it has noted what is none */
+}
+
+static void handle_own_address(struct import_source *source, const struct import_node *node,
+                               void *target)
+{
+    struct import_router *const router = target;
+
+    import_model_set(&router->address, parse_host_address(source, node, 1, router), node->loc);
+}
+
+static void handle_virtual_mac(struct import_source *source, const struct import_node *node,
+                               void *target)
+{
+    struct import_router *const router = target;
+
+    import_model_set(&router->values[IMPORT_KEY_VIRTUAL_MAC], "true", node->loc);
+    if (node->token_count > 1)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "virtual_mac: the interface and its MAC have fixed names");
+}
+
+static void handle_repeat(struct import_source *source, const struct import_node *node,
+                          void *target)
+{
+    struct import_router *const router = target;
+    int64_t repeat;
+
+    if (!import_rule_number(source, node, &repeat))
+        return;
+    if (repeat < 1 || repeat > REPEAT_MAX)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, "must be 1 to 20");
+    repeat = repeat < 1 ? 1 : repeat > REPEAT_MAX ? REPEAT_MAX : repeat;
+    import_model_set(&router->values[IMPORT_KEY_ANNOUNCE_REPEAT],
+                     import_model_number(source->arena, repeat), node->loc);
+}
+
+static const struct import_rule instance_rules[] = {
+    {"state", .handle = handle_state, .reason = "nothing to set: the greatest priority decides"},
+    {"interface", .read = import_rule_read_text, .key = IMPORT_KEY_INTERFACE},
+    {"virtual_router_id", .handle = handle_vrid},
+    {"priority", .handle = handle_priority},
+    {"advert_int", .handle = handle_interval},
+    {"version", .read = import_rule_read_version, .key = IMPORT_KEY_VERSION},
+    {"nopreempt", .handle = handle_nopreempt},
+    {"preempt", .handle = handle_preempt},
+    {"preempt_delay", .handle = handle_preempt_delay},
+    {"authentication", .handle = handle_authentication, .has_block = true},
+    {"auth_hmac*", .handle = import_rule_hmac, .may_have_block = true},
+    {"virtual_ipaddress virtual_ipaddress_excluded", .handle = import_address_handle,
+     .has_block = true},
+    {"no_virtual_ipaddress", .kind = IMPORT_DIAG_MANUAL,
+     .reason = "a virtual router has one address at least"},
+    {"unicast_peer", .handle = handle_unicast_peers, .has_block = true},
+    {"unicast_src_ip", .handle = handle_own_address},
+    {"unicast_ttl", .handle = handle_unicast_ttl},
+    {"mcast_src_ip", .handle = handle_own_address},
+    {"mcast_dst_ip", .handle = import_rule_group_address},
+    {"track_interface", .handle = import_track_interfaces, .has_block = true},
+    {"track_script track_process", .handle = import_track_scripts, .has_block = true},
+    {"track_file", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason =
+         "no number in a file changes a priority: a probe of type file looks at a file's age, one "
+         "of type exec at anything"},
+    {"track_bfd", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason = "no BFD: a short advert_interval finds a silent node as fast"},
+    {"track_src_ip", .reason = "always: without its address a node is no candidate"},
+    {"dont_track_primary", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "the interface is always watched: a node without a link is no candidate"},
+    {"use_vmac", .handle = handle_virtual_mac},
+    {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
+    {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
+    {"use_ipvlan", .kind = IMPORT_DIAG_MANUAL, .reason = "no ipvlan: virtual_mac is the nearest"},
+    {"garp_master_repeat", .handle = handle_repeat},
+    {"garp_master_refresh", .read = import_rule_read_duration, .key = IMPORT_KEY_ANNOUNCE_REFRESH},
+    {"garp_*", .reason = "announcements are repeated and paced by themselves"},
+    {"notify notify_master notify_backup notify_fault notify_stop", .handle = import_notify_handle},
+    {"notify_priority_changes", .reason = "show history and the metrics tell them"},
+    {"notify_*", .reason = "no such event: the journal and the metrics tell it"},
+    {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
+    {"skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
+    {"lower_prio_no_advert",
+     .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
+    {"higher_prio_send_advert", .reason = "always, so that the winner announces last"},
+    {"strict_mode", .handle = handle_strict,
+     .reason = "RFC 9568 is kept, and addresses are always answered for"},
+    {"accept", .reason = "always"},
+    {"no_accept", .kind = IMPORT_DIAG_MANUAL,
+     .reason = "addresses are always answered for: filter in the firewall what is to be refused"},
+    {"down_timer_adverts", .kind = IMPORT_DIAG_MANUAL,
+     .reason =
+         "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
+    {"virtual_routes", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason = "no routes are moved: set them from an on_transition program"},
+    {"virtual_rules", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason = "no rules are moved: set them from an on_transition program"},
+    {"promote_secondaries", .reason = "addresses of /32 and /128 never take others away"},
+    {"lvs_sync_daemon_interface", .kind = IMPORT_DIAG_MANUAL,
+     .reason = "no LVS: leave it to keepalived"},
+    {"native_ipv6", .reason = "the addresses say it"},
+    {"debug", .reason = "reghad --log-level"},
+    {"kernel_rx_buf_size", .reason = "sized by itself"},
+    {"linkbeat_use_polling", .reason = "the kernel tells of links"},
+    {.keyword = NULL},
+};
+
+static bool is_name_taken(const struct import_source *source, const char *name)
+{
+    const struct import_router *router = source->routers;
+
+    while (router != NULL && strcmp(router->name, name) != 0)
+        router = router->next;
+    return router != NULL;
+}
+
+/* As regha calls one without a name. */
+static const char *default_name(const struct import_source *source, const struct import_node *node)
+{
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        if (strcmp(line->tokens[0], "virtual_router_id") == 0 && line->token_count > 1)
+            return import_model_name(source->arena,
+                                     import_model_format(source->arena, "vr%s", line->tokens[1]));
+    return "vr";
+}
+
+static const char *choose_name(struct import_source *source, const struct import_node *node)
+{
+    const char *const original_name = node->tokens[1];
+    const char *const name = import_model_has_name(original_name)
+                                 ? import_model_name(source->arena, original_name)
+                                 : default_name(source, node);
+
+    if (name != NULL && strcmp(name, original_name) != 0)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "a name has 31 letters, digits, '.', '_' and '-' at most");
+    if (name != NULL && is_name_taken(source, name))
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "another one has this name");
+    return name;
+}
+
+/* keepalived reads no instance that has not exactly one name, nor a second one of the same. */
+static bool is_accepted_instance(struct import_source *source, const struct import_node *node)
+{
+    const struct import_router *other = source->routers;
+
+    if (node->token_count != 2) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                         "left out, as by keepalived: an instance has a name of one word");
+        return false;
+    }
+    while (other != NULL && strcmp(other->original_name, node->tokens[1]) != 0)
+        other = other->next;
+    if (other != NULL)
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                         "left out, as by keepalived: there is an instance of this name before it");
+    return other == NULL;
+}
+
+void import_instance_handle(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    struct import_router *const router = arena_allocate(source->arena, 1, sizeof(*router));
+    size_t count = 0;
+
+    (void)target;
+    if (!is_accepted_instance(source, node))
+        return;
+    for (const struct import_router *other = source->routers; other != NULL; other = other->next)
+        count++;
+    if (router == NULL || count == ROUTERS_MAX) {
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "more than 255 instances: left out");
+        return;
+    }
+    router->name = choose_name(source, node);
+    router->original_name = node->tokens[1];
+    router->loc = node->loc;
+    if (router->name == NULL)
+        return;
+    import_rule_apply_all(instance_rules, source, node, router);
+    check_authentication(source, node, router);
+    import_resolve_instance(source, router, node);
+    import_model_add_router(&source->routers, router);
+}

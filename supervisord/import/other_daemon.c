@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/other_daemon.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/macro.h"
+#include "base/monotime.h"
+#include "base/os/process.h"
+#include "supervisord/import/text.h"
+#include "supervisord/import/token.h"
+#include "supervisord/settings/router_family.h"
+
+#define PROTOCOL_VRRP 112
+#define NO_UID        ((unsigned)-1)
+#define LINE_BYTES    512
+#define ROWS_MAX      4096
+
+static const char *const tables[] = {"/proc/self/net/raw", "/proc/self/net/raw6"};
+
+/* "sl local:protocol remote:port st tx:rx tr:when retransmits uid ...", proc(5). */
+bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid)
+{
+    unsigned socket_uid, socket_protocol;
+
+    if (sscanf(row, " %*[^:]: %*[0-9A-Fa-f]:%4x %*s %*s %*s %*s %*s %u", &socket_protocol,
+               &socket_uid) != 2)
+        return false;
+    return socket_protocol == protocol && socket_uid != uid;
+}
+
+static bool find_socket(unsigned uid)
+{
+    char line[LINE_BYTES];
+    bool found = false;
+
+    for (size_t i = 0; i < ARRAY_SIZE(tables) && !found; i++) {
+        FILE *const in = fopen(tables[i], "re");
+        for (unsigned row = 0; in && row < ROWS_MAX && !found && fgets(line, sizeof(line), in);
+             row++)
+            found = import_other_daemon_has_socket(line, PROTOCOL_VRRP, uid);
+        if (in)
+            fclose(in);
+    }
+    return found;
+}
+
+/* The user of regha-vrrp; NOBODY where there is none. */
+static unsigned lookup_vrrp_uid(void)
+{
+    const struct passwd *const entry = getpwnam(PROCESS_VRRP_USER);
+
+    return entry ? entry->pw_uid : NO_UID;
+}
+
+static int64_t config_mtime_ns(void)
+{
+    struct stat st;
+
+    if (stat(IMPORT_KEEPALIVED_CONF, &st) < 0)
+        return 0;
+    return st.st_mtim.tv_sec * NS_PER_S + st.st_mtim.tv_nsec;
+}
+
+static bool has_ipv6_address(const struct import_node *line)
+{
+    struct address address;
+
+    for (size_t i = 0; i < line->token_count; i++)
+        if (address_parse(line->tokens[i], &address) == 0 && address.family == AF_INET6)
+            return true;
+    return false;
+}
+
+static void parse_statement(const struct import_node *node, struct import_vrid *vrid)
+{
+    const char *const keyword = node->tokens[0], *const token = import_tree_token(node, 1);
+    int64_t number;
+
+    if (strcmp(keyword, "virtual_ipaddress") == 0) {
+        for (const struct import_node *line = node->first; line != NULL; line = line->next)
+            vrid->family = has_ipv6_address(line) ? AF_INET6 : vrid->family;
+    } else if (token == NULL) {
+        return;
+    } else if (strcmp(keyword, "interface") == 0 && strlen(token) < IFNAMSIZ) {
+        memcpy(vrid->interface, token, strlen(token) + 1);
+    } else if (strcmp(keyword, "virtual_router_id") == 0 && import_token_number(token, &number) &&
+               number >= 1 && number <= UINT8_MAX) {
+        vrid->vrid = (uint8_t)number;
+    }
+}
+
+/* The statement after `node` in the file, while that is within `block`; else NULL. */
+static const struct import_node *find_next(const struct import_node *node,
+                                           const struct import_node *block)
+{
+    if (node->first != NULL)
+        return node->first;
+    while (node != block && node->next == NULL)
+        node = node->parent;
+    return node != block ? node->next : NULL;
+}
+
+static bool is_instance(const struct import_node *node)
+{
+    return node->token_count > 0 && strcmp(node->tokens[0], "vrrp_instance") == 0;
+}
+
+/* keepalived reads the lines of a block that it does not know, so statements count at any depth. */
+int import_other_daemon_read(const struct import_host *host, const char *path,
+                             struct import_vrids *ret_vrids, struct err *err)
+{
+    struct arena *const arena = arena_new();
+    struct import_diag_list diags = {.arena =
+                                         arena}; /* what is wrong in it is keepalived's to say */
+    const struct import_text_params params = {
+        .path = path, .id = host->name, .host = host, .arena = arena, .diags = &diags};
+
+    if (arena == NULL)
+        return err_set(err, ENOMEM, "no memory");
+    const struct import_node *const root = import_text_read(&params, err);
+    ret_vrids->count = 0;
+    for (const struct import_node *node = root; node != NULL && ret_vrids->count < IMPORT_VRIDS_MAX;
+         node = find_next(node, root)) {
+        struct import_vrid vrid = {.family = AF_INET};
+        if (!is_instance(node))
+            continue;
+        for (const struct import_node *line = node->first; line != NULL && !is_instance(line);
+             line = find_next(line, node))
+            parse_statement(line, &vrid);
+        if (vrid.vrid != 0)
+            ret_vrids->list[ret_vrids->count++] = vrid;
+    }
+    arena_free(arena);
+    return root != NULL ? 0 : -EACCES;
+}
+
+static bool reload_vrids(struct import_other_daemon *other)
+{
+    const int64_t current_mtime_ns = config_mtime_ns();
+    const struct import_host host = import_host_local();
+    struct err err;
+
+    if (other->is_running && other->has_vrids && other->read_mtime_ns == current_mtime_ns)
+        return false;
+    const bool had_vrids = other->has_vrids;
+    other->has_vrids =
+        current_mtime_ns != 0 &&
+        import_other_daemon_read(&host, IMPORT_KEEPALIVED_CONF, &other->vrids, &err) == 0;
+    other->read_mtime_ns = current_mtime_ns;
+    return other->has_vrids || had_vrids;
+}
+
+bool import_other_daemon_poll(struct import_other_daemon *other)
+{
+    const bool was_running = other->is_running;
+
+    if (!other->has_uid)
+        other->uid = lookup_vrrp_uid(); /* asked once, for the answer may take its time */
+    other->has_uid = true;
+    /* Without regha-vrrp's user its sockets cannot be told from another daemon's. */
+    if (other->uid == NO_UID || !find_socket(other->uid)) {
+        other->is_running = other->has_vrids = false;
+        return was_running;
+    }
+    const bool has_changed = reload_vrids(other);
+    other->is_running = true;
+    return has_changed || !was_running;
+}
+
+bool import_other_daemon_uses_vrid(const struct import_other_daemon *other,
+                                   const struct vrrp_params *params)
+{
+    if (!other->is_running || !other->has_vrids)
+        return false;
+    for (size_t i = 0; i < other->vrids.count; i++) {
+        const struct import_vrid *const entry = &other->vrids.list[i];
+        if (entry->vrid == params->vrid && router_family_count(params, entry->family) > 0 &&
+            (entry->interface[0] == '\0' || params->interface[0] == '\0' ||
+             strcmp(entry->interface, params->interface) == 0))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/rule.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisord/import/token.h"
+
+#define SHOWN_BYTES 128
+
+void import_rule_diag(struct import_source *source, enum import_diag_kind kind,
+                      const struct import_node *node, const char *reason)
+{
+    char tokens[SHOWN_BYTES], subject[SHOWN_BYTES + 32];
+
+    import_tree_join_tokens(node, 0, tokens, sizeof(tokens));
+    if (node->is_block && node->last_line > node->loc.line)
+        snprintf(subject, sizeof(subject), "%.40s (to line %u)", tokens, node->last_line);
+    else
+        snprintf(subject, sizeof(subject), "%s", tokens);
+    import_diag_add(source->diags, kind, node->loc, subject, reason);
+}
+
+void import_rule_diag_secret(struct import_source *source, enum import_diag_kind kind,
+                             const struct import_node *node, const char *reason)
+{
+    import_diag_add(source->diags, kind, node->loc, import_tree_token(node, 0), reason);
+}
+
+static bool rule_matches(const struct import_rule *rule, const char *keyword)
+{
+    const char *pattern = rule->keyword;
+
+    while (*pattern != '\0') {
+        const size_t length_bytes = strcspn(pattern, " ");
+        const bool is_prefix = pattern[length_bytes - 1] == '*';
+        if (strncmp(pattern, keyword, length_bytes - is_prefix) == 0 &&
+            (is_prefix || keyword[length_bytes] == '\0'))
+            return true;
+        pattern += length_bytes + (pattern[length_bytes] == ' ');
+    }
+    return false;
+}
+
+static bool is_printable_ascii(const char *token)
+{
+    while (*token > ' ' && *token < 0x7f)
+        token++;
+    return *token == '\0';
+}
+
+/* A misspelt line may have the password in it, even in its first word. */
+static bool may_be_secret(const struct import_node *node)
+{
+    return strncmp(node->tokens[0], "auth", 4) == 0 ||
+           (node->parent->token_count > 0 &&
+            strcmp(node->parent->tokens[0], "authentication") == 0);
+}
+
+static bool is_inner_block(const struct import_node *node)
+{
+    return node->is_block && node->parent->parent != NULL;
+}
+
+static void report_unknown(struct import_source *source, const struct import_node *node)
+{
+    const bool is_ascii = is_printable_ascii(node->tokens[0]);
+    const enum import_diag_kind kind =
+        is_ascii && !is_inner_block(node) ? IMPORT_DIAG_LEFT_OUT : IMPORT_DIAG_INVALID;
+    const char *reason = "has no counterpart";
+
+    if (!is_ascii)
+        reason = "left out, as by keepalived: its first word has a character that is no plain "
+                 "letter, as a no-break space copied from a page: write the line anew";
+    else if (is_inner_block(node))
+        reason =
+            "left out: there is no such block here, and for keepalived its lines count for the block around it and its \"}\" ends the block "
+            "around it, so it may have ignored lines that are carried: mend the file";
+    if (may_be_secret(node))
+        import_diag_add(source->diags, kind, node->loc, "authentication", reason);
+    else
+        import_rule_diag(source, kind, node, reason);
+}
+
+void import_rule_apply(const struct import_rule *rules, struct import_source *source,
+                       const struct import_node *node, void *target)
+{
+    const struct import_rule *rule = rules;
+
+    while (rule->keyword != NULL && !rule_matches(rule, node->tokens[0]))
+        rule++;
+    if (rule->keyword == NULL) {
+        report_unknown(source, node);
+        return;
+    }
+    const bool has_unexpected_block =
+        is_inner_block(node) && !rule->has_block && !rule->may_have_block;
+    if (has_unexpected_block)
+        report_unknown(source, node);
+    if (rule->has_block && !node->is_block)
+        import_rule_diag(
+            source, IMPORT_DIAG_INVALID, node,
+            "has no \"{ ... }\": keepalived takes what follows for it, and may not start");
+    if (rule->handle != NULL)
+        rule->handle(source, node, target);
+    if (rule->read != NULL)
+        rule->read(source, node, &((struct import_router *)target)->values[rule->key]);
+    if (rule->reason != NULL && !has_unexpected_block)
+        import_rule_diag(source, rule->kind, node, rule->reason);
+}
+
+void import_rule_apply_all(const struct import_rule *rules, struct import_source *source,
+                           const struct import_node *block, void *target)
+{
+    for (const struct import_node *node = block->first; node != NULL; node = node->next)
+        import_rule_apply(rules, source, node, target);
+}
+
+bool import_rule_number(struct import_source *source, const struct import_node *node,
+                        int64_t *ret_number)
+{
+    const char *const token = import_tree_token(node, 1);
+
+    if (token != NULL && import_token_number(token, ret_number))
+        return true;
+    import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                     "must have a whole number, and is left out");
+    return false;
+}
+
+bool import_rule_seconds(struct import_source *source, const struct import_node *node,
+                         int64_t *ret_us)
+{
+    const char *const token = import_tree_token(node, 1);
+
+    if (token != NULL && import_token_seconds(token, ret_us))
+        return true;
+    import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                     "must have a time in seconds, and is left out");
+    return false;
+}
+
+void import_rule_read_version(struct import_source *source, const struct import_node *node,
+                              struct import_value *value)
+{
+    int64_t number;
+
+    if (!import_rule_number(source, node, &number))
+        return;
+    if (number == 2 || number == 3)
+        import_model_set(value, import_model_number(source->arena, number), node->loc);
+    else
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
+                         "neither 2 nor 3, and keepalived ignores it");
+}
+
+void import_rule_read_duration(struct import_source *source, const struct import_node *node,
+                               struct import_value *value)
+{
+    int64_t duration_us;
+
+    if (import_rule_seconds(source, node, &duration_us))
+        import_model_set(value, import_model_duration(source->arena, duration_us), node->loc);
+}
+
+void import_rule_read_delay(struct import_source *source, const struct import_node *node,
+                            struct import_value *value)
+{
+    int64_t delay_us;
+
+    if (import_rule_seconds(source, node, &delay_us) && delay_us > 0)
+        import_model_set(value, import_model_duration(source->arena, delay_us), node->loc);
+}
+
+void import_rule_read_text(struct import_source *source, const struct import_node *node,
+                           struct import_value *value)
+{
+    const char *const token = import_tree_token(node, 1);
+
+    if (token != NULL)
+        import_model_set(value, import_model_quote(source->arena, token), node->loc);
+}
+
+void import_rule_group_address(struct import_source *source, const struct import_node *node,
+                               void *target)
+{
+    const char *const token = import_tree_token(node, 1);
+
+    (void)target;
+    if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                         "the group is always 224.0.0.18 or ff02::12: change it in every "
+                         "keepalived.conf before you migrate");
+}
+
+void import_rule_hmac(struct import_source *source, const struct import_node *node, void *target)
+{
+    (void)target;
+    import_rule_diag_secret(source, IMPORT_DIAG_MANUAL, node,
+                            "adverts with such a trailer are refused, and none is sent: leave it "
+                            "out in every keepalived.conf before you migrate, else two nodes are "
+                            "Active");
+}

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/text.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisord/import/expand.h"
+#include "supervisord/import/token.h"
+
+/* Editors on Windows put it before UTF-8. */
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define LINE_BYTES      65536 /* of a definition with all its lines */
+
+struct text {
+    const struct import_text_params *params;
+    struct import_expand expand;
+    struct import_tree tree;
+    unsigned depth;
+    unsigned file_count;
+    struct import_location include_loc; /* the include at work */
+    const char *dir;                    /* of the file at work */
+    char *joined;                       /* a line that goes on, so far */
+    size_t joined_bytes;
+    struct import_location joined_loc;
+};
+
+static int read_path(struct text *text, const char *path, struct err *err);
+
+static void report_invalid(struct text *text, struct import_location loc, const char *subject,
+                           const char *reason)
+{
+    import_diag_add(text->params->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
+}
+
+static void add_line(void *owner, struct import_location loc, const char *line)
+{
+    struct text *const text = owner;
+
+    import_tree_add(&text->tree, loc, line);
+}
+
+/* "include" with the letters of its checks, and something behind it. */
+static const char *include_pattern(const char *line)
+{
+    static const char keyword[] = "include";
+
+    line = import_token_skip_blanks(line);
+    if (strncmp(line, keyword, sizeof(keyword) - 1) != 0)
+        return NULL;
+    line += sizeof(keyword) - 1;
+    if (*line != '\0' && strchr("rmwba", *line) != NULL)
+        line++;
+    return *line == ' ' || *line == '\t' ? import_token_skip_blanks(line) : NULL;
+}
+
+static void include_file(void *owner, const char *path)
+{
+    struct text *const text = owner;
+    struct err err;
+
+    if (read_path(text, path, &err) < 0)
+        report_invalid(text, text->include_loc, path, err.text);
+}
+
+static void handle_include(struct text *text, struct import_location loc, const char *pattern)
+{
+    const struct import_host *const host = text->params->host;
+    const struct import_location include_loc = text->include_loc;
+    char path[IMPORT_HOST_PATH_BYTES];
+    const int length =
+        snprintf(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : text->dir, pattern);
+
+    if (length < 0 || (size_t)length >= sizeof(path)) {
+        report_invalid(text, loc, pattern, "the name is too long, nothing is included");
+        return;
+    }
+    if (text->depth >= IMPORT_TEXT_DEPTH_MAX) {
+        report_invalid(text, loc, pattern, "includes within includes, too deep: not read");
+        return;
+    }
+    text->include_loc = loc;
+    text->depth++;
+    if (host->find_files(host->owner, path, include_file, text) < 0)
+        report_invalid(text, loc, pattern, "there is no such file to include");
+    text->depth--;
+    text->include_loc = include_loc;
+}
+
+/* Keep a line that goes on in the next one. */
+static void append_continuation(struct text *text, struct import_location loc, const char *line)
+{
+    const size_t line_bytes = strlen(line);
+
+    if (text->joined_bytes == 0)
+        text->joined_loc = loc;
+    if (text->joined_bytes + line_bytes + 2 > LINE_BYTES) {
+        report_invalid(text, loc, "", "a definition of more than 65535 bytes: cut");
+        return;
+    }
+    if (text->joined_bytes > 0)
+        text->joined[text->joined_bytes++] = '\n';
+    memcpy(text->joined + text->joined_bytes, line, line_bytes + 1);
+    text->joined_bytes += line_bytes;
+}
+
+static void flush_continuation(struct text *text)
+{
+    if (text->joined_bytes > 0)
+        import_expand_line(&text->expand, text->joined_loc, text->joined);
+    text->joined_bytes = 0;
+}
+
+/* Whether the line ends with a backslash that is not escaped. */
+static bool has_backslash(const char *line)
+{
+    const size_t length_bytes = strlen(line);
+    size_t backslashes = 0;
+
+    while (backslashes < length_bytes && line[length_bytes - 1 - backslashes] == '\\')
+        backslashes++;
+    return backslashes % 2 == 1;
+}
+
+static void read_definition(struct text *text, struct import_location loc, char *line)
+{
+    const bool continues = has_backslash(line);
+
+    if (continues)
+        line[strlen(line) - 1] = '\0';
+    append_continuation(text, loc, line);
+    if (!continues)
+        flush_continuation(text);
+}
+
+static void read_line(struct text *text, struct import_location loc, char *line)
+{
+    const char *const backslash = strrchr(line, '\\');
+    const bool continues = backslash != NULL && *import_token_skip_blanks(backslash + 1) == '\0';
+
+    import_token_strip_comment(line);
+    const char *const pattern = include_pattern(line);
+
+    if (*line == '\0' && continues)
+        return; /* an empty line or a comment ends a definition, unless a backslash follows */
+    if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
+        report_invalid(
+            text, loc, "auth_pass",
+            "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
+            "which one it sends, and write that");
+    if (text->joined_bytes > 0 || (has_backslash(line) && import_expand_is_definition(line))) {
+        read_definition(text, loc, line);
+        return;
+    }
+    if (has_backslash(line))
+        report_invalid(
+            text, loc, "\\",
+            "joins lines only in a definition: keepalived takes it for a part of the word "
+            "before it, and reads the next line by itself; so it is here: mend the file");
+    if (pattern != NULL)
+        handle_include(text, loc, pattern);
+    else
+        import_expand_line(&text->expand, loc, line);
+}
+
+static void read_lines(struct text *text, const char *path, char *bytes)
+{
+    struct import_location loc = {.file = path};
+    char *rest = bytes;
+
+    for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {
+        loc.line++;
+        read_line(text, loc, line);
+    }
+    flush_continuation(text);
+}
+
+/* With its last slash, "" without one. */
+static char *dir_of(struct arena *arena, const char *path)
+{
+    char *const dir = arena_strdup(arena, path);
+    char *const slash = dir != NULL ? strrchr(dir, '/') : NULL;
+
+    if (slash != NULL)
+        slash[1] = '\0';
+    else if (dir != NULL)
+        dir[0] = '\0';
+    return dir;
+}
+
+static void set_dir(struct text *text, const char *dir)
+{
+    char *const pwd = arena_strdup(text->params->arena, dir[0] ? dir : "./");
+
+    text->dir = dir;
+    if (pwd == NULL)
+        return;
+    if (pwd[1] != '\0')
+        pwd[strlen(pwd) - 1] = '\0';
+    import_expand_define(&text->expand, "_PWD", pwd);
+}
+
+/* Why keepalived reads something else than an editor shows; NULL: it does not. */
+static const char *encoding_problem(const struct file *file)
+{
+    const bool has_nul = memchr(file->bytes, '\0', file->length_bytes) != NULL;
+
+    if (has_nul &&
+        (strncmp(file->bytes, "\xff\xfe", 2) == 0 || strncmp(file->bytes, "\xfe\xff", 2) == 0))
+        return "is UTF-16, and not read: save it as UTF-8";
+    if (has_nul)
+        return "no text: not read";
+    if (strchr(file->bytes, '\r') != NULL && strchr(file->bytes, '\n') == NULL)
+        return "its lines end with CR alone, and so are one line for keepalived: save it with "
+               "those of Unix";
+    return NULL;
+}
+
+static int read_path(struct text *text, const char *path, struct err *err)
+{
+    const struct import_text_params *const params = text->params;
+    const char *const previous_dir = text->dir;
+    struct file file;
+
+    if (++text->file_count > IMPORT_TEXT_FILES_MAX)
+        return err_set(err, E2BIG, "more than 256 files: not read");
+    const int r = params->host->read_file(params->host->owner, path, &file, err);
+    if (r < 0)
+        return r;
+    const char *const path_copy = arena_strdup(params->arena, path);
+    char *const dir = dir_of(params->arena, path);
+    const char *const reason = encoding_problem(&file);
+    if (reason != NULL) {
+        report_invalid(text, (struct import_location){path_copy, 1}, "", reason);
+    } else if (path_copy != NULL && dir != NULL) {
+        set_dir(text, dir);
+        read_lines(text, path_copy,
+                   file.bytes + (strncmp(file.bytes, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0));
+        if (previous_dir != NULL)
+            set_dir(text, previous_dir);
+    }
+    file_free(&file);
+    return 0;
+}
+
+const struct import_node *import_text_read(const struct import_text_params *params, struct err *err)
+{
+    struct text text = {
+        .params = params,
+        .expand = {.arena = params->arena, .diags = params->diags, .id = params->id},
+        .joined = arena_allocate(params->arena, 1, LINE_BYTES),
+    };
+
+    if (text.joined == NULL || !import_tree_init(&text.tree, params->arena, params->diags)) {
+        err_set(err, ENOMEM, "no memory");
+        return NULL;
+    }
+    text.expand.owner = &text;
+    text.expand.emit_line = add_line;
+    import_expand_define(&text.expand, "_INSTANCE", params->id);
+    import_expand_define(&text.expand, "_HASH", "#");
+    import_expand_define(&text.expand, "_BANG", "!");
+    if (read_path(&text, params->path, err) < 0)
+        return NULL;
+    import_tree_end(&text.tree);
+    return text.tree.root;
+}

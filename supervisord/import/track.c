@@ -1,0 +1,562 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/import/rule.h"
+#include "supervisord/import/token.h"
+#include "supervisord/import/translate.h"
+
+/*
+ * the command of a vrrp_script as what a probe runs: the program itself, a shell
+ * where it needs one, or the same question without a program of its own.
+ */
+
+#define ARGUMENTS_MAX    16
+#define COMM_LENGTH_MAX  15 /* characters of a name that the kernel keeps */
+#define SHELL_CHARACTERS "|&;<>()$`*?[]{}~"
+#define NO_SHELL_WARNING                                                                           \
+    "; keepalived 2 has no shell there, and hands these characters to the program as arguments"
+
+/* One more argument of the probe's program. */
+static void import_command_add(struct import_source *source, struct import_probe *probe,
+                               const char *argument, const struct import_node *node)
+{
+    struct import_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
+
+    if (item == NULL)
+        return;
+    /* The same one may stand twice, so it is no list of names. */
+    *item =
+        (struct import_item){.text = import_model_quote(source->arena, argument), .loc = node->loc};
+    if (probe->arguments.count++ == ARGUMENTS_MAX)
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                         "more than 16 arguments: write a program that calls it");
+    if (probe->arguments.last != NULL)
+        probe->arguments.last->next = item;
+    else
+        probe->arguments.first = item;
+    probe->arguments.last = item;
+}
+
+/*
+ * Anything that only a shell understands. Words in quotes are for the program that is called, and
+ * an address of the web has such characters of its own.
+ */
+static bool needs_shell(const char *command)
+{
+    char token[IMPORT_TREE_TOKEN_BYTES];
+    enum import_token_kind kind;
+
+    while ((kind = import_token_next(&command, token, sizeof(token))) != IMPORT_TOKEN_END)
+        if (kind == IMPORT_TOKEN_PLAIN && strpbrk(token, SHELL_CHARACTERS) != NULL &&
+            (strstr(token, "://") == NULL || strpbrk(token, "$`;|<>") != NULL))
+            return true;
+    return false;
+}
+
+/* The others would take "&>" for "run it in the background", which never fails. */
+static bool needs_bash(const char *command)
+{
+    static const char *const bashisms[] = {"&>", "|&", "[[", "<<<", "<(", "/dev/tcp/", "/dev/udp/"};
+    size_t i = 0;
+
+    while (i < ARRAY_SIZE(bashisms) && strstr(command, bashisms[i]) == NULL)
+        i++;
+    return i < ARRAY_SIZE(bashisms);
+}
+
+static void use_shell(struct import_source *source, struct import_probe *probe, const char *command,
+                      const struct import_node *node)
+{
+    const bool is_bash = needs_bash(command);
+
+    probe->program = is_bash ? "/bin/bash" : "/bin/sh";
+    import_command_add(source, probe, "-c", node);
+    import_command_add(source, probe, command, node);
+    /* A redirection at the beginning is no program: keepalived gives such a line to a shell. */
+    const char *const reason =
+        import_model_format(source->arena, "run by %s -c%s", probe->program,
+                            strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
+    if (reason != NULL)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, reason);
+}
+
+static void use_program(struct import_source *source, struct import_probe *probe, const char *name,
+                        const struct import_node *node)
+{
+    char path[IMPORT_HOST_PATH_BYTES];
+
+    if (name[0] == '/') {
+        probe->program = arena_strdup(source->arena, name);
+        return;
+    }
+    if (source->host->find_program(source->host->owner, name, path) == 0) {
+        probe->program = arena_strdup(source->arena, path);
+        return;
+    }
+    probe->program = import_model_format(source->arena, "/COMPLETE/%s", name);
+    import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                     "this program is not on this machine: complete its path");
+}
+
+/* The part of a path behind its last slash. */
+static const char *base_name(const char *path)
+{
+    const char *const slash = strrchr(path, '/');
+
+    return slash != NULL && slash[1] != '\0' ? slash + 1 : path;
+}
+
+/* The probe asks whether a process of this name runs. */
+/* pgrep -x compares what the kernel keeps of a name. */
+static void import_command_use_pgrep(struct import_source *source, struct import_probe *probe,
+                                     const char *name, const struct import_node *node)
+{
+    probe->program = "/usr/bin/pgrep";
+    import_command_add(source, probe, "-x", node);
+    import_command_add(source, probe,
+                       import_model_format(source->arena, "%.*s", COMM_LENGTH_MAX, base_name(name)),
+                       node);
+}
+
+/*
+ * "killall -0 haproxy" and "pidof haproxy", which most people have. An unprivileged user may not
+ * signal another one's process, be it with 0, but may look for it. NULL: the command is another
+ * one.
+ */
+static const char *match_process_check(const char *command, char token[IMPORT_TREE_TOKEN_BYTES])
+{
+    const char *rest = command;
+
+    if (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END)
+        return NULL;
+    const bool is_killall = strcmp(base_name(token), "killall") == 0;
+    if (!is_killall && strcmp(base_name(token), "pidof") != 0)
+        return NULL;
+    if (is_killall &&
+        (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END ||
+         strcmp(token, "-0") != 0))
+        return NULL;
+    if (import_token_next(&rest, token, IMPORT_TREE_TOKEN_BYTES) == IMPORT_TOKEN_END ||
+        token[0] == '-' || *import_token_skip_blanks(rest) != '\0')
+        return NULL;
+    return token;
+}
+
+/*
+ * "</dev/tcp/127.0.0.1/80", by itself or within exec, which bash alone understands: whether a port
+ * takes connections. NULL: the command does more.
+ */
+static const char *match_port_check(const struct import_source *source, const char *command)
+{
+    static const char tcp_prefix[] = "/dev/tcp/";
+    const char *const match = strstr(command, tcp_prefix);
+    const char *const redirection_end =
+        match != NULL ? command + strspn(command, "exc 0123456789<>") : NULL;
+    char host[64], port[8];
+    int length = 0;
+
+    if (match == NULL || redirection_end != match ||
+        sscanf(match + strlen(tcp_prefix), "%63[^/ ]/%7[0-9]%n", host, port, &length) != 2 ||
+        *import_token_skip_blanks(match + strlen(tcp_prefix) + length) != '\0')
+        return NULL;
+    return import_model_format(source->arena, strchr(host, ':') ? "tcp://[%s]:%s" : "tcp://%s:%s",
+                               host, port);
+}
+
+static void convert_command(struct import_source *source, struct import_probe *probe,
+                            const char *command, const struct import_node *node)
+{
+    char token[IMPORT_TREE_TOKEN_BYTES];
+    const char *rest = command;
+
+    probe->arguments = (struct import_list){0};
+    probe->script = NULL;
+    if (import_token_has_curly_quote(command)) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
+        return;
+    }
+    probe->tcp_url = match_port_check(source, command);
+    if (probe->tcp_url != NULL) {
+        probe->program = probe->tcp_url;
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, "a probe of type tcp");
+        return;
+    }
+    if (needs_shell(command)) {
+        probe->script = arena_strdup(source->arena, command);
+        use_shell(source, probe, command, node);
+        return;
+    }
+    const char *const process = match_process_check(command, token);
+    if (process != NULL) {
+        import_command_use_pgrep(source, probe, process, node);
+        return;
+    }
+    if (import_token_next(&rest, token, sizeof(token)) == IMPORT_TOKEN_END)
+        return;
+    probe->script = arena_strdup(source->arena, command);
+    use_program(source, probe, token, node);
+    while (import_token_next(&rest, token, sizeof(token)) != IMPORT_TOKEN_END)
+        import_command_add(source, probe, token, node);
+}
+
+/*
+ * The command is one word, in quotes mostly, or the rest of the line: then a word of it that has a
+ * blank was in quotes of its own.
+ */
+/* The line "script ..."; `target` is its probe. */
+static void import_command_handle(struct import_source *source, const struct import_node *node,
+                                  void *target)
+{
+    const char *command = import_tree_token(node, 1);
+
+    for (size_t i = 2; i < node->token_count && command != NULL; i++) {
+        const char *const token = node->tokens[i];
+        const char *const quote = strpbrk(token, " \t") == NULL ? ""
+                                  : strchr(token, '\'') == NULL ? "'"
+                                                                : "\"";
+        command = import_model_format(source->arena, "%s %s%s%s", command, quote, token, quote);
+    }
+    if (node->token_count > 2)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "the whole line: keepalived 2 runs its first word alone, for a command "
+                         "with arguments stands in quotes");
+    if (command != NULL)
+        convert_command(source, target, command, node);
+}
+
+/* Scripts, processes and interfaces that an instance tracks. */
+
+#define US_PER_S        1000000
+#define INTERVAL_MIN_US 100000
+#define INTERVAL_MAX_US (3600LL * US_PER_S)
+#define TIMEOUT_MAX_US  (300LL * US_PER_S)
+#define TIMEOUT_MIN_US  10000
+#define RISE_FALL_MAX   100
+
+static struct import_probe *new_probe(struct import_source *source, const struct import_node *node,
+                                      const char *original_name)
+{
+    struct import_probe *const probe = arena_allocate(source->arena, 1, sizeof(*probe));
+
+    if (probe == NULL)
+        return NULL;
+    *probe = (struct import_probe){
+        .name = import_model_has_name(original_name)
+                    ? import_model_name(source->arena, original_name)
+                    : import_model_format(source->arena, "script-%u", node->loc.line),
+        .original_name = original_name,
+        .loc = node->loc,
+        .interval_us = US_PER_S,
+        .rise = 1,
+        .fall = 1,
+    };
+    if (probe->name != NULL && strcmp(probe->name, original_name) != 0)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "a name has 31 letters, digits, '.', '_' and '-' at most");
+    return probe->name != NULL ? probe : NULL;
+}
+
+static void handle_user(struct import_source *source, const struct import_node *node, void *target)
+{
+    struct import_probe *const probe = target;
+
+    (void)source;
+    probe->user = import_tree_token(node, 1);
+}
+
+static int64_t clamp(int64_t value, int64_t min, int64_t max)
+{
+    return value < min ? min : value > max ? max : value;
+}
+
+static void handle_interval(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    struct import_probe *const probe = target;
+    int64_t interval_us;
+
+    if (import_rule_seconds(source, node, &interval_us) && interval_us > 0)
+        probe->interval_us = clamp(interval_us, INTERVAL_MIN_US, INTERVAL_MAX_US);
+}
+
+static void handle_timeout(struct import_source *source, const struct import_node *node,
+                           void *target)
+{
+    struct import_probe *const probe = target;
+    int64_t timeout_us;
+
+    if (!import_rule_seconds(source, node, &timeout_us) || timeout_us == 0)
+        return;
+    probe->timeout_us = timeout_us;
+    probe->has_timeout = true;
+}
+
+static void parse_rise_fall(struct import_source *source, const struct import_node *node,
+                            int64_t *ret_count)
+{
+    int64_t count;
+
+    if (import_rule_number(source, node, &count))
+        *ret_count = clamp(count, 1, RISE_FALL_MAX);
+}
+
+static void handle_rise(struct import_source *source, const struct import_node *node, void *target)
+{
+    parse_rise_fall(source, node, &((struct import_probe *)target)->rise);
+}
+
+static void handle_fall(struct import_source *source, const struct import_node *node, void *target)
+{
+    parse_rise_fall(source, node, &((struct import_probe *)target)->fall);
+}
+
+static bool is_reverse(const struct import_node *node, size_t i)
+{
+    const char *const token = import_tree_token(node, i);
+
+    return token != NULL && strcmp(token, "reverse") == 0;
+}
+
+static void report_weight(struct import_source *source, const struct import_node *node)
+{
+    import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                     "no weights: while a probe that is required fails, the node is degraded and "
+                     "any healthy one takes over, whatever the priorities are");
+}
+
+static void report_reverse(struct import_source *source, const struct import_node *node)
+{
+    import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                     "no reverse: write a program that exits the other way round; it is not in "
+                     "requires");
+}
+
+static void handle_weight(struct import_source *source, const struct import_node *node,
+                          void *target)
+{
+    struct import_probe *const probe = target;
+    int64_t weight;
+
+    if (!import_rule_number(source, node, &weight))
+        return;
+    probe->weight = weight;
+    probe->is_reverse = is_reverse(node, 2);
+    if (probe->is_reverse)
+        report_reverse(source, node);
+    else if (weight != 0)
+        report_weight(source, node);
+}
+
+/* An attempt is over when the next one is due; of more, the interval is what gives way. */
+static void finish_probe(struct import_source *source, struct import_probe *probe,
+                         const struct import_node *node)
+{
+    if (!probe->has_timeout)
+        probe->timeout_us = probe->interval_us;
+    probe->timeout_us = clamp(probe->timeout_us, TIMEOUT_MIN_US, TIMEOUT_MAX_US);
+    if (probe->timeout_us > probe->interval_us) {
+        probe->interval_us = probe->timeout_us;
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "its interval is its timeout: one attempt ends before the next one");
+    }
+    if (probe->program == NULL) {
+        probe->program = "/COMPLETE";
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "names no program");
+    }
+}
+
+static void handle_process_name(struct import_source *source, const struct import_node *node,
+                                void *target)
+{
+    const char *const name = import_tree_token(node, 1);
+
+    if (name == NULL)
+        return;
+    import_command_use_pgrep(source, target, name, node);
+    if (node->token_count > 2)
+        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
+                         "pgrep -x looks for the name alone; with its arguments: pgrep -f");
+}
+
+static const struct import_rule script_rules[] = {
+    {"script", .handle = import_command_handle},
+    {"interval", .handle = handle_interval},
+    {"timeout", .handle = handle_timeout},
+    {"rise", .handle = handle_rise},
+    {"fall", .handle = handle_fall},
+    {"weight", .handle = handle_weight},
+    {"user", .handle = handle_user, .kind = IMPORT_DIAG_CHANGED,
+     .reason =
+         "all programs run as hook_user, regha-hook if nothing is said; where there is no such "
+         "user keepalived ignores the script"},
+    {"init_fail", .reason = "until its first result a probe is neither up nor down"},
+    {.keyword = NULL},
+};
+
+static const struct import_rule process_rules[] = {
+    {"process", .handle = handle_process_name},
+    {"weight", .handle = handle_weight},
+    {"quorum*", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "one such process is enough: count them in a program of your own if it is not"},
+    {"full_command param_match", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "pgrep -x looks for the name alone"},
+    {"delay", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "asked each second: see rise and fall of the probe"},
+    {"fork_delay", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "asked each second: see rise of the probe"},
+    {"terminate_delay", .kind = IMPORT_DIAG_CHANGED,
+     .reason = "asked each second: see fall of the probe"},
+    {.keyword = NULL},
+};
+
+static void handle_probe(struct import_source *source, const struct import_node *node,
+                         const struct import_rule *rules, const char *fallback)
+{
+    const char *const original_name = import_tree_token(node, 1);
+    struct import_probe *const probe =
+        new_probe(source, node, original_name ? original_name : fallback);
+
+    if (original_name == NULL)
+        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
+                         "has no name, and keepalived 2 does not start with it");
+    if (probe == NULL)
+        return;
+    probe->is_script = rules == script_rules;
+    import_rule_apply_all(rules, source, node, probe);
+    finish_probe(source, probe, node);
+    import_model_add_probe(&source->probes, probe);
+}
+
+void import_track_handle_script(struct import_source *source, const struct import_node *node,
+                                void *target)
+{
+    (void)target;
+    handle_probe(source, node, script_rules, "script");
+}
+
+void import_track_handle_process(struct import_source *source, const struct import_node *node,
+                                 void *target)
+{
+    (void)target;
+    handle_probe(source, node, process_rules, "process");
+}
+
+static const struct import_probe *find_probe(const struct import_source *source,
+                                             const char *original_name)
+{
+    const struct import_probe *probe = source->probes;
+
+    while (probe != NULL && strcmp(probe->original_name, original_name) != 0)
+        probe = probe->next;
+    return probe;
+}
+
+static bool is_defined_later(const struct import_probe *probe, const struct import_node *line)
+{
+    return probe->loc.line > line->loc.line && probe->loc.file != NULL && line->loc.file != NULL &&
+           strcmp(probe->loc.file, line->loc.file) == 0;
+}
+
+/* "name weight -20", else that of the script. */
+static int64_t weight_of(const struct import_node *line, const struct import_probe *probe)
+{
+    int64_t weight = probe->weight;
+
+    if (line->token_count > 2 && strcmp(line->tokens[1], "weight") == 0)
+        (void)import_token_number(line->tokens[2], &weight);
+    return weight;
+}
+
+static void track_script(struct import_source *source, const struct import_node *line,
+                         struct import_router *router)
+{
+    const struct import_probe *const probe = find_probe(source, line->tokens[0]);
+
+    if (probe == NULL) {
+        import_rule_diag(source, IMPORT_DIAG_INVALID, line, "is defined nowhere, and is left out");
+        return;
+    }
+    if (is_defined_later(probe, line))
+        import_rule_diag(
+            source, IMPORT_DIAG_CHANGED, line,
+            "required: keepalived ignores a script that is defined after the instance");
+    if (line->token_count > 1 && strcmp(line->tokens[1], "weight") != 0)
+        import_rule_diag(source, IMPORT_DIAG_INVALID, line,
+                         "its first word is required: keepalived ignores the whole line, for each "
+                         "script has a line of its own");
+    if (is_reverse(line, 3))
+        report_reverse(source, line);
+    else if (line->token_count > 1 && weight_of(line, probe) != 0)
+        report_weight(source, line);
+    if (is_reverse(line, 3) || probe->is_reverse)
+        return;
+    import_model_append(source->arena, &router->requires,
+                        import_model_quote(source->arena, probe->name), line->loc);
+    if (weight_of(line, probe) != 0)
+        import_model_append(source->arena, &router->weighted, line->tokens[0], line->loc);
+}
+
+void import_track_scripts(struct import_source *source, const struct import_node *node,
+                          void *target)
+{
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        track_script(source, line, target);
+}
+
+/* An interface is up if the kernel says so; it has no probe of its own. */
+static const struct import_probe *link_probe(struct import_source *source,
+                                             const struct import_node *line)
+{
+    static const char *const grep_args[] = {"-qx", "-e", "up", "-e", "unknown"};
+    const char *const interface = line->tokens[0];
+    const char *const name = import_model_format(source->arena, "link-%s", interface);
+    const struct import_probe *const existing = name != NULL ? find_probe(source, name) : NULL;
+
+    if (existing != NULL || name == NULL)
+        return existing;
+    struct import_probe *const probe = new_probe(source, line, name);
+    if (probe == NULL)
+        return NULL;
+    probe->program = "/usr/bin/grep";
+    probe->timeout_us = US_PER_S;
+    /* A tunnel's state is "unknown" while it is up. */
+    for (size_t i = 0; i < ARRAY_SIZE(grep_args); i++)
+        import_command_add(source, probe, grep_args[i], line);
+    import_command_add(source, probe,
+                       import_model_format(source->arena, "/sys/class/net/%s/operstate", interface),
+                       line);
+    import_model_add_probe(&source->probes, probe);
+    return probe;
+}
+
+static void track_interface(struct import_source *source, const struct import_node *line,
+                            struct import_router *router)
+{
+    const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
+
+    if (router_interface != NULL &&
+        strcmp(router_interface, import_model_quote(source->arena, line->tokens[0])) == 0) {
+        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line,
+                         "its own interface is always watched: without a link it is no candidate");
+        return;
+    }
+    if (is_reverse(line, 3)) {
+        report_reverse(source, line);
+        return;
+    }
+    if (line->token_count > 1)
+        report_weight(source, line);
+    const struct import_probe *const probe = link_probe(source, line);
+    if (probe != NULL)
+        import_model_append(source->arena, &router->requires,
+                            import_model_quote(source->arena, probe->name), line->loc);
+}
+
+void import_track_interfaces(struct import_source *source, const struct import_node *node,
+                             void *target)
+{
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        track_interface(source, line, target);
+}

@@ -1,0 +1,360 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/translate.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/import/model.h"
+#include "supervisord/import/resolve.h"
+#include "supervisord/import/rule.h"
+#include "supervisord/import/token.h"
+
+/*
+ * which scripts keepalived ran as root, and what they cannot do as another user.
+ *
+ * Source: keepalived.conf(5), script_user: without it the user keepalived_script where there is one, else
+ * root.
+ */
+
+#define ROOT_PRIVILEGES_TEXT                                                                       \
+    "as root it could signal other users' processes, read files that are root's alone and change " \
+    "the host"
+
+static bool is_below(const char *path, const char *dir)
+{
+    return strncmp(path, dir, strlen(dir)) == 0;
+}
+
+/* The reason why it cannot work whatever the program does; NULL: nothing. */
+static const char *path_problem(const char *path)
+{
+    if (is_below(path, "/root/"))
+        return "it may not enter /root: move it";
+    if (is_below(path, "/tmp/") || is_below(path, "/var/tmp/"))
+        return "regha-launcher has a /tmp of its own: move it";
+    return NULL;
+}
+
+/* Then keepalived 2 has no user for scripts that name none themselves, and runs none of them. */
+static bool has_no_user(const struct import_source *source)
+{
+    return source->script_security.file != NULL && source->script_user == NULL &&
+           !source->host->has_script_user;
+}
+
+static bool has_script_without_user(const struct import_source *source)
+{
+    bool found = false;
+
+    for (const struct import_probe *probe = source->probes; probe != NULL; probe = probe->next)
+        found |= probe->is_script && probe->user == NULL;
+    for (const struct import_router *router = source->routers; router; router = router->next)
+        for (size_t state = 0; state < IMPORT_STATES; state++)
+            found |= router->scripts[state].text != NULL && router->script_user[state] == NULL;
+    return found;
+}
+
+static void check_script_user(struct import_source *source, struct import_location loc,
+                              const char *command, const char *user)
+{
+    const char *const effective_user = user != NULL ? user : source->script_user;
+    const bool was_root = effective_user != NULL
+                              ? strcmp(effective_user, "root") == 0
+                              : !source->host->has_script_user && !has_no_user(source);
+    const char *const reason = path_problem(command);
+
+    if (!was_root && reason == NULL)
+        return;
+    const char *const text = import_model_format(
+        source->arena, "runs as hook_user now: %s%s%s; try it as regha-hook", reason ? reason : "",
+        reason && was_root ? "; " : "", was_root ? ROOT_PRIVILEGES_TEXT : "");
+    /* Most scripts are the same on every node. */
+    if (text != NULL && !import_diag_has(source->diags, command, text))
+        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, loc, command, text);
+}
+
+/* Note each of them, once all statements of the file are known. */
+static void import_user_check(struct import_source *source)
+{
+    if (has_no_user(source) && has_script_without_user(source))
+        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, source->script_security,
+                        "enable_script_security",
+                        "scripts run here: keepalived 2 ignores all that name no user, where there "
+                        "is neither a script_user nor the user keepalived_script; see that each "
+                        "one works");
+    for (const struct import_probe *probe = source->probes; probe; probe = probe->next)
+        if (probe->script != NULL)
+            check_script_user(source, probe->loc, probe->script, probe->user);
+    for (const struct import_router *router = source->routers; router; router = router->next)
+        for (size_t state = 0; state < IMPORT_STATES; state++)
+            if (router->scripts[state].text != NULL)
+                check_script_user(source, router->scripts[state].loc, router->scripts[state].text,
+                                  router->script_user[state]);
+}
+
+/* The vrrp_sync_group block. */
+
+static struct import_router *find_router(struct import_source *source, const char *original_name)
+{
+    struct import_router *router = source->routers;
+
+    while (router != NULL && strcmp(router->original_name, original_name) != 0)
+        router = router->next;
+    return router;
+}
+
+/* The names of the members stand one to a line, or all in one. */
+static void handle_members(struct import_source *source, const struct import_node *node,
+                           void *target)
+{
+    const char *const group = target;
+
+    for (const struct import_node *line = node->first; line != NULL; line = line->next) {
+        for (size_t i = 0; i < line->token_count; i++) {
+            struct import_router *const router = find_router(source, line->tokens[i]);
+            if (router == NULL)
+                import_rule_diag(source, IMPORT_DIAG_INVALID, line, "names no vrrp_instance");
+            else if (router->values[IMPORT_KEY_GROUP].text != NULL)
+                import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line,
+                                 "is in a group already, and the first one counts");
+            else
+                router->values[IMPORT_KEY_GROUP] = (struct import_value){group, line->loc};
+        }
+    }
+}
+
+static const struct import_rule group_rules[] = {
+    {"group", .handle = handle_members, .has_block = true},
+    {"track_interface", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason = "put it to the members: what one of them requires counts for its group"},
+    {"track_script track_process", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason = "put the probe to requires of a member: it counts for its group"},
+    {"track_file track_bfd", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
+     .reason =
+         "neither a number in a file nor BFD is watched: put a probe to requires of a member"},
+    {"notify*", .kind = IMPORT_DIAG_MANUAL,
+     .reason =
+         "on_transition of a member tells the same, with INSTANCE and its name in place of GROUP"},
+    {"smtp_alert", .reason = "no mail is sent: alert rules for Prometheus are shipped"},
+    {"global_tracking", .reason = "what one member requires counts for its group"},
+    {"sync_group_tracking_weight", .reason = "there are no weights"},
+    {.keyword = NULL},
+};
+
+/* Scripts with a weight count in a group that says so, and in no other. */
+static void apply_group_weights(struct import_source *source, const struct import_node *node,
+                                const char *group)
+{
+    bool has_weights = false;
+
+    for (const struct import_node *line = node->first; line != NULL; line = line->next)
+        has_weights |= strcmp(line->tokens[0], "sync_group_tracking_weight") == 0 ||
+                       strcmp(line->tokens[0], "global_tracking") == 0;
+    for (struct import_router *router = source->routers; router != NULL; router = router->next)
+        router->has_group_weights |=
+            has_weights && import_diag_streq(router->values[IMPORT_KEY_GROUP].text, group);
+}
+
+static void import_group_handle(struct import_source *source, const struct import_node *node,
+                                void *target)
+{
+    const char *const original_name = import_tree_token(node, 1);
+    const char *const name =
+        import_model_name(source->arena, original_name ? original_name : "group");
+
+    (void)target;
+    if (name == NULL)
+        return;
+    const char *const quoted = import_model_quote(source->arena, name);
+    char *const group = arena_strdup(source->arena, quoted);
+    if (group == NULL)
+        return;
+    import_rule_apply_all(group_rules, source, node, group);
+    apply_group_weights(source, node, group);
+}
+
+/* Global definitions, and the passes over the tree. */
+
+#define REPEAT_MAX 20
+
+static void read_repeat(struct import_source *source, const struct import_node *node,
+                        struct import_value *value)
+{
+    int64_t repeat;
+
+    if (!import_rule_number(source, node, &repeat))
+        return;
+    repeat = repeat < 1 ? 1 : repeat > REPEAT_MAX ? REPEAT_MAX : repeat;
+    import_model_set(value, import_model_number(source->arena, repeat), node->loc);
+}
+
+static void handle_script_user(struct import_source *source, const struct import_node *node,
+                               void *target)
+{
+    (void)target;
+    source->script_user = import_tree_token(node, 1);
+}
+
+static void handle_security(struct import_source *source, const struct import_node *node,
+                            void *target)
+{
+    (void)target;
+    source->script_security = node->loc;
+}
+
+static void handle_strict(struct import_source *source, const struct import_node *node,
+                          void *target)
+{
+    (void)target;
+    source->is_strict = true;
+    if (!import_token_is_on(import_tree_token(node, 1)))
+        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
+                         "taken as on, as by keepalived 2.2.7, which then sends no password; for "
+                         "2.3.0 and later it is off: if yours is one of them, delete the line and "
+                         "import again, else write vrrp_strict alone");
+}
+
+#define NO_LVS                                                                                     \
+    "no LVS: leave it to a keepalived without vrrp_instance on this machine, or to "               \
+    "HAProxy"
+#define NO_MAIL "no mail is sent: alert rules for Prometheus are shipped"
+#define AS_USER "scripts run as hook_user, regha-hook if nothing is said, never as root"
+
+static const struct import_rule global_rules[] = {
+    {"router_id", .reason = "the names are those of nodes"},
+    {"vrrp_version", .read = import_rule_read_version, .key = IMPORT_KEY_VERSION},
+    {"vrrp_garp_master_repeat", .read = read_repeat, .key = IMPORT_KEY_ANNOUNCE_REPEAT},
+    {"vrrp_garp_master_refresh", .read = import_rule_read_duration,
+     .key = IMPORT_KEY_ANNOUNCE_REFRESH},
+    {"vrrp_garp_*", .reason = "announcements are repeated and paced by themselves"},
+    {"vrrp_gna_interval", .reason = "announcements are paced by themselves"},
+    {"vrrp_min_garp", .reason = "announce.repeat"},
+    {"vrrp_mcast_group*", .handle = import_rule_group_address},
+    {"auth_hmac*", .handle = import_rule_hmac, .may_have_block = true},
+    {"script_user", .handle = handle_script_user, .reason = AS_USER},
+    {"enable_script_security", .handle = handle_security, .reason = AS_USER},
+    {"notification_email", .reason = NO_MAIL, .has_block = true},
+    {"notification_email* smtp_* no_email_faults", .reason = NO_MAIL},
+    {"vrrp_strict", .handle = handle_strict,
+     .reason = "RFC 9568 is kept, and addresses are always answered for"},
+    {"vrrp_skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
+    {"vrrp_check_unicast_src", .reason = "always: only nodes and what is in foreign is heard"},
+    {"vrrp_lower_prio_no_advert",
+     .reason = "a lower router is answered at once, RFC 9568 section 6.4.3"},
+    {"vrrp_higher_prio_send_advert", .reason = "always, so that the winner announces last"},
+    {"vrrp_down_timer_adverts", .kind = IMPORT_DIAG_MANUAL,
+     .reason =
+         "always 3, RFC 9568 section 6.1: make it 3 in every keepalived.conf before you migrate"},
+    {"vrrp_startup_delay", .read = import_rule_read_delay, .key = IMPORT_KEY_LINK_DELAY},
+    {"vrrp_notify_fifo* notify_fifo*", .reason = "on_transition, in order and one at a time"},
+    {"vrrp_notify_priority_changes", .reason = "show history and the metrics tell them"},
+    {"vrrp_iptables vrrp_ipsets nftables*",
+     .reason = "no rules but those of the guard, which needs nothing"},
+    {"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rttime",
+     .reason = "set by the units and by itself"},
+    {"vrrp_cpu_affinity", .reason = "CPUAffinity= of regha-vrrp.service"},
+    {"max_auto_priority min_auto_priority_delay", .reason = "set by the units and by itself"},
+    {"vrrp_rx_bufs_*", .reason = "sized by itself"},
+    {"vrrp_netlink_*", .reason = "sized by itself; after a loss everything is read anew"},
+    {"dynamic_interfaces", .reason = "always: an interface may come later"},
+    {"enable_snmp* snmp_*", .reason = "metrics for Prometheus, port 9651"},
+    {"enable_traps", .reason = "alert rules for Prometheus are shipped"},
+    {"enable_dbus dbus_*", .reason = "reghactl, and its socket"},
+    {"json_*", .reason = "reghactl -j show, /api/v1/status"},
+    {"reload_*", .reason = "a reload is checked in full, and refused if it is wrong"},
+    {"startup_script*", .reason = "a unit of systemd before reghad.service"},
+    {"shutdown_script*", .reason = "a unit of systemd"},
+    {"lvs_* checker_*", .reason = NO_LVS},
+    {"bfd_*", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
+    {.keyword = NULL},
+};
+
+static void handle_globals(struct import_source *source, const struct import_node *node,
+                           void *target)
+{
+    (void)target;
+    import_rule_apply_all(global_rules, source, node, &source->globals);
+}
+
+#define NO_STATIC "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
+
+/* Globals, scripts and what else instances refer to. */
+static const struct import_rule first_pass_rules[] = {
+    {"global_defs", .handle = handle_globals},
+    {"vrrp_script", .handle = import_track_handle_script},
+    {"vrrp_track_process", .handle = import_track_handle_process},
+    {.keyword = "vrrp_instance"},
+    {.keyword = "vrrp_sync_group"},
+    {"vrrp_track_file track_file", .kind = IMPORT_DIAG_MANUAL,
+     .reason =
+         "no number in a file changes a priority: a probe of type file looks at a file's age, one "
+         "of type exec at anything"},
+    {"virtual_server*", .kind = IMPORT_DIAG_MANUAL, .reason = NO_LVS},
+    {"SSL", .reason = NO_LVS},
+    {"static_*", .kind = IMPORT_DIAG_MANUAL, .reason = NO_STATIC},
+    {"track_group", .reason = "no such groups"},
+    {"bfd_instance", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
+    {"garp_group", .reason = "announcements are paced by themselves"},
+    {"linkbeat_*", .reason = "the kernel tells of links"},
+    {"interface_up_down_delays", .kind = IMPORT_DIAG_MANUAL,
+     .reason =
+         "link_delay is the second number, of the virtual routers there; a link that goes down "
+         "counts at once"},
+    {"net_namespace*", .kind = IMPORT_DIAG_MANUAL,
+     .reason = "NetworkNamespacePath= of the units, or a container"},
+    {"instance", .kind = IMPORT_DIAG_MANUAL,
+     .reason = "one regha per machine or container: all virtual routers in one configuration"},
+    {"use_pid_dir", .reason = "no pid files"},
+    {"child_wait_time", .reason = "TimeoutStopSec= of the units"},
+    {.keyword = NULL},
+};
+
+static const struct import_rule second_pass_rules[] = {
+    {"vrrp_instance", .handle = import_instance_handle},
+    {.keyword = "*"},
+    {.keyword = NULL},
+};
+
+static const struct import_rule third_pass_rules[] = {
+    {"vrrp_sync_group", .handle = import_group_handle},
+    {.keyword = "*"},
+    {.keyword = NULL},
+};
+
+static bool is_supported_block(const struct import_node *node)
+{
+    static const char *const keywords[] = {"global_defs", "vrrp_instance", "vrrp_sync_group",
+                                           "vrrp_script", "vrrp_track_process"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
+        if (strcmp(node->tokens[0], keywords[i]) == 0)
+            return true;
+    return false;
+}
+
+/* keepalived skips only the first line of a block that it does not know. */
+static void report_nested_blocks(struct import_source *source, const struct import_node *block)
+{
+    for (const struct import_node *node = block->first; node != NULL; node = node->next) {
+        if (!is_supported_block(node))
+            report_nested_blocks(source, node);
+        else if (block->parent != NULL)
+            import_rule_diag(
+                source, IMPORT_DIAG_INVALID, node,
+                "left out, for it stands within another block; keepalived reads it "
+                "all the same if it does not know that one: move it out, and import again");
+    }
+}
+
+void import_translate_all(struct import_source *source, const struct import_node *root)
+{
+    import_rule_apply_all(first_pass_rules, source, root, NULL);
+    import_rule_apply_all(second_pass_rules, source, root, NULL);
+    import_rule_apply_all(third_pass_rules, source, root, NULL);
+    report_nested_blocks(source, root);
+    import_resolve_weights(source);
+    import_user_check(source);
+    if (source->routers == NULL)
+        import_diag_add(source->diags, IMPORT_DIAG_MANUAL, root->loc, source->node,
+                        "has no vrrp_instance");
+}

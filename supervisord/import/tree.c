@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/import/tree.h"
+
+#include <string.h>
+
+#include "supervisord/import/token.h"
+
+struct statement {
+    struct import_location loc;
+    size_t count;
+    const char *tokens[IMPORT_TREE_TOKENS_MAX];
+};
+
+bool import_tree_init(struct import_tree *tree, struct arena *arena, struct import_diag_list *diags)
+{
+    *tree = (struct import_tree){.arena = arena, .diags = diags};
+    tree->root = arena_allocate(arena, 1, sizeof(*tree->root));
+    tree->open_block = tree->root;
+    return tree->root != NULL;
+}
+
+static void report_invalid(struct import_tree *tree, struct import_location loc,
+                           const char *subject, const char *reason)
+{
+    import_diag_add(tree->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
+}
+
+/* keepalived reads the lines of an instance whose "{" is missing, or lost in a comment. */
+static void open_bare_instance(struct import_tree *tree)
+{
+    struct import_node *const node = tree->last_statement;
+
+    if (node == NULL || node->parent != tree->root || strcmp(node->tokens[0], "vrrp_instance") != 0)
+        return;
+    node->is_block = true;
+    tree->open_block = node;
+}
+
+/* The statement becomes a node of the innermost block, and the next one begins. */
+static void end_statement(struct import_tree *tree, struct statement *statement)
+{
+    const size_t count = statement->count;
+    struct import_node *node;
+
+    statement->count = 0;
+    if (count == 0 || tree->excess_depth > 0)
+        return;
+    open_bare_instance(tree);
+    node = arena_allocate(tree->arena, 1, sizeof(*node));
+    const char **const tokens = arena_allocate(tree->arena, count, sizeof(*tokens));
+    if (node == NULL || tokens == NULL)
+        return;
+    memcpy(tokens, statement->tokens, count * sizeof(*tokens));
+    *node = (struct import_node){.loc = statement->loc,
+                                 .last_line = statement->loc.line,
+                                 .token_count = count,
+                                 .tokens = tokens,
+                                 .parent = tree->open_block};
+    if (tree->open_block->last != NULL)
+        tree->open_block->last->next = node;
+    else
+        tree->open_block->first = node;
+    tree->open_block->last = node;
+    tree->last_statement = node;
+}
+
+static unsigned depth_of(const struct import_node *node)
+{
+    unsigned depth = 0;
+
+    for (; node->parent != NULL; node = node->parent)
+        depth++;
+    return depth;
+}
+
+/* A "{" without a word before it is a mistake; its statements are kept apart from the others. */
+static struct import_node *add_nameless_block(struct import_tree *tree, struct import_location loc)
+{
+    struct statement statement = {.loc = loc, .count = 1, .tokens = {""}};
+
+    report_invalid(tree, loc, "{", "a block without a name");
+    end_statement(tree, &statement);
+    return tree->last_statement;
+}
+
+static void open_block(struct import_tree *tree, struct statement *statement)
+{
+    end_statement(tree, statement);
+    if (tree->excess_depth > 0 || depth_of(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
+        if (tree->excess_depth++ == 0)
+            report_invalid(tree, statement->loc, "{", "blocks within blocks, too deep: not read");
+        return;
+    }
+    struct import_node *const node =
+        tree->last_statement ? tree->last_statement : add_nameless_block(tree, statement->loc);
+    if (node == NULL)
+        return;
+    node->is_block = true;
+    tree->open_block = node;
+    tree->last_statement = NULL;
+}
+
+static void close_block(struct import_tree *tree, struct statement *statement)
+{
+    end_statement(tree, statement);
+    tree->last_statement = NULL;
+    if (tree->excess_depth > 0) {
+        tree->excess_depth--;
+    } else if (tree->open_block->parent == NULL) {
+        report_invalid(tree, statement->loc, "}", "closes no block");
+    } else {
+        tree->open_block->last_line = statement->loc.line;
+        tree->open_block = tree->open_block->parent;
+    }
+}
+
+static void add_token(struct import_tree *tree, struct statement *statement, const char *token)
+{
+    if (statement->count == IMPORT_TREE_TOKENS_MAX) {
+        report_invalid(tree, statement->loc, statement->tokens[0], "more than 64 words: cut");
+        return;
+    }
+    const char *const copy = arena_strdup(tree->arena, token);
+    if (copy != NULL)
+        statement->tokens[statement->count++] = copy;
+}
+
+/* The rest of the line is a program and its arguments, with the quotes of a shell. */
+static bool is_command(const struct statement *statement)
+{
+    static const char notify[] = "notify"; /* and notify_master and so on */
+
+    return statement->count > 0 && (strcmp(statement->tokens[0], "script") == 0 ||
+                                    strncmp(statement->tokens[0], notify, sizeof(notify) - 1) == 0);
+}
+
+static enum import_token_kind next_token(const struct statement *statement, const char **line,
+                                         char token[IMPORT_TREE_TOKEN_BYTES])
+{
+    return is_command(statement) ? import_token_next(line, token, IMPORT_TREE_TOKEN_BYTES)
+                                 : import_token_next_plain(line, token, IMPORT_TREE_TOKEN_BYTES);
+}
+
+static void add_tokens(struct import_tree *tree, struct statement *statement, const char *text)
+{
+    char token[IMPORT_TREE_TOKEN_BYTES];
+    enum import_token_kind kind;
+
+    while ((kind = next_token(statement, &text, token)) != IMPORT_TOKEN_END) {
+        if (kind == IMPORT_TOKEN_TOO_LONG)
+            report_invalid(tree, statement->loc, "", "a word of more than 1023 characters: cut");
+        if (kind == IMPORT_TOKEN_UNCLOSED)
+            report_invalid(tree, statement->loc, "", "a quote that is not closed");
+        add_token(tree, statement, token);
+    }
+}
+
+/* The text behind such a brace is a secret, and must not become a statement that a note shows. */
+static bool is_in_password(const struct statement *statement, const char *brace)
+{
+    return statement->count > 0 && strcmp(statement->tokens[0], "auth_pass") == 0 &&
+           (*brace == '{' || strchr("} \t", brace[1]) == NULL);
+}
+
+void import_tree_add(struct import_tree *tree, struct import_location loc, const char *line)
+{
+    struct statement statement = {.loc = loc};
+    const char *brace;
+
+    while ((brace = import_token_find_brace(line)) != NULL) {
+        const size_t before_bytes = (size_t)(brace - line);
+        char *const before = arena_allocate(tree->arena, before_bytes + 1, 1);
+        if (before == NULL)
+            return;
+        add_tokens(tree, &statement, memcpy(before, line, before_bytes));
+        line = brace + 1;
+        if (is_in_password(&statement, brace)) {
+            report_invalid(tree, loc, "auth_pass",
+                           "a brace ends it for keepalived, which may misread the lines behind it: "
+                           "write only what is before the brace, in every keepalived.conf");
+            line = "";
+        } else if (*brace == '{') {
+            open_block(tree, &statement);
+        } else {
+            close_block(tree, &statement);
+        }
+    }
+    add_tokens(tree, &statement, line);
+    end_statement(tree, &statement);
+}
+
+void import_tree_end(struct import_tree *tree)
+{
+    if (tree->open_block->parent == NULL && tree->excess_depth == 0)
+        return;
+    report_invalid(
+        tree, tree->open_block->loc, import_tree_token(tree->open_block, 0),
+        "its block is not closed: keepalived takes what follows for it, even the lines of "
+        "another instance, which are left out here: add the \"}\" where it belongs");
+    while (tree->open_block->parent != NULL) {
+        tree->open_block->last_line =
+            tree->open_block->last ? tree->open_block->last->last_line : tree->open_block->loc.line;
+        tree->open_block = tree->open_block->parent;
+    }
+}
+
+const char *import_tree_token(const struct import_node *node, size_t i)
+{
+    return i < node->token_count ? node->tokens[i] : NULL;
+}
+
+const char *import_tree_join_tokens(const struct import_node *node, size_t i, char *text,
+                                    size_t size_bytes)
+{
+    size_t used = 0;
+
+    text[0] = '\0';
+    for (; i < node->token_count && used < size_bytes; i++) /* what has no room is cut */
+        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", used > 0 ? " " : "",
+                                 node->tokens[i]);
+    return text;
+}
