@@ -10,7 +10,7 @@
 
 #define INIT_CREDENTIAL_SOURCE "/etc/regha/cluster.key"
 #define INIT_CREDENTIAL_PROBES "/etc/regha/credentials"
-#define INIT_CREDENTIAL_FOLDER "/run/regha/credentials" /* $CREDENTIALS_DIRECTORY of reghad */
+#define INIT_CREDENTIAL_DIR    "/run/regha/credentials" /* $CREDENTIALS_DIRECTORY of reghad */
 
 /*
  * Copy the key as it is now into INIT_CREDENTIAL_FOLDER/cluster.key, and each secret of a probe as

@@ -15,8 +15,8 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/os/process.h"
-#include "supervisord/init/folders.h"
-#include "supervisord/init/former.h"
+#include "supervisord/init/dirs.h"
+#include "supervisord/init/pidfile.h"
 #include "supervisord/init/policy.h"
 #include "supervisord/init/tree.h"
 
@@ -24,7 +24,7 @@
 #define STALL_NS   (20 * NS_PER_MS)
 
 struct options {
-    char folder[PATH_MAX]; /* "": this program's */
+    char dir[PATH_MAX]; /* "": this program's */
     char config[PATH_MAX];
     char *log_level;
     enum log_level level;
@@ -49,20 +49,20 @@ static const char usage[] =
     "\n"
     "SIGTERM or SIGINT stops, a second one kills; SIGHUP reloads the configuration.\n";
 
-static int hint(void)
+static int print_usage_hint(void)
 {
     fputs("Try \"regha-init --help\".\n", stderr);
     return EXIT_USAGE;
 }
 
-static int want_only(struct options *options, const char *name)
+static int select_only(struct options *options, const char *name)
 {
     if (!options->has_only)
         memset(options->is_wanted, 0, sizeof(options->is_wanted));
     options->has_only = true;
-    for (size_t at = 0; init_tree_name(at) != NULL; at++)
-        if (strcmp(name, init_tree_name(at)) == 0) {
-            options->is_wanted[at] = true;
+    for (size_t i = 0; init_tree_name(i) != NULL; i++)
+        if (strcmp(name, init_tree_name(i)) == 0) {
+            options->is_wanted[i] = true;
             return 0;
         }
     fprintf(stderr, "regha-init: --only is \"%s\", which is none of its programs\n", name);
@@ -79,15 +79,15 @@ static int set_path(const char *text, char path[PATH_MAX])
 }
 
 /* Returns 0 to go on, else the status to end with. */
-static int take_option(int option, struct options *options)
+static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'c':
         return set_path(optarg, options->config) < 0 ? EXIT_FAILURE : 0;
     case 'l':
-        return set_path(optarg, options->folder) < 0 ? EXIT_FAILURE : 0;
+        return set_path(optarg, options->dir) < 0 ? EXIT_FAILURE : 0;
     case 'o':
-        return want_only(options, optarg) < 0 ? EXIT_USAGE : 0;
+        return select_only(options, optarg) < 0 ? EXIT_USAGE : 0;
     case 'w':
         options->is_policy_only = true;
         return 0;
@@ -99,7 +99,7 @@ static int take_option(int option, struct options *options)
                 optarg);
         return EXIT_USAGE;
     default:
-        return hint();
+        return print_usage_hint();
     }
 }
 
@@ -119,28 +119,28 @@ static int parse_options(int argc, char **argv, struct options *options)
             fputs(option == 'h' ? usage : "regha-init " REGHA_VERSION "\n", stdout);
             return -1;
         }
-        const int status = take_option(option, options);
+        const int status = handle_option(option, options);
         if (status != 0)
             return status;
     }
     if (optind == argc)
         return 0;
     fprintf(stderr, "regha-init: \"%s\" is no option\n", argv[optind]);
-    return hint();
+    return print_usage_hint();
 }
 
-static int prepare_host(int *ret_former, struct err *err)
+static int prepare_host(int *ret_pidfile_fd, struct err *err)
 {
     if (geteuid() != 0)
         return err_set(err, EPERM, "regha-init needs root: the programs change to their users");
     umask(0022);
-    int done = init_folders_make(err);
-    if (done < 0)
-        return done;
-    const int former = init_former_open(INIT_FORMER_PATH, err);
-    if (former < 0)
-        return former;
-    *ret_former = former; /* open until the end, for it holds the lock */
+    int r = init_dirs_create(err);
+    if (r < 0)
+        return r;
+    const int pidfile_fd = init_pidfile_open(INIT_PIDFILE_PATH, err);
+    if (pidfile_fd < 0)
+        return pidfile_fd;
+    *ret_pidfile_fd = pidfile_fd; /* open until the end, for it holds the lock */
     if (chdir("/") < 0)
         return err_errno(err, "cannot change to /");
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
@@ -152,13 +152,13 @@ static int run(struct options *options)
 {
     struct init_tree *tree = calloc(1, sizeof(*tree));
     struct init_tree_params params = {
-        .folder = options->folder, .config = options->config, .log_level = options->log_level};
+        .dir = options->dir, .config = options->config, .log_level = options->log_level};
     struct loop *loop = NULL;
     struct err err = {"memory is short"};
     int status = EXIT_FAILURE;
 
     memcpy(params.is_wanted, options->is_wanted, sizeof(params.is_wanted));
-    if (tree != NULL && prepare_host(&params.former, &err) == 0 &&
+    if (tree != NULL && prepare_host(&params.pidfile_fd, &err) == 0 &&
         loop_new(STALL_NS, &loop, &err) == 0 && init_tree_start(tree, loop, &params, &err) == 0)
         status = loop_run(loop);
     else
@@ -168,14 +168,14 @@ static int run(struct options *options)
     return status;
 }
 
-static void handle_child(void *owner, int number, struct monotime now)
+static void handle_child(void *owner, int signo, struct monotime now)
 {
-    int ended;
+    int wait_status;
     pid_t pid;
 
-    (void)number;
-    while ((pid = waitpid(-1, &ended, WNOHANG)) > 0)
-        (void)init_policy_ended(owner, pid, ended, now);
+    (void)signo;
+    while ((pid = waitpid(-1, &wait_status, WNOHANG)) > 0)
+        (void)init_policy_handle_exit(owner, pid, wait_status, now);
 }
 
 static void handle_done(void *owner, int status, struct monotime now)
@@ -193,7 +193,7 @@ static int run_policy(struct loop *loop, struct options *options, struct err *er
 
     if (policy == NULL)
         return err_set(err, ENOMEM, "memory is short");
-    int status = process_find_program(options->folder, "reghad", path, err);
+    int status = process_find_program(options->dir, "reghad", path, err);
     if (status == 0) {
         status = loop_signals(loop, signals, handle_child, policy);
         if (status < 0)

@@ -25,10 +25,10 @@ struct init_policy {
      * `status`: 0, the exit status of reghad, or 1 if it could not be run or its answer not kept.
      */
     void (*done)(void *owner, int status, struct monotime now);
-    int failed; /* errno of the start; 0: it started */
-    pid_t pid;  /* 0: not running */
-    int ended;  /* what waitpid(2) said of it */
-    struct loop_io answer;
+    int start_error; /* errno of the start; 0: it started */
+    pid_t pid;       /* 0: not running */
+    int wait_status; /* what waitpid(2) said of it */
+    struct loop_io output;
     struct loop_timer deadline;
     size_t used_bytes;
     char text[INIT_POLICY_BYTES];
@@ -42,10 +42,11 @@ void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotim
 
 static inline bool init_policy_is_running(const struct init_policy *policy)
 {
-    return policy->program != NULL && (policy->pid != 0 || policy->answer.watch != NULL);
+    return policy->program != NULL && (policy->pid != 0 || policy->output.watch != NULL);
 }
 
 /* The child `pid` ended; returns whether it was this one. */
-bool init_policy_ended(struct init_policy *policy, pid_t pid, int ended, struct monotime now);
+bool init_policy_handle_exit(struct init_policy *policy, pid_t pid, int wait_status,
+                             struct monotime now);
 
 #endif

@@ -29,35 +29,35 @@ static void set_oom_score(const struct init_program *program)
                   "program=%s", program->name);
 }
 
-static void handle_again(struct loop_timer *timer, struct monotime now)
+static void handle_restart_timer(struct loop_timer *timer, struct monotime now)
 {
     init_program_start(timer->owner, now);
 }
 
-static void start_later(struct init_program *program, struct monotime now)
+static void schedule_restart(struct init_program *program, struct monotime now)
 {
-    const int64_t wait_ns = init_restart_wait_ns(&program->restart, program->started, now);
+    const int64_t wait_ns = init_restart_wait_ns(&program->restart, program->started_at, now);
 
-    loop_timer_init(&program->again, program->name, handle_again, program);
+    loop_timer_init(&program->restart_timer, program->name, handle_restart_timer, program);
     if (wait_ns > 0)
         log_info("a program waits for its next start", "program=%s wait_ms=%lld", program->name,
                  (long long)(wait_ns / NS_PER_MS));
-    if (loop_timer_set(program->loop, &program->again, monotime_add(now, wait_ns)) < 0)
+    if (loop_timer_set(program->loop, &program->restart_timer, monotime_add(now, wait_ns)) < 0)
         log_err("a program is not started again, for memory is short", "program=%s", program->name);
 }
 
 void init_program_start(struct init_program *program, struct monotime now)
 {
-    const struct init_spawn spawn = {program->path, program->argv, -1, false, program->variable};
-    const int started = init_spawn_start(&spawn, &program->pid);
+    const struct init_spawn spawn = {program->path, program->argv, -1, false, program->extra_env};
+    const int r = init_spawn_start(&spawn, &program->pid);
 
-    program->is_held = false;
-    program->started = now;
-    if (started < 0) {
+    program->is_misconfigured = false;
+    program->started_at = now;
+    if (r < 0) {
         program->pid = 0;
         log_err("a program cannot be started", "program=%s path=%s reason=\"%s\"", program->name,
-                program->path, strerror(-started));
-        start_later(program, now);
+                program->path, strerror(-r));
+        schedule_restart(program, now);
         return;
     }
     program->starts++;
@@ -66,35 +66,36 @@ void init_program_start(struct init_program *program, struct monotime now)
              (int)program->pid, program->starts);
 }
 
-void init_program_kill(const struct init_program *program, int number)
+void init_program_kill(const struct init_program *program, int signo)
 {
     if (program->pid != 0)
-        (void)kill(program->pid, number);
+        (void)kill(program->pid, signo);
 }
 
-static void log_end(const struct init_program *program, int ended, bool is_stopping)
+static void log_exit(const struct init_program *program, int wait_status, bool is_stopping)
 {
     const enum log_level level = is_stopping ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING;
 
-    if (WIFSIGNALED(ended))
+    if (WIFSIGNALED(wait_status))
         log_write(level, "a program was killed", "program=%s pid=%d signal=%d", program->name,
-                  (int)program->pid, WTERMSIG(ended));
+                  (int)program->pid, WTERMSIG(wait_status));
     else
         log_write(level, "a program ended", "program=%s pid=%d status=%d", program->name,
-                  (int)program->pid, WEXITSTATUS(ended));
+                  (int)program->pid, WEXITSTATUS(wait_status));
 }
 
-void init_program_ended(struct init_program *program, int ended, bool is_stopping,
-                        struct monotime now)
+void init_program_handle_exit(struct init_program *program, int wait_status, bool is_stopping,
+                              struct monotime now)
 {
-    log_end(program, ended, is_stopping);
+    log_exit(program, wait_status, is_stopping);
     program->pid = 0;
     if (is_stopping)
         return;
-    program->is_held = WIFEXITED(ended) && WEXITSTATUS(ended) == INIT_PROGRAM_MISCONFIGURED;
-    if (program->is_held)
+    program->is_misconfigured =
+        WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == INIT_PROGRAM_MISCONFIGURED;
+    if (program->is_misconfigured)
         log_err("a program is misconfigured and not started again before a reload", "program=%s",
                 program->name);
     else
-        start_later(program, now);
+        schedule_restart(program, now);
 }

@@ -10,11 +10,11 @@ int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime start
                              struct monotime now)
 {
     if (monotime_since(started, now) >= INIT_RESTART_RESET_NS)
-        restart->deaths = 0;
-    if (restart->deaths < DOUBLINGS_MAX)
-        restart->deaths++;
-    if (restart->deaths == 1)
+        restart->exit_count = 0;
+    if (restart->exit_count < DOUBLINGS_MAX)
+        restart->exit_count++;
+    if (restart->exit_count == 1)
         return 0;
-    const int64_t wait_ns = INIT_RESTART_FIRST_NS << (restart->deaths - 2);
+    const int64_t wait_ns = INIT_RESTART_FIRST_NS << (restart->exit_count - 2);
     return MIN(wait_ns, INIT_RESTART_MAX_NS);
 }

@@ -18,7 +18,7 @@
 
 /* All zero: it never died. */
 struct init_restart {
-    uint32_t deaths; /* in a row, each after too short a life */
+    uint32_t exit_count; /* in a row, each after too short a life */
 };
 
 /* It was started at `started` and is dead `now`: how long to wait. */

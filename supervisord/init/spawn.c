@@ -12,18 +12,18 @@
 
 #include "base/macro.h"
 
-static bool is_managers(const char *variable)
+static bool is_manager_variable(const char *variable)
 {
     static const char *const names[] = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_", "INVOCATION_ID="};
 
-    for (size_t at = 0; at < ARRAY_SIZE(names); at++)
-        if (strncmp(variable, names[at], strlen(names[at])) == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        if (strncmp(variable, names[i], strlen(names[i])) == 0)
             return true;
     return false;
 }
 
 /* The list is the caller's to free, the texts are not. */
-static char **child_environment(char *variable)
+static char **child_environment(char *extra_env)
 {
     size_t count = 0;
     size_t kept = 0;
@@ -31,23 +31,23 @@ static char **child_environment(char *variable)
     while (environ[count] != NULL)
         count++;
     char **list = calloc(count + 2, sizeof(*list));
-    for (size_t at = 0; list != NULL && at < count; at++)
-        if (!is_managers(environ[at]))
-            list[kept++] = environ[at];
-    if (list != NULL && variable != NULL)
-        list[kept++] = variable;
+    for (size_t i = 0; list != NULL && i < count; i++)
+        if (!is_manager_variable(environ[i]))
+            list[kept++] = environ[i];
+    if (list != NULL && extra_env != NULL)
+        list[kept++] = extra_env;
     return list;
 }
 
 static int set_actions(posix_spawn_file_actions_t *actions, const struct init_spawn *spawn)
 {
-    int failed = 0;
+    int r = 0;
 
     if (spawn->stdout_fd >= 0)
-        failed = posix_spawn_file_actions_adddup2(actions, spawn->stdout_fd, STDOUT_FILENO);
-    if (failed == 0 && spawn->is_quiet)
-        failed = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    return failed;
+        r = posix_spawn_file_actions_adddup2(actions, spawn->stdout_fd, STDOUT_FILENO);
+    if (r == 0 && spawn->is_quiet)
+        r = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+    return r;
 }
 
 static void set_attributes(posix_spawnattr_t *attributes)
@@ -68,25 +68,24 @@ int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
-    char **environment = child_environment(spawn->variable);
+    char **environment = child_environment(spawn->extra_env);
 
     if (environment == NULL)
         return -ENOMEM;
-    int failed = posix_spawn_file_actions_init(&actions);
-    if (failed != 0) {
+    int r = posix_spawn_file_actions_init(&actions);
+    if (r != 0) {
         free(environment);
-        return -failed;
+        return -r;
     }
-    failed = posix_spawnattr_init(&attributes);
-    if (failed == 0) {
+    r = posix_spawnattr_init(&attributes);
+    if (r == 0) {
         set_attributes(&attributes);
-        failed = set_actions(&actions, spawn);
-        if (failed == 0)
-            failed =
-                posix_spawn(ret_pid, spawn->path, &actions, &attributes, spawn->argv, environment);
+        r = set_actions(&actions, spawn);
+        if (r == 0)
+            r = posix_spawn(ret_pid, spawn->path, &actions, &attributes, spawn->argv, environment);
         posix_spawnattr_destroy(&attributes);
     }
     posix_spawn_file_actions_destroy(&actions);
     free(environment);
-    return -failed;
+    return -r;
 }

@@ -11,9 +11,9 @@
 struct init_spawn {
     const char *path;
     char *const *argv;
-    int stdout_fd;  /* -1: ours */
-    bool is_quiet;  /* stderr to nowhere */
-    char *variable; /* one more for its environment, "NAME=value", or NULL */
+    int stdout_fd;   /* -1: ours */
+    bool is_quiet;   /* stderr to nowhere */
+    char *extra_env; /* one more for its environment, "NAME=value", or NULL */
 };
 
 /*

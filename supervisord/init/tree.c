@@ -12,29 +12,38 @@
 #include "base/log.h"
 #include "base/os/process.h"
 #include "supervisord/init/credential.h"
-#include "supervisord/init/former.h"
+#include "supervisord/init/pidfile.h"
 
 #define REGHAD         3
-#define TURNS          3 /* of programs; one more for what they left */
+#define STOP_PHASES    3 /* of programs; one more for what they left */
 #define ORPHAN_STOP_NS (5 * NS_PER_S)
 
 /*
  * In the order of the start: servers of a channel before their clients, though each waits for the
  * other anyway. The launcher's time to stop has room for a registry that drains.
  */
-static const struct init_program kinds[INIT_TREE_PROGRAMS] = {
-    {.name = "regha-net", .stop_turn = 2, .stop_ns = 5 * NS_PER_S, .oom_score_adjust = -900},
-    {.name = "regha-vrrp", .stop_turn = 1, .stop_ns = 5 * NS_PER_S, .oom_score_adjust = -900},
-    {.name = "regha-launcher", .stop_turn = 2, .stop_ns = 90 * NS_PER_S, .oom_score_adjust = -500},
+static const struct init_program program_defaults[INIT_TREE_PROGRAMS] = {
+    {.name = "regha-net",
+     .stop_phase = 2,
+     .stop_timeout_ns = 5 * NS_PER_S,
+     .oom_score_adjust = -900},
+    {.name = "regha-vrrp",
+     .stop_phase = 1,
+     .stop_timeout_ns = 5 * NS_PER_S,
+     .oom_score_adjust = -900},
+    {.name = "regha-launcher",
+     .stop_phase = 2,
+     .stop_timeout_ns = 90 * NS_PER_S,
+     .oom_score_adjust = -500},
     [REGHAD] = {.name = "reghad",
-                .stop_turn = 0,
-                .stop_ns = 5 * NS_PER_S,
+                .stop_phase = 0,
+                .stop_timeout_ns = 5 * NS_PER_S,
                 .oom_score_adjust = -500},
 };
 
-const char *init_tree_name(size_t at)
+const char *init_tree_name(size_t program_index)
 {
-    return at < INIT_TREE_PROGRAMS ? kinds[at].name : NULL;
+    return program_index < INIT_TREE_PROGRAMS ? program_defaults[program_index].name : NULL;
 }
 
 /*
@@ -42,7 +51,7 @@ const char *init_tree_name(size_t at)
  * regha-init is their parent then. Returns how many there are. proc(5),
  * /proc/PID/task/TID/children.
  */
-static int signal_orphans(int number)
+static int signal_orphans(int signo)
 {
     char path[64];
     int pid;
@@ -53,107 +62,107 @@ static int signal_orphans(int number)
     if (children == NULL)
         return 0;
     for (; fscanf(children, "%d", &pid) == 1; count++)
-        (void)kill((pid_t)pid, number);
+        (void)kill((pid_t)pid, signo);
     fclose(children);
     return count;
 }
 
-static bool is_turn_over(const struct init_tree *tree)
+static bool is_phase_done(const struct init_tree *tree)
 {
-    if (tree->stop_turn == TURNS)
+    if (tree->stop_phase == STOP_PHASES)
         return signal_orphans(0) == 0;
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->programs[at].stop_turn == tree->stop_turn && tree->programs[at].pid != 0)
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->programs[i].stop_phase == tree->stop_phase && tree->programs[i].pid != 0)
             return false;
     return true;
 }
 
-static void signal_turn(struct init_tree *tree, int number)
+static void signal_phase(struct init_tree *tree, int signo)
 {
-    if (tree->stop_turn == TURNS)
-        (void)signal_orphans(number);
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->programs[at].stop_turn == tree->stop_turn)
-            init_program_kill(&tree->programs[at], number);
+    if (tree->stop_phase == STOP_PHASES)
+        (void)signal_orphans(signo);
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->programs[i].stop_phase == tree->stop_phase)
+            init_program_kill(&tree->programs[i], signo);
 }
 
-static int64_t turn_ns(const struct init_tree *tree)
+static int64_t phase_timeout_ns(const struct init_tree *tree)
 {
-    int64_t longest_ns = tree->stop_turn == TURNS ? ORPHAN_STOP_NS : 0;
+    int64_t longest_ns = tree->stop_phase == STOP_PHASES ? ORPHAN_STOP_NS : 0;
 
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++) {
-        const struct init_program *program = &tree->programs[at];
-        if (program->stop_turn == tree->stop_turn && program->pid != 0 &&
-            program->stop_ns > longest_ns)
-            longest_ns = program->stop_ns;
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++) {
+        const struct init_program *program = &tree->programs[i];
+        if (program->stop_phase == tree->stop_phase && program->pid != 0 &&
+            program->stop_timeout_ns > longest_ns)
+            longest_ns = program->stop_timeout_ns;
     }
     return longest_ns;
 }
 
-static void stop_turn(struct init_tree *tree, struct monotime now)
+static void begin_stop_phase(struct init_tree *tree, struct monotime now)
 {
     tree->has_killed = false;
-    signal_turn(tree, SIGTERM);
-    (void)loop_timer_set(tree->loop, &tree->stop, monotime_add(now, turn_ns(tree)));
+    signal_phase(tree, SIGTERM);
+    (void)loop_timer_set(tree->loop, &tree->stop_timer, monotime_add(now, phase_timeout_ns(tree)));
 }
 
-static void stop_on(struct init_tree *tree, struct monotime now)
+static void advance_stop(struct init_tree *tree, struct monotime now)
 {
-    if (!is_turn_over(tree))
+    if (!is_phase_done(tree))
         return;
-    while (tree->stop_turn <= TURNS && is_turn_over(tree))
-        tree->stop_turn++;
-    if (tree->stop_turn <= TURNS) {
-        stop_turn(tree, now);
+    while (tree->stop_phase <= STOP_PHASES && is_phase_done(tree))
+        tree->stop_phase++;
+    if (tree->stop_phase <= STOP_PHASES) {
+        begin_stop_phase(tree, now);
         return;
     }
-    loop_timer_cancel(tree->loop, &tree->stop);
+    loop_timer_cancel(tree->loop, &tree->stop_timer);
     log_info("all programs have stopped" LOG_ID("everything is stopped"), "status=%d",
              tree->status);
     loop_stop(tree->loop, tree->status);
 }
 
-static void kill_turn(struct init_tree *tree)
+static void kill_phase(struct init_tree *tree)
 {
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->programs[at].stop_turn == tree->stop_turn && tree->programs[at].pid != 0)
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->programs[i].stop_phase == tree->stop_phase && tree->programs[i].pid != 0)
             log_warning("a program does not stop in time and is killed", "program=%s pid=%d",
-                        tree->programs[at].name, (int)tree->programs[at].pid);
+                        tree->programs[i].name, (int)tree->programs[i].pid);
     tree->has_killed = true;
-    signal_turn(tree, SIGKILL);
+    signal_phase(tree, SIGKILL);
 }
 
 static void handle_stop_deadline(struct loop_timer *timer, struct monotime now)
 {
     struct init_tree *tree = timer->owner;
 
-    kill_turn(tree);
+    kill_phase(tree);
     /* Orphans of a killed program become ours only now; there may be more each time. */
     (void)loop_timer_set(tree->loop, timer, monotime_add(now, NS_PER_S));
-    stop_on(tree, now);
+    advance_stop(tree, now);
 }
 
 static void begin_stop(struct init_tree *tree, int status, struct monotime now)
 {
     tree->is_stopping = true;
     tree->status = status;
-    tree->stop_turn = 0;
+    tree->stop_phase = 0;
     service_stopping(&tree->service);
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        loop_timer_cancel(tree->loop, &tree->programs[at].again);
-    stop_turn(tree, now);
-    stop_on(tree, now);
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        loop_timer_cancel(tree->loop, &tree->programs[i].restart_timer);
+    begin_stop_phase(tree, now);
+    advance_stop(tree, now);
 }
 
 /* A container's engine may have handed over the credentials already. */
 static void renew_credential(struct init_tree *tree)
 {
-    static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_FOLDER;
+    static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_DIR;
     struct err err;
 
     if (getenv("CREDENTIALS_DIRECTORY") != NULL)
         return;
-    tree->programs[REGHAD].variable = variable;
+    tree->programs[REGHAD].extra_env = variable;
     if (init_credential_renew(&err) < 0)
         log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
                 "reason=\"%s\"", err.text);
@@ -163,22 +172,22 @@ static void start_programs(struct init_tree *tree, struct monotime now)
 {
     tree->is_started = true;
     renew_credential(tree);
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->is_wanted[at])
-            init_program_start(&tree->programs[at], now);
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->is_wanted[i])
+            init_program_start(&tree->programs[i], now);
     service_ready(&tree->service);
 }
 
 /* A misconfigured program is started again with each new configuration. */
-static void tell_reload(struct init_tree *tree, struct monotime now)
+static void apply_reload(struct init_tree *tree, struct monotime now)
 {
-    const bool was_held = tree->programs[REGHAD].is_held;
+    const bool was_misconfigured = tree->programs[REGHAD].is_misconfigured;
 
     renew_credential(tree);
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->programs[at].is_held)
-            init_program_start(&tree->programs[at], now);
-    if (!was_held)
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->programs[i].is_misconfigured)
+            init_program_start(&tree->programs[i], now);
+    if (!was_misconfigured)
         init_program_kill(&tree->programs[REGHAD], SIGHUP);
 }
 
@@ -194,7 +203,7 @@ static void handle_policy(void *owner, int status, struct monotime now)
         return;
     }
     if (tree->is_started)
-        tell_reload(tree, now); /* also of a wrong configuration: it is reghad that refuses it */
+        apply_reload(tree, now); /* also of a wrong configuration: it is reghad that refuses it */
     else if (status == 0)
         start_programs(tree, now);
     else
@@ -209,36 +218,36 @@ static void reload(struct init_tree *tree, struct monotime now)
         init_policy_start(&tree->policy, true, now);
 }
 
-static void handle_end(struct init_tree *tree, struct init_program *program, int ended,
-                       struct monotime now)
+static void handle_program_exit(struct init_tree *tree, struct init_program *program,
+                                int wait_status, struct monotime now)
 {
     const bool is_first_reghad = program == &tree->programs[REGHAD] && program->starts == 1;
 
-    init_program_ended(program, ended, tree->is_stopping, now);
-    if (is_first_reghad && program->is_held)
+    init_program_handle_exit(program, wait_status, tree->is_stopping, now);
+    if (is_first_reghad && program->is_misconfigured)
         begin_stop(tree, INIT_PROGRAM_MISCONFIGURED, now);
 }
 
-static void reap_one(struct init_tree *tree, pid_t pid, int ended, struct monotime now)
+static void reap_one(struct init_tree *tree, pid_t pid, int wait_status, struct monotime now)
 {
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        if (tree->programs[at].pid == pid) {
-            handle_end(tree, &tree->programs[at], ended, now);
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        if (tree->programs[i].pid == pid) {
+            handle_program_exit(tree, &tree->programs[i], wait_status, now);
             return;
         }
-    if (!init_policy_ended(&tree->policy, pid, ended, now))
+    if (!init_policy_handle_exit(&tree->policy, pid, wait_status, now))
         log_debug("an orphan ended", "pid=%d", (int)pid);
 }
 
 static void reap(struct init_tree *tree, struct monotime now)
 {
-    int ended;
+    int wait_status;
     pid_t pid;
 
-    while ((pid = waitpid(-1, &ended, WNOHANG)) > 0)
-        reap_one(tree, pid, ended, now);
+    while ((pid = waitpid(-1, &wait_status, WNOHANG)) > 0)
+        reap_one(tree, pid, wait_status, now);
     if (tree->is_stopping)
-        stop_on(tree, now);
+        advance_stop(tree, now);
 }
 
 static void handle_pass_end(void *owner, struct monotime now)
@@ -247,49 +256,49 @@ static void handle_pass_end(void *owner, struct monotime now)
     pid_t pids[INIT_TREE_PROGRAMS];
 
     (void)now;
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS; at++)
-        pids[at] = tree->programs[at].pid;
-    if (memcmp(pids, tree->noted, sizeof(pids)) == 0)
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
+        pids[i] = tree->programs[i].pid;
+    if (memcmp(pids, tree->recorded_pids, sizeof(pids)) == 0)
         return;
-    memcpy(tree->noted, pids, sizeof(pids));
-    init_former_note(tree->former, pids, INIT_TREE_PROGRAMS);
+    memcpy(tree->recorded_pids, pids, sizeof(pids));
+    init_pidfile_write(tree->pidfile_fd, pids, INIT_TREE_PROGRAMS);
 }
 
-static void handle_signal(void *owner, int number, struct monotime now)
+static void handle_signal(void *owner, int signo, struct monotime now)
 {
     struct init_tree *tree = owner;
 
-    if (number == SIGCHLD)
+    if (signo == SIGCHLD)
         reap(tree, now);
-    else if (number == SIGHUP)
+    else if (signo == SIGHUP)
         reload(tree, now);
     else if (!tree->is_stopping)
         begin_stop(tree, 0, now);
     else if (!tree->has_killed)
-        kill_turn(tree); /* asked twice: no more patience with this turn */
+        kill_phase(tree); /* asked twice: no more patience with this turn */
 }
 
-static int set_up_program(struct init_tree *tree, size_t at, const struct init_tree_params *params,
-                          struct err *err)
+static int set_up_program(struct init_tree *tree, size_t program_index,
+                          const struct init_tree_params *params, struct err *err)
 {
-    struct init_program *program = &tree->programs[at];
+    struct init_program *program = &tree->programs[program_index];
     size_t count = 0;
 
-    *program = kinds[at];
+    *program = program_defaults[program_index];
     program->loop = tree->loop;
-    loop_timer_init(&program->again, program->name, NULL, program);
-    if (!tree->is_wanted[at])
+    loop_timer_init(&program->restart_timer, program->name, NULL, program);
+    if (!tree->is_wanted[program_index])
         return 0;
-    const int found = process_find_program(params->folder, program->name, program->path, err);
-    if (found < 0)
-        return found;
+    const int r = process_find_program(params->dir, program->name, program->path, err);
+    if (r < 0)
+        return r;
     program->argv[count++] = program->path;
     if (params->log_level != NULL) {
         static char option[] = "--log-level";
         program->argv[count++] = option;
         program->argv[count++] = params->log_level;
     }
-    if (at == REGHAD) {
+    if (program_index == REGHAD) {
         static char option[] = "-c";
         program->argv[count++] = option;
         program->argv[count++] = params->config;
@@ -301,20 +310,21 @@ int init_tree_start(struct init_tree *tree, struct loop *loop,
                     const struct init_tree_params *params, struct err *err)
 {
     static const int signals[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, 0};
-    int done = 0;
+    int r = 0;
 
-    *tree = (struct init_tree){.loop = loop, .former = params->former};
+    *tree = (struct init_tree){.loop = loop, .pidfile_fd = params->pidfile_fd};
     memcpy(tree->is_wanted, params->is_wanted, sizeof(tree->is_wanted));
-    loop_timer_init(&tree->stop, "stop", handle_stop_deadline, tree);
-    for (size_t at = 0; at < INIT_TREE_PROGRAMS && done == 0; at++)
-        done = set_up_program(tree, at, params, err);
-    if (done == 0)
-        done = process_find_program(params->folder, kinds[REGHAD].name, tree->reghad_path, err);
-    if (done < 0)
-        return done;
-    done = loop_signals(loop, signals, handle_signal, tree);
-    if (done < 0)
-        return err_set(err, -done, "cannot take signals: %s", strerror(-done));
+    loop_timer_init(&tree->stop_timer, "stop", handle_stop_deadline, tree);
+    for (size_t i = 0; i < INIT_TREE_PROGRAMS && r == 0; i++)
+        r = set_up_program(tree, i, params, err);
+    if (r == 0)
+        r = process_find_program(params->dir, program_defaults[REGHAD].name, tree->reghad_path,
+                                 err);
+    if (r < 0)
+        return r;
+    r = loop_signals(loop, signals, handle_signal, tree);
+    if (r < 0)
+        return err_set(err, -r, "cannot take signals: %s", strerror(-r));
     loop_set_pass_end(loop, handle_pass_end, tree);
     service_start(&tree->service, loop);
     tree->policy = (struct init_policy){.loop = loop,

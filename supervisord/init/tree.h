@@ -19,11 +19,11 @@
 #define INIT_TREE_PROGRAMS 4
 
 struct init_tree_params {
-    char *folder; /* of the programs */
+    char *dir;    /* of the programs */
     char *config; /* absolute */
     char *log_level;
     bool is_wanted[INIT_TREE_PROGRAMS]; /* by the order of init_tree_name() */
-    int former;                         /* of init_former_open() */
+    int pidfile_fd;                     /* of init_former_open() */
 };
 
 struct init_tree {
@@ -33,19 +33,19 @@ struct init_tree {
     bool is_wanted[INIT_TREE_PROGRAMS];
     struct init_policy policy;
     char reghad_path[PATH_MAX];
-    int former; /* see former.h */
-    pid_t noted[INIT_TREE_PROGRAMS];
+    int pidfile_fd; /* see former.h */
+    pid_t recorded_pids[INIT_TREE_PROGRAMS];
     bool is_started;
     bool must_reload; /* asked for while the policy is still being written */
     bool is_stopping;
     bool has_killed; /* in this turn of the stop */
-    int stop_turn;
+    int stop_phase;
     int status; /* of regha-init */
-    struct loop_timer stop;
+    struct loop_timer stop_timer;
 };
 
 /* "regha-net" ..., NULL at the end: the order in which they are started. */
-const char *init_tree_name(size_t at);
+const char *init_tree_name(size_t program_index);
 
 /* Find the programs, take the signals, begin. Returns 0 or a negative errno. */
 int init_tree_start(struct init_tree *tree, struct loop *loop,

@@ -40,9 +40,9 @@ static void rows_hold(void **state)
 
         const int64_t wait_ns =
             init_restart_wait_ns(&restart, started, monotime_add(started, row->life_ns));
-        if (wait_ns != row->wait_ns || restart.deaths != row->deaths_after)
+        if (wait_ns != row->wait_ns || restart.exit_count != row->deaths_after)
             fail_msg("%s: waits %lld ns after %u deaths", row->rule, (long long)wait_ns,
-                     restart.deaths);
+                     restart.exit_count);
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/init/folders.h"
+#include "supervisord/init/dirs.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,14 +12,14 @@
 #include "base/os/confine.h"
 #include "base/os/process.h"
 
-struct folder {
+struct dir {
     const char *path;
     const char *user; /* NULL: root */
     mode_t mode;
 };
 
 /* The same as in etc/tmpfiles.d/regha.conf and the units' StateDirectory=. */
-static const struct folder folders[] = {
+static const struct dir dirs[] = {
     {PROCESS_RUNTIME_DIR, NULL, 0755},
     {PROCESS_RUNTIME_DIR "/reghad", PROCESS_REGHAD_USER, 0755},
     {PROCESS_RUNTIME_DIR "/vrrp", PROCESS_VRRP_USER, 0755},
@@ -32,14 +32,14 @@ static const struct folder folders[] = {
 #define CONTROL_LINK   PROCESS_RUNTIME_DIR "/control.sock"
 #define CONTROL_TARGET "reghad/control.sock"
 
-int init_folders_open(const char *path, const char *user, mode_t mode, struct err *err)
+int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *err)
 {
     uid_t uid = 0;
     gid_t gid = 0;
-    const int found = user != NULL ? confine_lookup_user(user, &uid, &gid, err) : 0;
+    const int r = user != NULL ? confine_lookup_user(user, &uid, &gid, err) : 0;
 
-    if (found < 0)
-        return found;
+    if (r < 0)
+        return r;
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return err_errno(err, "cannot make the folder %s", path);
     /* Through a descriptor: its owner could put a link in the place of what we change. */
@@ -64,10 +64,10 @@ static int make_control_link(struct err *err)
     return 0;
 }
 
-int init_folders_make(struct err *err)
+int init_dirs_create(struct err *err)
 {
-    for (size_t at = 0; at < ARRAY_SIZE(folders); at++) {
-        const int fd = init_folders_open(folders[at].path, folders[at].user, folders[at].mode, err);
+    for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
+        const int fd = init_dirs_open(dirs[i].path, dirs[i].user, dirs[i].mode, err);
         if (fd < 0)
             return fd;
         close(fd);

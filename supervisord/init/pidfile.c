@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/init/former.h"
+#include "supervisord/init/pidfile.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,24 +17,25 @@
 #include "base/log.h"
 #include "base/os/process.h"
 
-#define END_MS     5000
-#define LIST_BYTES 1024
+#define KILL_TIMEOUT_MS 5000
+#define LIST_BYTES      1024
 
 /* Through a pidfd, where there is one: another process may get the same pid between the check and the signal. */
-static void end_one(pid_t pid, int64_t start_ticks)
+static void kill_leftover(pid_t pid, int64_t start_ticks)
 {
     CLEANUP(cleanup_close)
     int fd = process_watch_open(pid);
-    struct pollfd ended = {.fd = fd, .events = POLLIN};
+    struct pollfd exit_poll = {.fd = fd, .events = POLLIN};
 
     if (fd < 0 || process_start_ticks(pid) != start_ticks)
         return;
     log_warning("a program of a former regha-init still runs and is killed", "pid=%d", (int)pid);
-    if (process_watch_signal(fd, pid, start_ticks, SIGKILL) < 0 || poll(&ended, 1, END_MS) != 1)
+    if (process_watch_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
+        poll(&exit_poll, 1, KILL_TIMEOUT_MS) != 1)
         log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
 }
 
-static void end_listed(const char *list)
+static void kill_listed(const char *list)
 {
     long long pid;
     long long start_ticks;
@@ -42,10 +43,10 @@ static void end_listed(const char *list)
 
     for (; sscanf(list, "%lld %lld\n%n", &pid, &start_ticks, &used) == 2; list += used)
         if (pid > 1 && pid <= INT_MAX)
-            end_one((pid_t)pid, start_ticks);
+            kill_leftover((pid_t)pid, start_ticks);
 }
 
-int init_former_open(const char *path, struct err *err)
+int init_pidfile_open(const char *path, struct err *err)
 {
     char list[LIST_BYTES];
 
@@ -59,20 +60,20 @@ int init_former_open(const char *path, struct err *err)
     if (used < 0)
         return err_errno(err, "cannot read %s", path);
     list[used] = '\0';
-    end_listed(list);
+    kill_listed(list);
     return cleanup_take_fd(&fd);
 }
 
-void init_former_note(int fd, const pid_t *pids, size_t count)
+void init_pidfile_write(int fd, const pid_t *pids, size_t count)
 {
     char list[LIST_BYTES];
     size_t used = 0;
 
-    for (size_t at = 0; at < count && used + 64 < sizeof(list); at++)
-        if (pids[at] != 0)
+    for (size_t i = 0; i < count && used + 64 < sizeof(list); i++)
+        if (pids[i] != 0)
             used += (size_t)snprintf(list + used, sizeof(list) - used, "%d %" PRId64 "\n",
-                                     (int)pids[at], process_start_ticks(pids[at]));
+                                     (int)pids[i], process_start_ticks(pids[i]));
     if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
-                    "path=%s reason=\"%s\"", INIT_FORMER_PATH, strerror(errno));
+                    "path=%s reason=\"%s\"", INIT_PIDFILE_PATH, strerror(errno));
 }
