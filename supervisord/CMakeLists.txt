@@ -3,7 +3,7 @@
 regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_trial
   cluster/peer_status cluster/request_frame commands/line settings/place_rule settings/registry_key
   settings/registry_place settings/router_family settings/yaml_value policy/breaker policy/handover
-  policy/run_policy policy/role policy/role_store policy/operator policy/share policy/turn
+  policy/run_policy policy/role policy/role_store policy/operator policy/share policy/hook_state
   settings/settings_check settings/settings_check_environment settings/settings_check_probe
   import/token setup/setup_answers setup/setup_config gc/key gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)

@@ -75,7 +75,7 @@ static void set_saved(struct agreement *agreement, const struct bundle_store_sta
     struct world_bundle *view = &agreement->registry->bundle;
 
     *own = saved->own;
-    memcpy(own->files, agreement->state.wanted.files, sizeof(own->files));
+    memcpy(own->files_digest, agreement->state.own_report.files_digest, sizeof(own->files_digest));
     view->history_count = saved->history_count;
     memcpy(view->history, saved->history, sizeof(view->history));
 }
@@ -102,12 +102,13 @@ static void handle_saved(void *owner, int result, struct monotime now)
     if (strcmp(previous, agreement->disk_message) != 0) /* it is tried again and again */
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_message);
     /* A vote that is not on the disk was not given. */
-    state->wanted.acknowledged = own->acknowledged.generation > state->wanted.current.generation
-                                     ? own->acknowledged
-                                     : state->wanted.current;
-    state->wanted.is_blank = own->is_blank;
-    state->wanted.floor = own->floor;
-    state->retry = monotime_add(now, BUNDLE_STEP_RETRY_NS);
+    state->own_report.acknowledged =
+        own->acknowledged.generation > state->own_report.current.generation
+            ? own->acknowledged
+            : state->own_report.current;
+    state->own_report.lacks_vote_record = own->lacks_vote_record;
+    state->own_report.vote_floor = own->vote_floor;
+    state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_NS);
 }
 
 static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
@@ -134,16 +135,16 @@ void agreement_save(struct agreement *agreement, struct monotime now)
     const struct world_bundle *view = &agreement->registry->bundle;
     struct bundle_store_job *job = &agreement->store.job;
 
-    job->state.own = state->wanted;
+    job->state.own = state->own_report;
     job->state.history_count = (uint8_t)view->history_count;
     memcpy(job->state.history, view->history, sizeof(view->history));
     add_to_history(&job->state, agreement->bundles->world->wall_ns);
-    job->bundles[0] = bundle_order_is_same(&own->acknowledged, &state->wanted.acknowledged)
+    job->bundles[0] = bundle_order_is_same(&own->acknowledged, &state->own_report.acknowledged)
                           ? NULL
-                          : agreement_find_blob(agreement, state->wanted.acknowledged.digest);
-    job->bundles[1] = bundle_order_is_same(&own->current, &state->wanted.current)
+                          : agreement_find_blob(agreement, state->own_report.acknowledged.digest);
+    job->bundles[1] = bundle_order_is_same(&own->current, &state->own_report.current)
                           ? NULL
-                          : agreement_find_blob(agreement, state->wanted.current.digest);
+                          : agreement_find_blob(agreement, state->own_report.current.digest);
     state->is_saving = true;
     const int r = bundle_store_begin(&agreement->store, now);
     if (r < 0)
@@ -183,7 +184,7 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     if (r < 0) {
         /* A former state may say what was current, but not what was acknowledged since. */
         own->acknowledged = (struct bundle_order_version){.generation = 0};
-        own->is_blank = true;
+        own->lacks_vote_record = true;
         randombytes_buf(&own->store_id, sizeof(own->store_id));
         own->store_id |= UINT64_C(1) << 63; /* never 0 */
     }
@@ -193,7 +194,7 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     if (!agreement->current)
         own->current = (struct bundle_order_version){.generation = 0};
     set_saved(agreement, saved);
-    agreement->state.wanted = *own;
+    agreement->state.own_report = *own;
 }
 
 /* Files, votes, commits. */
@@ -201,15 +202,15 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
 /* Files that were here when another bundle became current are not new until they change. */
 static void record_replaced_files(struct agreement *agreement)
 {
-    struct bundle_order_report *wanted = &agreement->state.wanted;
+    struct bundle_order_report *wanted = &agreement->state.own_report;
 
-    if (wanted->files[0] == '\0')
+    if (wanted->files_digest[0] == '\0')
         return;
     if (agreement->replaces_files)
-        memcpy(wanted->replaced_files, wanted->files, sizeof(wanted->files));
+        memcpy(wanted->replaced_files, wanted->files_digest, sizeof(wanted->files_digest));
     agreement->replaces_files = false;
-    if (strcmp(wanted->replaced_files, wanted->files) != 0 ||
-        strcmp(wanted->current.digest, wanted->files) == 0)
+    if (strcmp(wanted->replaced_files, wanted->files_digest) != 0 ||
+        strcmp(wanted->current.digest, wanted->files_digest) == 0)
         memset(wanted->replaced_files, 0, sizeof(wanted->replaced_files));
 }
 
@@ -218,8 +219,8 @@ void agreement_set_files(struct agreement *agreement, struct blob *files)
     struct bundle_order *order = &agreement->state.order;
 
     blob_set(&agreement->files, files);
-    memcpy(agreement->state.wanted.files, files->digest, sizeof(files->digest));
-    memcpy(order->reports[order->self].files, files->digest, sizeof(files->digest));
+    memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
+    memcpy(order->reports[order->self].files_digest, files->digest, sizeof(files->digest));
     record_replaced_files(agreement);
     agreement->is_dirty = true;
 }
@@ -227,7 +228,7 @@ void agreement_set_files(struct agreement *agreement, struct blob *files)
 void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
                     struct blob *blob)
 {
-    agreement->state.wanted.acknowledged = *version;
+    agreement->state.own_report.acknowledged = *version;
     blob_set(&agreement->acknowledged, blob);
     agreement->is_dirty = true;
 }
@@ -235,14 +236,14 @@ void agreement_vote(struct agreement *agreement, const struct bundle_order_versi
 void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
                       struct blob *blob, struct monotime now)
 {
-    struct bundle_order_report *wanted = &agreement->state.wanted;
+    struct bundle_order_report *wanted = &agreement->state.own_report;
 
     if (version->generation <= wanted->current.generation)
         return;
     agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
                   (unsigned long long)version->generation, version->digest);
     wanted->trial = bundle_order_is_same(&agreement->state.ballot.version, version)
-                        ? agreement->state.begun
+                        ? agreement->state.proposed_trial
                         : bundle_trial_guess(wanted, version);
     wanted->current = *version;
     blob_set(&agreement->current, blob);
@@ -257,8 +258,8 @@ void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monoti
 {
     agreement_log(agreement, LOG_LEVEL_INFO, now, "votes from now on, beyond generation %llu",
                   (unsigned long long)floor);
-    agreement->state.wanted.is_blank = false;
-    agreement->state.wanted.floor = floor;
+    agreement->state.own_report.lacks_vote_record = false;
+    agreement->state.own_report.vote_floor = floor;
     agreement->is_dirty = true;
 }
 
@@ -272,8 +273,8 @@ void agreement_begin_proposal(struct agreement *agreement,
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
     const unsigned long long generation = version->generation;
 
-    bundle_order_begin(&state->ballot, state->order.count, version);
-    state->is_trying = true;
+    bundle_order_begin_ballot(&state->ballot, state->order.count, version);
+    state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
     agreement->uid = uid == AGREEMENT_NO_USER ? getuid() : uid;
@@ -289,7 +290,7 @@ void agreement_begin_proposal(struct agreement *agreement,
         agreement_log(agreement, LOG_LEVEL_INFO, now,
                       "generation %llu is offered to all nodes: %.12s", generation,
                       version->digest);
-    if (bundle_step_judge(state, version) == BUNDLE_ORDER_YES)
+    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_YES)
         agreement_vote(agreement, version, blob);
 }
 
@@ -299,8 +300,8 @@ void agreement_end_proposal(struct agreement *agreement, bool succeeded, const c
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
     const bool is_repeat = strcmp(attempt->words, message) == 0; /* it is tried again and again */
 
-    agreement->state.is_trying = false;
-    agreement->state.retry = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);
+    agreement->state.is_proposing = false;
+    agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);
     agreement->is_dirty = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;

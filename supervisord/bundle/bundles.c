@@ -38,8 +38,8 @@ static void set_reachable(struct bundles *bundles, size_t node, bool is_reachabl
     for (size_t i = 0; i < world->registry_count; i++) {
         struct agreement *agreement = world->registries[i]->agreement;
 
-        agreement->is_dirty |= agreement->state.order.reports[node].is_heard != is_reachable;
-        agreement->state.order.reports[node].is_heard = is_reachable;
+        agreement->is_dirty |= agreement->state.order.reports[node].is_reachable != is_reachable;
+        agreement->state.order.reports[node].is_reachable = is_reachable;
     }
 }
 
@@ -55,9 +55,10 @@ static void apply_state(struct bundles *bundles, size_t node,
         struct bundle_order_report *report = &agreement->state.order.reports[node];
         const bool has_files = report->has_files;
         *report = received->report;
-        report->is_heard = true;
+        report->is_reachable = true;
         report->has_files = has_files;
-        report->knows_us = received->requester_store_id == agreement->state.wanted.store_id;
+        report->knows_our_store_id =
+            received->requester_store_id == agreement->state.own_report.store_id;
         agreement->is_dirty = true;
     }
 }
@@ -143,7 +144,7 @@ static bool send_version_request(const struct agreement *agreement,
 {
     const struct bundles *bundles = agreement->bundles;
     struct bundle_message_version message = {.version = *version,
-                                             .store_id = agreement->state.wanted.store_id};
+                                             .store_id = agreement->state.own_report.store_id};
     struct subject *subject = calloc(1, sizeof(*subject));
     const size_t blob_bytes = blob ? blob->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_MESSAGE_VERSION_BYTES + blob_bytes);
@@ -184,10 +185,12 @@ static void handle_vote(void *owner, const struct requests_reply *reply, struct 
 {
     struct bundle_order_version version;
     struct agreement *agreement = finish_subject(owner, &version);
-    const bool is_vote = reply->result == BUNDLE_ORDER_YES || reply->result == BUNDLE_ORDER_AGAIN;
+    const bool is_vote =
+        reply->result == BUNDLE_ORDER_YES || reply->result == BUNDLE_ORDER_DUPLICATE;
 
     (void)now;
-    if (!agreement || !agreement->state.is_trying || reply->node >= agreement->state.ballot.count ||
+    if (!agreement || !agreement->state.is_proposing ||
+        reply->node >= agreement->state.ballot.count ||
         !bundle_order_is_same(&agreement->state.ballot.version, &version))
         return;
     struct bundle_order_report *report = &agreement->state.order.reports[reply->node];
@@ -195,12 +198,12 @@ static void handle_vote(void *owner, const struct requests_reply *reply, struct 
         snprintf(agreement->refusal, sizeof(agreement->refusal), "%s: %s",
                  agreement->bundles->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
-                 : reply->result < BUNDLE_ORDER_ANSWERS
-                     ? bundle_order_answer_text((enum bundle_order_answer)reply->result)
+                 : reply->result < BUNDLE_ORDER_VOTES
+                     ? bundle_order_vote_text((enum bundle_order_vote)reply->result)
                      : "refuses it");
     else if (version.generation > report->acknowledged.generation)
         report->acknowledged = version;
-    bundle_order_count(&agreement->state.ballot, reply->node, is_vote);
+    bundle_order_record_vote(&agreement->state.ballot, reply->node, is_vote);
     agreement->is_dirty = true;
 }
 
@@ -212,7 +215,7 @@ static void bundle_client_send_offer(struct agreement *agreement, struct monotim
 
     (void)now; /* the attempt has its deadline */
     state->is_offered = true;
-    bundle_order_count(&state->ballot, state->order.self, true);
+    bundle_order_record_vote(&state->ballot, state->order.self, true);
     for (size_t node = 0; node < state->order.count; node++) {
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_OFFER,
@@ -222,7 +225,7 @@ static void bundle_client_send_offer(struct agreement *agreement, struct monotim
 
         if (node != state->order.self &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
-            bundle_order_count(&state->ballot, node, false);
+            bundle_order_record_vote(&state->ballot, node, false);
     }
 }
 
@@ -272,9 +275,9 @@ static void handle_fetched(void *owner, const struct requests_reply *reply, stru
 
 static bool has_bundle(const struct bundle_order_report *report, const char *digest)
 {
-    return report->is_heard &&
-           (strcmp(report->current.digest, digest) == 0 ||
-            strcmp(report->acknowledged.digest, digest) == 0 || strcmp(report->files, digest) == 0);
+    return report->is_reachable && (strcmp(report->current.digest, digest) == 0 ||
+                                    strcmp(report->acknowledged.digest, digest) == 0 ||
+                                    strcmp(report->files_digest, digest) == 0);
 }
 
 /* A node that has the bundle of `version` for its bytes: by turns, for it may have lost them. */
@@ -344,20 +347,21 @@ static struct bundle_step_evidence gather_evidence(const struct agreement *agree
     const struct settings_registry *settings = &registry->settings;
 
     return (struct bundle_step_evidence){
-        .has_waited =
+        .wait_expired =
             monotime_reached(monotime_add(bundles->world->started, settings->bundle_wait_ns), now),
-        .is_alone = bundles->blocked_reason != NULL,
-        .has_vote =
-            agreement_find_blob(agreement, agreement->state.wanted.acknowledged.digest) != NULL,
-        .publishes = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE && !lacks_file(agreement),
+        .is_standalone = bundles->blocked_reason != NULL,
+        .has_voted_bundle =
+            agreement_find_blob(agreement, agreement->state.own_report.acknowledged.digest) != NULL,
+        .auto_publish =
+            settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE && !lacks_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
-        .has_mistake = registry->facts_error[0] != '\0',
-        .is_wanted = registry->wanted,
-        .running = registry->status.pid != 0 ? registry->status.digest : "",
+        .has_error = registry->facts_error[0] != '\0',
+        .should_run = registry->wanted,
+        .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
         .settle_ns = bundles->settle_ns,
-        .turn_ns = settings->mode == RUN_MODE_ACTIVE_ACTIVE
-                       ? (int64_t)agreement->state.order.self * settings->start_timeout_ns
-                       : 0,
+        .restart_delay_ns = settings->mode == RUN_MODE_ACTIVE_ACTIVE
+                                ? (int64_t)agreement->state.order.self * settings->start_timeout_ns
+                                : 0,
         .trial = bundle_rollback_gather(agreement, now),
     };
 }
@@ -400,11 +404,11 @@ static void step_follow(struct agreement *agreement, struct monotime now)
 static void step_restart(struct agreement *agreement, struct monotime now)
 {
     struct world_registry *registry = agreement->registry;
-    const struct bundle_order_version *active = &agreement->state.in_force;
+    const struct bundle_order_version *active = &agreement->state.active;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    agreement->state.restarted = *active;
+    agreement->state.restarted_version = *active;
     registry->restart_serial++;
     journal_add(agreement->bundles->world, now, &entry, "it runs %.12s, generation %llu is %.12s",
                 registry->status.digest, (unsigned long long)active->generation, active->digest);
@@ -416,8 +420,9 @@ static void step_propose(struct agreement *agreement, struct monotime now)
     const struct bundle_order_version version = bundle_step_version(state);
     struct blob *blob = agreement_find_blob(agreement, version.digest);
 
-    state->begun = bundle_trial_begin(&state->wanted, &version, BUNDLE_TRIAL_BY_ITSELF);
-    if (blob && !bundle_step_returns(state))
+    state->proposed_trial =
+        bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_AUTOMATIC);
+    if (blob && !bundle_step_needs_rollback(state))
         agreement_begin_proposal(agreement, &version, blob, AGREEMENT_NO_USER, now);
     else
         bundle_rollback_begin(agreement, &version, now);
@@ -425,19 +430,19 @@ static void step_propose(struct agreement *agreement, struct monotime now)
 
 static void step_rejoin(struct agreement *agreement, struct monotime now)
 {
-    agreement_rejoin(agreement, bundle_step_known(&agreement->state), now);
+    agreement_rejoin(agreement, bundle_step_highest_seen(&agreement->state), now);
 }
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
     [BUNDLE_STEP_SAVE] = agreement_save,
-    [BUNDLE_STEP_ANSWER] = bundle_server_reply_to_offer,
+    [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
     [BUNDLE_STEP_OFFER] = bundle_client_send_offer,
-    [BUNDLE_STEP_WIN] = step_commit,
-    [BUNDLE_STEP_LOSE] = step_abort,
+    [BUNDLE_STEP_COMMIT] = step_commit,
+    [BUNDLE_STEP_ABORT] = step_abort,
     [BUNDLE_STEP_FOLLOW] = step_follow,
     [BUNDLE_STEP_REJOIN] = step_rejoin,
-    [BUNDLE_STEP_BEGIN] = step_propose,
+    [BUNDLE_STEP_PROPOSE] = step_propose,
     [BUNDLE_STEP_RESTART] = step_restart,
 };
 
@@ -445,15 +450,15 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
 static bool update_facts(const struct agreement *agreement, const char *running)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_blob(agreement, state->in_force.digest);
+    const struct blob *blob = agreement_find_blob(agreement, state->active.digest);
     const struct world_registry *registry = agreement->registry;
-    const bool differs =
-        blob && (registry->facts_known ? strcmp(state->wanted.files, state->in_force.digest) != 0
-                                       : world_has_bad_config(registry));
+    const bool differs = blob && (registry->facts_known ? strcmp(state->own_report.files_digest,
+                                                                 state->active.digest) != 0
+                                                        : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running) &&
            facts_run(agreement->bundles->facts, registry->settings.params.config,
-                     state->in_force.digest, differs ? blob->bytes : NULL,
+                     state->active.digest, differs ? blob->bytes : NULL,
                      differs ? blob->length_bytes : 0);
 }
 
@@ -464,14 +469,14 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
     const struct world_bundle *view = &agreement->registry->bundle;
     const bool confirmation_changed = view->is_confirmed != state->is_confirmed;
 
-    if (state->in_force.generation > 0 && (confirmation_changed || view->generation == 0))
+    if (state->active.generation > 0 && (confirmation_changed || view->generation == 0))
         agreement_log(agreement, state->is_confirmed ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
                       "generation %llu is %s by a majority",
-                      (unsigned long long)state->in_force.generation,
+                      (unsigned long long)state->active.generation,
                       state->is_confirmed ? "confirmed" : "not confirmed");
     return confirmation_changed || view->is_ready != state->is_ready ||
-           view->generation != state->in_force.generation ||
-           strcmp(view->digest, state->in_force.digest) != 0;
+           view->generation != state->active.generation ||
+           strcmp(view->digest, state->active.digest) != 0;
 }
 
 /* A registry that ends again and again is not waited for until the next look. */
@@ -489,7 +494,7 @@ static bool has_registry_changed(struct agreement *agreement)
 static void evaluate_agreement(struct agreement *agreement, struct bundles_changes *changes,
                                struct monotime now)
 {
-    const struct bundle_order_trial before = agreement->state.wanted.trial;
+    const struct bundle_order_trial before = agreement->state.own_report.trial;
     struct bundle_step_evidence evidence = gather_evidence(agreement, now);
     enum bundle_step step;
     unsigned done = 0;
@@ -501,10 +506,10 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
     }
     bundle_rollback_log_success(agreement, &before, now);
     agreement->is_dirty = false;
-    agreement->delay_reason = bundle_step_hold(&agreement->state, &evidence, now);
+    agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &evidence, now);
     changes->goals |=
         has_active_bundle_changed(agreement, now) || ((done >> BUNDLE_STEP_RESTART) & 1) != 0;
-    changes->facts |= update_facts(agreement, evidence.running);
+    changes->facts |= update_facts(agreement, evidence.running_digest);
     bundle_show_update(agreement);
 }
 
@@ -519,7 +524,7 @@ static int64_t poll_interval_ns(const struct bundles *bundles)
 
         if (!bundle_order_has_majority(&agreement->state.order))
             return POLL_FAST_NS;
-        is_idle &= bundle_step_is_calm(&agreement->state) && !agreement->delay_reason;
+        is_idle &= bundle_step_is_idle(&agreement->state) && !agreement->delay_reason;
     }
     for (size_t node = 0; node < SETTINGS_NODES_MAX; node++)
         is_idle &= !bundles->peers[node].last_poll_failed;
@@ -603,9 +608,9 @@ static void reset_order(struct agreement *agreement, size_t self, struct monotim
     memset(order, 0, sizeof(*order));
     order->self = self;
     order->count = agreement->bundles->world->node_count;
-    own.is_heard = agreement->state.wanted.is_heard = true;
+    own.is_reachable = agreement->state.own_report.is_reachable = true;
     order->reports[self] = own;
-    if (agreement->state.is_trying)
+    if (agreement->state.is_proposing)
         agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
 }
 
@@ -632,7 +637,7 @@ void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now)
             reset_order(agreement, self, now);
         for (size_t node = 0; node < order->count; node++)
             order->reports[node].has_files = !world->nodes[node]->settings.witness;
-        agreement->state.wanted.has_files = order->reports[self].has_files;
+        agreement->state.own_report.has_files = order->reports[self].has_files;
         agreement->is_dirty = true;
     }
     bundles->last_poll = (struct monotime){0}; /* at once */
@@ -679,7 +684,7 @@ void bundles_capture(struct world_registry *registry, const struct registry_bund
         return;
     struct blob *blob = blob_new(bytes, length_bytes);
     (void)munmap(bytes, length_bytes);
-    if (blob && strcmp(blob->digest, agreement->state.wanted.files) != 0)
+    if (blob && strcmp(blob->digest, agreement->state.own_report.files_digest) != 0)
         agreement_set_files(agreement, blob);
     blob_unref(blob);
 }
@@ -688,7 +693,7 @@ int bundles_send(const struct world_registry *registry, struct channel_client *l
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =
-        agreement ? agreement_find_blob(agreement, agreement->state.in_force.digest) : NULL;
+        agreement ? agreement_find_blob(agreement, agreement->state.active.digest) : NULL;
     struct registry_bundle message = {.bundle_bytes = 0};
 
     if (!blob)

@@ -6,14 +6,14 @@
 
 static const struct wire_field registry_fields[] = {
     WIRE_TEXT(bundle_message_registry, name),
-    WIRE_BOOL(bundle_message_registry, report.is_blank),
+    WIRE_BOOL(bundle_message_registry, report.lacks_vote_record),
     WIRE_INT(bundle_message_registry, report.acknowledged.generation),
     WIRE_TEXT(bundle_message_registry, report.acknowledged.digest),
     WIRE_INT(bundle_message_registry, report.current.generation),
     WIRE_TEXT(bundle_message_registry, report.current.digest),
-    WIRE_TEXT(bundle_message_registry, report.files),
-    WIRE_TEXT(bundle_message_registry, report.binary),
-    WIRE_INT(bundle_message_registry, report.known),
+    WIRE_TEXT(bundle_message_registry, report.files_digest),
+    WIRE_TEXT(bundle_message_registry, report.binary_digest),
+    WIRE_INT(bundle_message_registry, report.highest_seen),
     WIRE_INT(bundle_message_registry, report.store_id),
     WIRE_INT(bundle_message_registry, requester_store_id),
     WIRE_END,
@@ -125,8 +125,8 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
 
         if (report->store_id == 0 || !is_valid_version(&report->acknowledged) ||
             !is_valid_version(&report->current) ||
-            (report->files[0] != '\0' && !digest_is_valid(report->files)) ||
-            (report->binary[0] != '\0' && !digest_is_valid(report->binary)))
+            (report->files_digest[0] != '\0' && !digest_is_valid(report->files_digest)) ||
+            (report->binary_digest[0] != '\0' && !digest_is_valid(report->binary_digest)))
             return -EPROTO;
     }
     return r;

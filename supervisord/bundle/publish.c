@@ -14,7 +14,7 @@
 
 static int check_majority(const struct bundle_order *order, struct err *err)
 {
-    const size_t reachable = bundle_order_heard(order),
+    const size_t reachable = bundle_order_count_reachable(order),
                  majority = bundle_order_majority(order->count);
 
     return reachable >= majority
@@ -32,12 +32,12 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
         return err_set(err, EPERM, "%s", agreement->bundles->blocked_reason);
     if (state->is_disk_broken)
         return err_set(err, EPERM, "%s", agreement->disk_message);
-    if (state->wanted.is_blank)
+    if (state->own_report.lacks_vote_record)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
                        "must be, or see bundle forget",
-                       bundle_order_heard(order), order->count);
-    if (state->is_trying)
+                       bundle_order_count_reachable(order), order->count);
+    if (state->is_proposing)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
     if (bundle_show_missing_vote_record(agreement, err->text, sizeof(err->text)))
@@ -75,12 +75,12 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     struct agreement *agreement = registry->agreement;
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_version current = bundle_order_current(&state->order);
-    const enum bundle_trial_by cause =
+    const enum bundle_trial_cause cause =
         generation > 0 ? BUNDLE_TRIAL_BY_ROLLBACK : BUNDLE_TRIAL_BY_PUBLISH;
-    struct bundle_order_version version = {bundle_order_next(&state->order), ""};
+    struct bundle_order_version version = {bundle_order_next_generation(&state->order), ""};
 
-    if (state->is_trying && generation == 0 &&
-        strcmp(state->ballot.version.digest, state->wanted.files) == 0)
+    if (state->is_proposing && generation == 0 &&
+        strcmp(state->ballot.version.digest, state->own_report.files_digest) == 0)
         return 0; /* these files are being published: the caller waits for the same end */
     const int r = check_can_publish(agreement, err);
     if (r < 0)
@@ -92,9 +92,9 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     /* One that is on trial is published again: so it stays. */
     const bool is_current = strcmp(version.digest, current.digest) == 0 &&
                             !bundle_order_is_disputed(&state->order, &current) &&
-                            !bundle_trial_is_open(&state->wanted);
+                            !bundle_trial_is_open(&state->own_report);
     if (!is_current)
-        state->begun = bundle_trial_begin(&state->wanted, &version, cause);
+        state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
     if (!is_current)
         agreement_begin_proposal(agreement, &version, blob, uid, monotime_now());
     blob_unref(blob);
@@ -109,7 +109,7 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
     const struct bundle_order *order = &agreement->state.order;
     const struct monotime now = monotime_now();
 
-    if (!agreement->state.wanted.is_blank)
+    if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
     if (agreement->bundles->blocked_reason || agreement->state.is_disk_broken)
         return err_set(err, EPERM, "%s", registry->bundle.trouble);
@@ -120,8 +120,9 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
-        (unsigned)uid, bundle_order_heard(order), order->count);
-    agreement_rejoin(agreement, bundle_step_known(&agreement->state) + SKIPPED_GENERATIONS, now);
+        (unsigned)uid, bundle_order_count_reachable(order), order->count);
+    agreement_rejoin(agreement, bundle_step_highest_seen(&agreement->state) + SKIPPED_GENERATIONS,
+                     now);
     return 0;
 }
 
@@ -129,7 +130,7 @@ int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *files = agreement->files;
-    const struct blob *blob = agreement_find_blob(agreement, agreement->state.in_force.digest);
+    const struct blob *blob = agreement_find_blob(agreement, agreement->state.active.digest);
     struct bundle current, local;
 
     if (!blob)

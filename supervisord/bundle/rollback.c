@@ -113,7 +113,7 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
                            struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const unsigned long long generation = state->wanted.current.generation;
+    const unsigned long long generation = state->own_report.current.generation;
     struct err err;
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
 
@@ -122,10 +122,12 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
         agreement_end_proposal(agreement, false, err.text, now);
         return;
     }
-    if (state->begun.state == BUNDLE_ORDER_TRIAL_BACK)
-        describe_failure(agreement, blob, state->begun.reason, sizeof(state->begun.reason));
+    if (state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK)
+        describe_failure(agreement, blob, state->proposed_trial.reason,
+                         sizeof(state->proposed_trial.reason));
     agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
-                  generation, state->begun.reason[0] != '\0' ? ": " : "", state->begun.reason);
+                  generation, state->proposed_trial.reason[0] != '\0' ? ": " : "",
+                  state->proposed_trial.reason);
     agreement_begin_proposal(agreement, version, blob, AGREEMENT_NO_USER, now);
     blob_unref(blob);
 }
@@ -133,9 +135,9 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
 void bundle_rollback_log_success(const struct agreement *agreement,
                                  const struct bundle_order_trial *before, struct monotime now)
 {
-    const struct bundle_order_report *own = &agreement->state.wanted;
+    const struct bundle_order_report *own = &agreement->state.own_report;
     const bool was_open =
-        before->state == BUNDLE_ORDER_TRIAL_NEW || before->state == BUNDLE_ORDER_TRIAL_BACK;
+        before->state == BUNDLE_ORDER_TRIAL_NEW || before->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
     if (was_open && before->generation == own->trial.generation && !bundle_trial_is_open(own) &&
         agreement->state.watch.version.generation != 0)

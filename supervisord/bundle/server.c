@@ -21,9 +21,9 @@ static void send_state(const struct bundles *bundles, const struct requests_call
 
         memcpy(registry->name, world->registries[i]->settings.params.name, sizeof(registry->name));
         registry->report = order->reports[order->self];
-        registry->report.known = bundle_step_known(&agreement->state);
-        memcpy(registry->report.binary, world->registries[i]->status.binary_digest,
-               sizeof(registry->report.binary));
+        registry->report.highest_seen = bundle_step_highest_seen(&agreement->state);
+        memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
+               sizeof(registry->report.binary_digest));
         registry->requester_store_id =
             call->node < order->count ? order->reports[call->node].store_id : 0;
     }
@@ -41,7 +41,7 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
                       const struct bundle_order_version *offered, int result, struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
-    const bool is_accepted = result == BUNDLE_ORDER_YES || result == BUNDLE_ORDER_AGAIN;
+    const bool is_accepted = result == BUNDLE_ORDER_YES || result == BUNDLE_ORDER_DUPLICATE;
 
     agreement->registry->bundle.offers[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
     if (bundle_order_is_same(&agreement->logged_offer, offered) &&
@@ -55,7 +55,7 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
                   call->node < world->node_count ? world->nodes[call->node]->settings.name : "?",
                   (unsigned)call->uid,
                   result < 0 ? strerror(-result)
-                             : bundle_order_answer_text((enum bundle_order_answer)result));
+                             : bundle_order_vote_text((enum bundle_order_vote)result));
 }
 
 /* An enum bundle_order_answer or a negative errno. `blob` NULL: no memory. */
@@ -78,8 +78,8 @@ static int validate_offer(struct agreement *agreement, size_t node,
         return BUNDLE_ORDER_NODES_DIFFER;
     if (node >= order->count ||
         (order->reports[node].store_id != 0 && order->reports[node].store_id != offered->store_id))
-        return BUNDLE_ORDER_FORMER;
-    return (int)bundle_step_judge(&agreement->state, &offered->version);
+        return BUNDLE_ORDER_STALE_SENDER;
+    return (int)bundle_step_check_offer(&agreement->state, &offered->version);
 }
 
 /* A vote is given only once it is on the disk. */
@@ -97,7 +97,7 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
     if (result == BUNDLE_ORDER_YES)
         agreement_vote(agreement, &offered->version, blob);
     blob_unref(blob);
-    if (result != BUNDLE_ORDER_YES && (result != BUNDLE_ORDER_AGAIN || is_saved))
+    if (result != BUNDLE_ORDER_YES && (result != BUNDLE_ORDER_DUPLICATE || is_saved))
         return result;
     if (agreement->offer_call != 0)
         requests_send_reply(agreement->bundles->requests, agreement->offer_call, -EAGAIN, NULL, 0);
@@ -113,7 +113,7 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
     const struct bundle_order_report *own = &state->order.reports[state->order.self];
     const int result = bundle_order_is_same(&own->acknowledged, &state->offer) ? BUNDLE_ORDER_YES
                        : agreement->disk_error < 0 ? agreement->disk_error
-                                                   : BUNDLE_ORDER_OLDER;
+                                                   : BUNDLE_ORDER_TOO_OLD;
 
     (void)now;
     requests_send_reply(agreement->bundles->requests, agreement->offer_call, result, NULL, 0);

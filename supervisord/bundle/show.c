@@ -14,8 +14,8 @@ static void show_binaries(const struct agreement *agreement, struct world_bundle
     for (size_t i = 0; i < order->count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
-        if (i == order->self || !report->is_heard || report->binary[0] == '\0' ||
-            view->binary[0] == '\0' || strcmp(report->binary, view->binary) == 0)
+        if (i == order->self || !report->is_reachable || report->binary_digest[0] == '\0' ||
+            view->binary[0] == '\0' || strcmp(report->binary_digest, view->binary) == 0)
             continue;
         view->other_binaries++;
         snprintf(view->other_node, sizeof(view->other_node), "%s",
@@ -29,10 +29,11 @@ bool bundle_show_missing_vote_record(const struct agreement *agreement, char *me
     const struct bundle_order *order = &agreement->state.order;
 
     if (bundle_order_has_majority(order) ||
-        bundle_order_heard(order) < bundle_order_majority(order->count))
+        bundle_order_count_reachable(order) < bundle_order_majority(order->count))
         return false;
     for (size_t i = 0; i < order->count; i++) {
-        if (i == order->self || !order->reports[i].is_heard || !order->reports[i].is_blank)
+        if (i == order->self || !order->reports[i].is_reachable ||
+            !order->reports[i].lacks_vote_record)
             continue;
         snprintf(message, size_bytes,
                  "%s has no record of its votes and does not count until all nodes are heard: "
@@ -62,7 +63,7 @@ static void show_issue(const struct agreement *agreement, char *message, size_t 
     else if (mismatched < agreement->state.order.count)
         snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
                  bundles->world->nodes[mismatched]->settings.name);
-    else if (agreement->state.wanted.is_blank)
+    else if (agreement->state.own_report.lacks_vote_record)
         snprintf(message, size_bytes,
                  "no record of its votes: it votes when all other nodes have been heard");
     else
@@ -77,21 +78,21 @@ void bundle_show_update(struct agreement *agreement)
     view->can_agree = !agreement->bundles->blocked_reason;
     view->is_ready = state->is_ready;
     view->is_confirmed = state->is_confirmed;
-    view->generation = state->in_force.generation;
-    memcpy(view->digest, state->in_force.digest, sizeof(view->digest));
-    memcpy(view->files, state->wanted.files, sizeof(view->files));
+    view->generation = state->active.generation;
+    memcpy(view->digest, state->active.digest, sizeof(view->digest));
+    memcpy(view->files, state->own_report.files_digest, sizeof(view->files));
     view->differs =
         view->digest[0] != '\0' && view->files[0] != '\0' && strcmp(view->digest, view->files) != 0;
     show_binaries(agreement, view);
-    view->is_blank = state->wanted.is_blank;
+    view->is_blank = state->own_report.lacks_vote_record;
     view->undecided = bundle_order_undecided(&state->order).generation;
-    view->heard = bundle_order_heard(&state->order);
+    view->heard = bundle_order_count_reachable(&state->order);
     view->nodes = state->order.count;
     view->strangers = 0;
     for (size_t i = 0; i < state->order.count; i++)
         view->strangers += agreement->bundles->peers[i].node_list_differs;
-    view->trial = state->wanted.trial;
-    view->trial.state = (uint8_t)bundle_trial_state(&state->wanted);
+    view->trial = state->own_report.trial;
+    view->trial.state = (uint8_t)bundle_trial_state(&state->own_report);
     view->is_unwritable = agreement->disk_message[0] != '\0';
     show_issue(agreement, view->trouble, sizeof(view->trouble));
 }

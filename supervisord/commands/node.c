@@ -37,7 +37,7 @@ int command_node_ready(struct command_call *call)
 
 int command_node_pause(struct command_call *call)
 {
-    int64_t until_ns = OPERATOR_FOR_EVER, duration_ns = 0;
+    int64_t until_ns = OPERATOR_FOREVER, duration_ns = 0;
     char text[DISPLAY_TIME_BYTES];
 
     if (call->argument_count > 0 &&
@@ -48,10 +48,10 @@ int command_node_pause(struct command_call *call)
     /* Longer than any clock goes is for ever. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
-        until_ns = OPERATOR_FOR_EVER;
+        until_ns = OPERATOR_FOREVER;
     core_operator_pause(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
-            until_ns != OPERATOR_FOR_EVER ? display_time(until_ns, text) : "it is resumed");
+            until_ns != OPERATOR_FOREVER ? display_time(until_ns, text) : "it is resumed");
     return wait_until_saved(call);
 }
 
@@ -114,7 +114,7 @@ static bool can_drain(struct command_call *call)
         const struct world_router *router = core->world.routers[i];
 
         if (router->lead != router || !router->known || router->status.state != VRRP_ACTIVE ||
-            core_handover_choose(core, router, HANDOVER_ANYBODY, call->now) >= 0)
+            core_handover_choose(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
             continue;
         fprintf(call->out,
                 "no other node could take virtual router %s over; see show nodes, or --force\n",
@@ -129,7 +129,7 @@ static const struct world_router *find_active_router(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->known && (world->routers[i]->status.state == VRRP_ACTIVE ||
-                                         handover_is_under_way(&world->routers[i]->handover)))
+                                         handover_is_in_progress(&world->routers[i]->handover)))
             return world->routers[i];
     return NULL;
 }
@@ -184,7 +184,8 @@ static int poll_drained(struct command_call *call)
         core_operator_set_mode(call->context->core, call->previous_mode, call->uid,
                                call->previous_flags, call->now);
         return command_call_end(call, WORLD_FAILED, "%s; this node stays as it was: %s",
-                                failed->handover.why, operator_mode_name(call->previous_mode));
+                                failed->handover.failure_reason,
+                                operator_mode_name(call->previous_mode));
     }
     if (!active && finishing) {
         snprintf(call->wait.description, sizeof(call->wait.description),
@@ -209,7 +210,7 @@ static int wait_until_drained(struct command_call *call)
     int64_t longest_ns = 0;
 
     call->previous_mode = world->operator.mode;
-    call->previous_flags = (world->operator.mode_is_once ? CORE_OPERATOR_ONCE : 0) |
+    call->previous_flags = (world->operator.mode_is_transient ? CORE_OPERATOR_ONCE : 0) |
                            (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;

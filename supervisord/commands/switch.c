@@ -31,7 +31,7 @@ static int parse_request(struct command_call *call, struct switch_request *reque
 {
     const struct world *world = &call->context->core->world;
 
-    *request = (struct switch_request){.router = call->arguments[0], .node = HANDOVER_ANYBODY};
+    *request = (struct switch_request){.router = call->arguments[0], .node = HANDOVER_ANY_NODE};
     for (size_t i = 1; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
         const bool has_next = i + 1 < call->argument_count;
@@ -133,7 +133,7 @@ static int choose_target(struct command_call *call, const struct world_router *r
         const struct world_node *node = world->nodes[i];
         const char *reason = blocked_reason(call, router, node, request->is_forced);
 
-        if (node->self || (request->node != HANDOVER_ANYBODY && request->node != (int)i))
+        if (node->self || (request->node != HANDOVER_ANY_NODE && request->node != (int)i))
             continue;
         if (reason)
             fprintf(call->out, "%s cannot take virtual router %s over: %s\n", node->settings.name,
@@ -193,7 +193,7 @@ static int hand_over(struct command_call *call, struct world_router *router,
     const struct world *world = &call->context->core->world;
     char group[GROUP_SUFFIX_BYTES];
 
-    if (request->node != HANDOVER_ANYBODY && world->nodes[request->node]->self)
+    if (request->node != HANDOVER_ANY_NODE && world->nodes[request->node]->self)
         return command_call_end(call, WORLD_DONE, "%s holds virtual router %s already",
                                 world->nodes[request->node]->settings.name, request->router);
     if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
@@ -271,12 +271,13 @@ static bool is_confirmed_by(const struct world *world, const struct world_router
 static int report_failed(struct command_call *call, const struct world_router *router)
 {
     const bool was_rolled_back = router->status.state == VRRP_ACTIVE;
-    const int to = handover_to(&router->handover);
+    const int to = handover_destination(&router->handover);
 
     return command_call_end(
         call, WORLD_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
         to >= 0 ? " to " : "", to >= 0 ? call->context->core->world.nodes[to]->settings.name : "",
-        was_rolled_back ? "was rolled back" : "failed", router->handover.why, call->arguments[0],
+        was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
+        call->arguments[0],
         was_rolled_back ? "held by this node as before" : "not held by this node");
 }
 
@@ -306,7 +307,7 @@ static int poll_handover(struct command_call *call)
     const struct world *world = &call->context->core->world;
     const struct world_router *router = find_router(world, call->arguments[0]);
 
-    if (!router || router->handover.begun.ns < call->started_at.ns)
+    if (!router || router->handover.started_at.ns < call->started_at.ns)
         return command_call_end(call, WORLD_FAILED,
                                 "virtual router %s is gone from the configuration",
                                 call->arguments[0]);

@@ -30,7 +30,7 @@ static void free_unused_objects(const struct world *world, const struct world *k
         if (world_find_registry(kept, registry->settings.params.name) == registry)
             continue;
         for (size_t router = 0; router < kept->router_count; router++)
-            role_forget(&kept->routers[router]->memory, &registry->past);
+            role_remove_registry(&kept->routers[router]->memory, &registry->past);
         agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
@@ -125,16 +125,16 @@ static bool has_same_nodes(const struct world *world, const struct world *next)
 static void abort_handover(struct world_router *router, const char *reason)
 {
     struct handover *handover = &router->handover;
-    const bool in_progress = handover_is_under_way(handover);
+    const bool in_progress = handover_is_in_progress(handover);
 
     *handover = (struct handover){
         .phase = in_progress ? HANDOVER_FAILED : HANDOVER_NONE,
         .successor = -1,
         .since = handover->since,
-        .begun = handover->begun,
+        .started_at = handover->started_at,
     };
     if (in_progress)
-        snprintf(handover->why, sizeof(handover->why), "%s", reason);
+        snprintf(handover->failure_reason, sizeof(handover->failure_reason), "%s", reason);
     vip_probe_stop(router);
 }
 
@@ -178,8 +178,8 @@ static void copy_leader_state(const struct world *next)
 
         if (router->lead && router->lead != router)
             router->memory = router->lead->memory;
-        router->memory.is_forgiven = false;
-        router->memory.last.which = -1; /* it may be another one now */
+        router->memory.failure_expired = false;
+        router->memory.last_verdict.cause_index = -1; /* it may be another one now */
     }
 }
 

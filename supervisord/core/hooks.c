@@ -64,10 +64,10 @@ static void fill_router_fields(const struct world *world, const struct world_rou
     goal->timeout_ns = world->settings->hooks.timeout_ns;
 }
 
-static void set_hook_state(struct registry_hook_goal *goal, const struct turn *state)
+static void set_hook_state(struct registry_hook_goal *goal, const struct hook_state *state)
 {
     goal->state = state->state;
-    goal->previous_state = state->former;
+    goal->previous_state = state->previous;
     goal->since_ns = state->since_ns;
 }
 
@@ -130,8 +130,8 @@ static int send_registries(struct core *core, bool all)
         struct registry_hook_goal goal;
 
         if (registry->known)
-            turn_take_registry(&hooks->turn, (enum registry_state)registry->status.state,
-                               registry->status.started_ns);
+            hook_state_update_registry(&hooks->turn, (enum registry_state)registry->status.state,
+                                       registry->status.started_ns);
         const int added = make_registry_goal(&core->world, registry, &goal)
                               ? send_goal(core, &goal, hooks, all)
                               : 0;
@@ -153,7 +153,8 @@ int hooks_send(struct core *core, bool all)
 
         if (is_second_family(router, &core->world))
             continue; /* it moves with the first, and they are told as one */
-        turn_take(&hooks->turn, router->status.state, router->status.since_ns, router->is_decided);
+        hook_state_update_router(&hooks->turn, router->status.state, router->status.since_ns,
+                                 router->is_decided);
         const int added = make_goal(core, router, &goal) ? send_goal(core, &goal, hooks, all) : 0;
         sent = added < 0 ? -1 : sent + added;
     }

@@ -44,9 +44,9 @@ void core_operator_open(struct core *core, const char *path)
     world->operator_lost = operator_save_read(path, &world->operator, & err) < 0;
     if (world->operator_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
-    if (world->operator.mode_is_once)
+    if (world->operator.mode_is_transient)
         world->operator.mode = OPERATOR_READY; /* that was said for the time until now */
-    world->operator.mode_is_once = false;
+    world->operator.mode_is_transient = false;
 }
 
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
@@ -58,7 +58,7 @@ void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 
     core->wall_ahead_ns = ahead_ns;
     if (!clock_was_set || !operator_is_paused(state, wall_ns - jump_ns) ||
-        state->paused_until_wall_ns == OPERATOR_FOR_EVER)
+        state->paused_until_wall_ns == OPERATOR_FOREVER)
         return;
     state->paused_until_wall_ns += jump_ns;
     save_overrides(core, now);
@@ -77,7 +77,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
                                         operator_mode_name(state->mode), operator_mode_name(mode)};
 
     core->world.operator_forced = flags & CORE_OPERATOR_FORCED;
-    state->mode_is_once = (flags & CORE_OPERATOR_ONCE) && mode != OPERATOR_READY;
+    state->mode_is_transient = (flags & CORE_OPERATOR_ONCE) && mode != OPERATOR_READY;
     state->mode = mode;
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
@@ -129,7 +129,7 @@ static void log_and_save(struct core *core, const char *name, const char *action
     const struct monotime now = monotime_now();
 
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);
-    operator_tidy(&core->world.operator);
+    operator_prune(&core->world.operator);
     save_overrides(core, now);
 }
 
@@ -187,7 +187,7 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
 
         if (!registry->follows || (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_forgive(&registry->follows->lead->memory, &registry->past, now);
+        role_clear_failure(&registry->follows->lead->memory, &registry->past, now);
         registry->failed = (struct monotime){0};
         /* One that the launcher gave up is started anew. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
@@ -203,7 +203,7 @@ void core_operator_clear_write(struct core *core, const char *name, struct monot
     if (!registry)
         return;
     registry->write = OPERATOR_WRITE_AUTO;
-    operator_tidy(&core->world.operator);
+    operator_prune(&core->world.operator);
     save_overrides(core, now);
 }
 

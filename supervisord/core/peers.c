@@ -101,7 +101,7 @@ static void collect_registries(const struct core *core, struct peer_status *stat
             registry->flags |= PEER_STATUS_READY;
         if (local->readonly)
             registry->flags |= PEER_STATUS_READONLY;
-        if (operator_stops(&world->operator, world->registries[i]->settings.params.name))
+        if (operator_has_stopped(&world->operator, world->registries[i]->settings.params.name))
             registry->flags |= PEER_STATUS_STOPPED;
     }
 }
@@ -147,11 +147,11 @@ static void collect_routers(const struct world *world, struct peer_status *statu
 
         if (router->eligible && can_hold(router))
             entry->flags |= PEER_STATUS_ELIGIBLE;
-        if (handover->phase >= HANDOVER_PREPARES && handover->phase <= HANDOVER_GIVES)
+        if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
             entry->successor_hash = hash_of(world, handover->successor);
         if (handover->is_forced && entry->successor_hash != 0)
             entry->flags |= PEER_STATUS_FORCED;
-        if (handover->phase == HANDOVER_RETURNS && handover->asks_back)
+        if (handover->phase == HANDOVER_REVERTING && handover->requests_return)
             entry->successor_hash = hash_of(world, world->settings->self);
     }
 }

@@ -205,7 +205,7 @@ static void log_decision(struct core *core, struct world_router *router,
 static bool is_eligible(const struct role_verdict *verdict)
 {
     return verdict->candidate &&
-           (verdict->cause == ROLE_WELL || verdict->cause == ROLE_STEPS_ASIDE);
+           (verdict->cause == ROLE_HEALTHY || verdict->cause == ROLE_STEPPING_ASIDE);
 }
 
 static void record_verdict(struct core *core, struct world_router *router,
@@ -269,7 +269,7 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
 /* A registry that reghad finds read-only at its start stays so until the store has been seen. */
 static void adopt_readonly(struct world_router *router, const struct gather *gather)
 {
-    for (size_t index_in_group = 0; index_in_group < gather->evidence.service_count;
+    for (size_t index_in_group = 0; index_in_group < gather->evidence.registry_count;
          index_in_group++) {
         struct world_registry *registry = gather->registries[index_in_group];
 
@@ -284,21 +284,21 @@ static void adopt_readonly(struct world_router *router, const struct gather *gat
 static void apply_verdict_to_registries(struct core *core, const struct gather *gather,
                                         const struct role_verdict *verdict, struct monotime now)
 {
-    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
         struct world_registry *registry = gather->registries[i];
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                             registry->settings.params.name, "", "restarted"};
         const uint32_t bit = UINT32_C(1) << i;
 
-        if (verdict->restart & bit)
+        if (verdict->restart_mask & bit)
             journal_add(&core->world, now, &entry, "its probe fails while it runs");
-        if (verdict->retry & bit)
+        if (verdict->retry_mask & bit)
             journal_add(&core->world, now, &entry, "tried again after its failure");
-        if ((verdict->restart | verdict->retry) & bit)
+        if ((verdict->restart_mask | verdict->retry_mask) & bit)
             registry->restart_serial++;
-        if (verdict->mended & bit)
+        if (verdict->recovered_mask & bit)
             registry->failed = (struct monotime){0};
-        if (verdict->failed & bit)
+        if (verdict->failed_mask & bit)
             registry->failed = now;
         apply_readonly(core, registry, gather, verdict, now);
     }
@@ -312,23 +312,24 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
     return (struct run_policy_evidence){
         .mode = registry->settings.mode,
         .is_decided = router->is_decided,
-        .is_election = router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
-        .is_held = router->verdict.cause == ROLE_STARTING,
+        .is_electing = router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
+        .in_startup_hold = router->verdict.cause == ROLE_STARTING,
         .run = router->verdict.run,
         .candidate = router->verdict.candidate,
         .store_stop = router->verdict.store_stop,
-        .lingers = router->handover.phase == HANDOVER_VERIFIES ||
-                   (router->left_active.ns != 0 &&
-                    !monotime_reached(monotime_add(router->left_active, LINGER_NS), now)),
-        .facts_awaited = !registry->facts_known && !world_has_bad_config(registry),
-        .bundle_awaited = core->bundles && !registry->bundle.is_ready,
-        .is_closed =
+        .is_lingering = router->handover.phase == HANDOVER_VERIFYING ||
+                        (router->left_active.ns != 0 &&
+                         !monotime_reached(monotime_add(router->left_active, LINGER_NS), now)),
+        .facts_pending = !registry->facts_known && !world_has_bad_config(registry),
+        .bundle_pending = core->bundles && !registry->bundle.is_ready,
+        .is_gc_paused =
             world_gc_is(&core->world.gc_close, registry->settings.params.name, WORLD_GC_STOPPED),
-        .is_told_to_stop = operator_stops(&core->world.operator, registry->settings.params.name),
-        .ends_for_handover = router->handover.ends_here,
-        .finishes = shares_find_finishing(&core->world, registry),
+        .is_stopped_by_operator =
+            operator_has_stopped(&core->world.operator, registry->settings.params.name),
+        .stops_for_handover = router->handover.stop_local,
+        .is_finishing = shares_find_finishing(&core->world, registry),
         .wanted = registry->wanted,
-        .is_found = registry->known && registry->status.run,
+        .found_running = registry->known && registry->status.run,
     };
 }
 
@@ -356,10 +357,10 @@ static void explain_run(const struct core *core, struct world_registry *registry
     const size_t bytes = sizeof(registry->why);
 
     switch (reason) {
-    case RUN_CLOSED:
+    case RUN_GC_PAUSED:
         snprintf(text, bytes, "closed for gc");
         return;
-    case RUN_TOLD_TO_STOP:
+    case RUN_STOPPED_BY_OPERATOR:
         snprintf(text, bytes, "stopped by uid %u; registry %s start ends it",
                  (unsigned)operator_registry(&core->world.operator, name)->uid, name);
         return;
@@ -378,10 +379,10 @@ static void explain_run(const struct core *core, struct world_registry *registry
     case RUN_AWAITS_BUNDLE:
         snprintf(text, bytes, "waits until a majority of the nodes says which bundle is current");
         return;
-    case RUN_FINISHES:
+    case RUN_FINISHING:
         snprintf(text, bytes, "this node leaves, and finishes the connections that it has");
         return;
-    case RUN_LINGERS:
+    case RUN_LINGERING:
         return; /* what was true stays so for a moment */
     case RUN_BY_ROLE:
         snprintf(text, bytes, "%s%s is %s here%s",
@@ -397,11 +398,11 @@ static void explain_run(const struct core *core, struct world_registry *registry
 static void decide_run(struct core *core, struct world_registry *registry, struct monotime now)
 {
     const struct run_policy_evidence evidence = run_evidence(core, registry, now);
-    const struct run_decision decision = run_policy_judge(&evidence);
+    const struct run_decision decision = run_policy_evaluate(&evidence);
 
     registry->wanted = decision.wanted;
     explain_run(core, registry, decision.reason);
-    if (decision.reason == RUN_LINGERS)
+    if (decision.reason == RUN_LINGERING)
         schedule_linger_end(core, registry->follows->lead, now);
 }
 
@@ -423,15 +424,15 @@ static void move_purging(struct core *core, struct world_registry *registry, str
         .is_running =
             registry->known && registry->wanted && registry->status.state == REGISTRY_RUNNING,
         .no_purging = registry->status.no_purging,
-        .hands_over = registry->settings.params.handover,
+        .restarts_gracefully = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
         .since = monotime_later(last_restart, since),
     };
     struct monotime next_check;
 
-    registry->no_purging = run_policy_leaves_purging(registry->settings.mode, is_active);
-    if (run_policy_moves_purging(&purging, now, &next_check)) {
+    registry->no_purging = run_policy_disables_purging(registry->settings.mode, is_active);
+    if (run_policy_needs_purging_restart(&purging, now, &next_check)) {
         registry->restart_serial++;
         registry->purging_moved = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
@@ -490,12 +491,12 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     adopt_readonly(router, &gather);
     core_preempt_evaluate(core, router, now);
     core_handover_advance(core, router, &gather, now);
-    const struct role_verdict verdict = role_judge(&gather.evidence, &router->memory, now);
+    const struct role_verdict verdict = role_evaluate(&gather.evidence, &router->memory, now);
     record_verdict(core, router, &gather, &verdict, now);
     apply_verdict_to_registries(core, &gather, &verdict, now);
     (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_earlier(core->recheck_timer.deadline, verdict.again));
-    for (size_t index_in_group = 0; index_in_group < gather.evidence.service_count;
+                         monotime_earlier(core->recheck_timer.deadline, verdict.next_check));
+    for (size_t index_in_group = 0; index_in_group < gather.evidence.registry_count;
          index_in_group++) {
         decide_run(core, gather.registries[index_in_group], now);
         if (!router->is_decided)

@@ -15,60 +15,60 @@
 
 #define WINDOW_NS (10 * NS_PER_S)
 /* So many times what the slowest took, but no more than so many times answer_timeout. */
-#define SLOW_FACTOR  8
-#define PATIENCE_MAX 6
+#define SLOW_FACTOR 8
+#define MAX_FACTOR  6
 
-void breaker_patience_note(struct breaker_patience *patience, int64_t answer_ns,
-                           struct monotime now)
+void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns,
+                            struct monotime now)
 {
-    const int64_t age_ns = monotime_since(patience->window, now);
+    const int64_t age_ns = monotime_since(history->window_start, now);
 
     if (age_ns >= WINDOW_NS) {
-        patience->slow_before_ns = age_ns >= 2 * WINDOW_NS ? 0 : patience->slow_ns;
-        patience->slow_ns = 0;
-        patience->window = now;
+        history->previous_slowest_ns = age_ns >= 2 * WINDOW_NS ? 0 : history->slowest_ns;
+        history->slowest_ns = 0;
+        history->window_start = now;
     }
-    patience->slow_ns = MAX(patience->slow_ns, answer_ns);
+    history->slowest_ns = MAX(history->slowest_ns, response_ns);
 }
 
-int64_t breaker_patience_slow_ns(const struct breaker_patience *patience)
+int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history)
 {
-    return MAX(patience->slow_ns, patience->slow_before_ns);
+    return MAX(history->slowest_ns, history->previous_slowest_ns);
 }
 
 /* After how long without answer a peer is cut off although its host is heard. */
-static int64_t breaker_patience_ns(const struct breaker_evidence *evidence)
+static int64_t breaker_timeout_ns(const struct breaker_evidence *evidence)
 {
-    const int64_t least_ns = evidence->params.answer_timeout_ns;
-    int64_t slow_ns = 0;
+    const int64_t min_ns = evidence->params.answer_timeout_ns;
+    int64_t slowest_ns = 0;
 
-    for (size_t at = 0; at < evidence->peer_count; at++)
-        if (!evidence->peers[at].is_excluded)
-            slow_ns = MAX(slow_ns, evidence->peers[at].slow_ns);
-    if (slow_ns >= least_ns * PATIENCE_MAX / SLOW_FACTOR)
-        return least_ns * PATIENCE_MAX;
-    return MAX(least_ns, slow_ns * SLOW_FACTOR);
+    for (size_t i = 0; i < evidence->peer_count; i++)
+        if (!evidence->peers[i].is_excluded)
+            slowest_ns = MAX(slowest_ns, evidence->peers[i].slowest_ns);
+    if (slowest_ns >= min_ns * MAX_FACTOR / SLOW_FACTOR)
+        return min_ns * MAX_FACTOR;
+    return MAX(min_ns, slowest_ns * SLOW_FACTOR);
 }
 
 /* The circuit breaker. */
 
 /* Judged so often while all is quiet, so that standing still is seen. */
-#define PULSE_NS       (250 * NS_PER_MS)
-#define PULSE_DOUBT_NS (25 * NS_PER_MS)
+#define TICK_NS        (250 * NS_PER_MS)
+#define TICK_URGENT_NS (25 * NS_PER_MS)
 /*
  * A link that is back when the silence is long enough answers within that. Asked twice, for clocks
  * differ: half of it later a link is back that was away for that much longer.
  */
-#define LAST_NS   (10 * NS_PER_MS)
-#define URGENT_NS (5 * NS_PER_S)
+#define FINAL_PROBE_NS (10 * NS_PER_MS)
+#define URGENT_NS      (5 * NS_PER_S)
 /* A second connection, begun so soon after the first, tells loss from silence. */
 #define TRIES_MIN 2
 /* Answers of that many intervals forbid to open. */
-#define VETO_INTERVALS  2
-#define BARRED_FIRST_NS (1 * NS_PER_S)
-#define BARRED_MAX_NS   (60 * NS_PER_S)
+#define VETO_INTERVALS   2
+#define BACKOFF_FIRST_NS (1 * NS_PER_S)
+#define BACKOFF_MAX_NS   (60 * NS_PER_S)
 /* A peer that has been closed for so long begins with the first wait again. */
-#define FORGET_NS (120 * NS_PER_S)
+#define BACKOFF_RESET_NS (120 * NS_PER_S)
 /* It answers for so long before it is trusted as before. */
 #define TRUST_INTERVALS 1
 
@@ -110,64 +110,66 @@ unsigned breaker_limit(const struct breaker_params *params)
  * How long the peer has not answered; 0: it answered the last probe. Time in which this process
  * stood still is left out, for it could not have heard an answer.
  */
-static int64_t waited_ns(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                         size_t at, struct monotime now)
+static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_evidence *evidence,
+                             size_t i, struct monotime now)
 {
-    const struct breaker_memory *memory = &breaker->peers[at];
-    const struct monotime asked = evidence->peers[at].asked;
+    const struct breaker_peer_state *peer_state = &breaker->peers[i];
+    const struct monotime unanswered_since = evidence->peers[i].unanswered_since;
 
-    if (asked.ns == 0)
+    if (unanswered_since.ns == 0)
         return 0;
-    const int64_t waited =
-        monotime_since(asked, now) - (asked.ns == memory->asked.ns ? memory->missing_ns : 0);
-    return waited > 0 ? waited : 0;
+    const int64_t elapsed_ns =
+        monotime_since(unanswered_since, now) -
+        (unanswered_since.ns == peer_state->unanswered_since.ns ? peer_state->stalled_ns : 0);
+    return elapsed_ns > 0 ? elapsed_ns : 0;
 }
 
 static bool is_refusing(const struct breaker_peer *peer)
 {
-    return peer->refused.ns > peer->answered.ns;
+    return peer->refused_at.ns > peer->answered_at.ns;
 }
 
 static bool is_silent(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                      size_t at, struct monotime now)
+                      size_t i, struct monotime now)
 {
-    return waited_ns(breaker, evidence, at, now) >= evidence->params.connect_timeout_ns;
+    return unanswered_ns(breaker, evidence, i, now) >= evidence->params.connect_timeout_ns;
 }
 
 /* Not even a connection is made. A busy peer makes them, and answers late. */
-static bool is_dark(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                    size_t at, struct monotime now)
+static bool is_unreachable(const struct breaker *breaker, const struct breaker_evidence *evidence,
+                           size_t i, struct monotime now)
 {
-    return evidence->peers[at].connected.ns == 0 && is_silent(breaker, evidence, at, now);
+    return evidence->peers[i].connected_at.ns == 0 && is_silent(breaker, evidence, i, now);
 }
 
 /* Whether the peer has just now said anything to a probe begun no earlier than `since`. */
-static bool has_spoken(const struct breaker_peer *peer, struct monotime since)
+static bool has_responded(const struct breaker_peer *peer, struct monotime since)
 {
-    return (peer->answered.ns != 0 && peer->answered_begun.ns >= since.ns) ||
-           (peer->refused.ns != 0 && peer->refused_begun.ns >= since.ns);
+    return (peer->answered_at.ns != 0 && peer->answered_probe_start.ns >= since.ns) ||
+           (peer->refused_at.ns != 0 && peer->refused_probe_start.ns >= since.ns);
 }
 
-static struct monotime spoken_at(const struct breaker_peer *peer)
+static struct monotime last_response(const struct breaker_peer *peer)
 {
-    return monotime_later(peer->answered, peer->refused);
+    return monotime_later(peer->answered_at, peer->refused_at);
 }
 
 /*
  * Another peer has answered a probe that was begun after the silence, so network and node work. If
  * this node's own link is cut, all peers fall silent together, though not all are missed at once.
  */
-static bool is_witnessed(const struct breaker_evidence *evidence, size_t at, struct monotime now)
+static bool other_peer_responds(const struct breaker_evidence *evidence, size_t i,
+                                struct monotime now)
 {
-    const struct breaker_peer *peer = &evidence->peers[at];
-    struct monotime since = peer->asked;
+    const struct breaker_peer *peer = &evidence->peers[i];
+    struct monotime since = peer->unanswered_since;
 
-    if (peer->host == BREAKER_HOST_SILENT && peer->missed.ns > since.ns)
-        since = peer->missed;
+    if (peer->host == BREAKER_HOST_SILENT && peer->missed_at.ns > since.ns)
+        since = peer->missed_at;
     for (size_t other = 0; other < evidence->peer_count; other++)
-        if (other != at && !evidence->peers[other].is_excluded &&
-            has_spoken(&evidence->peers[other], since) &&
-            monotime_since(spoken_at(&evidence->peers[other]), now) <
+        if (other != i && !evidence->peers[other].is_excluded &&
+            has_responded(&evidence->peers[other], since) &&
+            monotime_since(last_response(&evidence->peers[other]), now) <
                 VETO_INTERVALS * evidence->params.interval_ns)
             return true;
     return false;
@@ -185,112 +187,117 @@ static bool is_witnessed(const struct breaker_evidence *evidence, size_t at, str
  * come; nothing earlier would be safe. An Active has one due every half advert interval.
  */
 static struct monotime silence_end(const struct breaker_params *params,
-                                   const struct breaker_peer *peer, int64_t waited,
+                                   const struct breaker_peer *peer, int64_t elapsed_ns,
                                    struct monotime now)
 {
-    const int64_t missed = monotime_since(peer->missed, now);
+    const int64_t overdue_ns = monotime_since(peer->missed_at, now);
 
-    if (peer->host != BREAKER_HOST_SILENT || peer->missed.ns == 0)
+    if (peer->host != BREAKER_HOST_SILENT || peer->missed_at.ns == 0)
         return MONOTIME_NEVER;
-    return monotime_add(now, params->silence_ns -
-                                 (missed - waited <= params->doubt_interval_ns ? missed : waited));
+    return monotime_add(now,
+                        params->silence_ns - (overdue_ns - elapsed_ns <= params->suspect_interval_ns
+                                                  ? overdue_ns
+                                                  : elapsed_ns));
 }
 
-static int64_t shorter(int64_t span_ns, struct monotime since, struct monotime now)
+static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct monotime now)
 {
     const int64_t other_ns = monotime_since(since, now);
 
-    return since.ns != 0 && span_ns > other_ns ? other_ns : span_ns;
+    return since.ns != 0 && duration_ns > other_ns ? other_ns : duration_ns;
 }
 
 /* While all peers were silent this node may have been cut off: silence counts after that. */
-static int64_t counted_ns(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                          size_t at, struct monotime now)
+static int64_t counted_silence_ns(const struct breaker *breaker,
+                                  const struct breaker_evidence *evidence, size_t i,
+                                  struct monotime now)
 {
-    return shorter(waited_ns(breaker, evidence, at, now), breaker->blind, now);
+    return cap_to_elapsed(unanswered_ns(breaker, evidence, i, now), breaker->last_isolated, now);
 }
 
 /* Connections begun at the end of the silence, and LAST_NS / 2 later, have had their time. */
-static bool is_last_asked(const struct breaker *breaker, const struct breaker_peer *peer,
-                          struct monotime end, struct monotime now)
+static bool final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
+                              struct monotime end, struct monotime now)
 {
-    return monotime_reached(monotime_add(end, LAST_NS / 2), peer->begun) &&
-           monotime_reached(breaker->fence, peer->begun) &&
-           monotime_since(peer->begun, now) >= LAST_NS / 2;
+    return monotime_reached(monotime_add(end, FINAL_PROBE_NS / 2), peer->last_attempt_at) &&
+           monotime_reached(breaker->last_stall, peer->last_attempt_at) &&
+           monotime_since(peer->last_attempt_at, now) >= FINAL_PROBE_NS / 2;
 }
 
 /*
  * The same where its host is silent as well. If this process stood still, regha-vrrp may have, too,
  * and not have read frames that came: silence counts from then on only.
  */
-static int64_t counted_fast_ns(const struct breaker *breaker,
-                               const struct breaker_evidence *evidence, size_t at,
-                               struct monotime now)
+static int64_t counted_host_silence_ns(const struct breaker *breaker,
+                                       const struct breaker_evidence *evidence, size_t i,
+                                       struct monotime now)
 {
-    return shorter(counted_ns(breaker, evidence, at, now), breaker->fence, now);
+    return cap_to_elapsed(counted_silence_ns(breaker, evidence, i, now), breaker->last_stall, now);
 }
 
 /* Its host is silent, and so is it. */
 static bool is_dead(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                    size_t at, struct monotime now)
+                    size_t i, struct monotime now)
 {
     const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[at];
-    const int64_t waited = counted_fast_ns(breaker, evidence, at, now);
+    const struct breaker_peer *peer = &evidence->peers[i];
+    const int64_t silent_ns = counted_host_silence_ns(breaker, evidence, i, now);
 
-    if (waited < params->connect_timeout_ns ||
-        !is_last_asked(breaker, peer, silence_end(params, peer, waited, now), now))
+    if (silent_ns < params->connect_timeout_ns ||
+        !final_probes_done(breaker, peer, silence_end(params, peer, silent_ns, now), now))
         return false;
     /* One that has come back this moment connects at once, and answers a little later. */
-    return peer->connected.ns == 0 || shorter(monotime_since(peer->connected, now), breaker->fence,
-                                              now) >= 2 * params->connect_timeout_ns;
+    return peer->connected_at.ns == 0 ||
+           cap_to_elapsed(monotime_since(peer->connected_at, now), breaker->last_stall, now) >=
+               2 * params->connect_timeout_ns;
 }
 
 /* Why the peer counts as silent, REASON_EARLY as long as it does not, or NONE: it answers. */
-static enum breaker_reason weigh(const struct breaker *breaker,
-                                 const struct breaker_evidence *evidence, size_t at,
-                                 struct monotime now)
+static enum breaker_reason classify_silence(const struct breaker *breaker,
+                                            const struct breaker_evidence *evidence, size_t i,
+                                            struct monotime now)
 {
     const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[at];
-    const int64_t waited = counted_ns(breaker, evidence, at, now);
-    const int64_t answered = monotime_since(peer->answered, now);
-    const bool is_known = peer->answered.ns != 0;
+    const struct breaker_peer *peer = &evidence->peers[i];
+    const int64_t silent_ns = counted_silence_ns(breaker, evidence, i, now);
+    const int64_t reply_age_ns = monotime_since(peer->answered_at, now);
+    const bool has_ever_answered = peer->answered_at.ns != 0;
 
-    if (!is_silent(breaker, evidence, at, now))
+    if (!is_silent(breaker, evidence, i, now))
         return BREAKER_REASON_NONE;
-    if (waited < params->connect_timeout_ns)
+    if (silent_ns < params->connect_timeout_ns)
         return BREAKER_REASON_EARLY;
-    if (peer->asked_count < TRIES_MIN ||
-        monotime_since(peer->asked_two, now) < params->connect_timeout_ns / 2)
+    if (peer->attempt_count < TRIES_MIN ||
+        monotime_since(peer->second_attempt_at, now) < params->connect_timeout_ns / 2)
         return BREAKER_REASON_EARLY;
-    if ((!is_known || answered >= VETO_INTERVALS * params->doubt_interval_ns) &&
-        is_dead(breaker, evidence, at, now))
-        return peer->connected.ns == 0 ? BREAKER_REASON_HOST : BREAKER_REASON_FROZEN;
-    if (waited >= breaker_patience_ns(evidence) &&
-        (!is_known || answered >= VETO_INTERVALS * params->interval_ns))
+    if ((!has_ever_answered || reply_age_ns >= VETO_INTERVALS * params->suspect_interval_ns) &&
+        is_dead(breaker, evidence, i, now))
+        return peer->connected_at.ns == 0 ? BREAKER_REASON_HOST : BREAKER_REASON_FROZEN;
+    if (silent_ns >= breaker_timeout_ns(evidence) &&
+        (!has_ever_answered || reply_age_ns >= VETO_INTERVALS * params->interval_ns))
         return BREAKER_REASON_NO_ANSWER;
     return BREAKER_REASON_EARLY;
 }
 
 static bool is_hung(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                    size_t at, struct monotime now)
+                    size_t i, struct monotime now)
 {
-    return waited_ns(breaker, evidence, at, now) >= evidence->params.answer_timeout_ns;
+    return unanswered_ns(breaker, evidence, i, now) >= evidence->params.answer_timeout_ns;
 }
 
 /* Others that the store has to do without, or may have to. */
 static unsigned count_lost(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                           size_t at, struct monotime now)
+                           size_t i, struct monotime now)
 {
     unsigned lost = 0;
 
     for (size_t other = 0; other < evidence->peer_count; other++) {
         const struct breaker_peer *peer = &evidence->peers[other];
-        if (other == at || peer->is_excluded)
+        if (other == i || peer->is_excluded)
             continue;
         lost += breaker->peers[other].state == BREAKER_OPEN || is_refusing(peer) ||
-                is_dark(breaker, evidence, other, now) || is_hung(breaker, evidence, other, now) ||
+                is_unreachable(breaker, evidence, other, now) ||
+                is_hung(breaker, evidence, other, now) ||
                 (peer->host == BREAKER_HOST_SILENT && is_silent(breaker, evidence, other, now));
     }
     return lost;
@@ -298,246 +305,261 @@ static unsigned count_lost(const struct breaker *breaker, const struct breaker_e
 
 /* The same for one that is open already: what is only slow to answer does not close it. */
 static unsigned count_gone(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                           size_t at, struct monotime now)
+                           size_t i, struct monotime now)
 {
     unsigned gone = 0;
 
     for (size_t other = 0; other < evidence->peer_count; other++)
-        gone += other != at && !evidence->peers[other].is_excluded &&
+        gone += other != i && !evidence->peers[other].is_excluded &&
                 (breaker->peers[other].state == BREAKER_OPEN ||
                  is_refusing(&evidence->peers[other]) || is_hung(breaker, evidence, other, now));
     return gone;
 }
 
-static enum breaker_reason allow(const struct breaker *breaker,
-                                 const struct breaker_evidence *evidence, size_t at,
-                                 struct monotime now)
+static enum breaker_reason decide_open(const struct breaker *breaker,
+                                       const struct breaker_evidence *evidence, size_t i,
+                                       struct monotime now)
 {
-    const enum breaker_reason why = weigh(breaker, evidence, at, now);
-    const struct breaker_memory *memory = &breaker->peers[at];
+    const enum breaker_reason reason = classify_silence(breaker, evidence, i, now);
+    const struct breaker_peer_state *peer_state = &breaker->peers[i];
 
-    if (why == BREAKER_REASON_NONE || why == BREAKER_REASON_EARLY)
-        return why;
-    if (evidence->peers[at].is_excluded)
+    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_EARLY)
+        return reason;
+    if (evidence->peers[i].is_excluded)
         return BREAKER_REASON_EXCLUDED;
     if (evidence->is_off)
         return BREAKER_REASON_OFF;
-    if (!is_witnessed(evidence, at, now))
+    if (!other_peer_responds(evidence, i, now))
         return BREAKER_REASON_ALONE;
-    if (evidence->peers[at].asked.ns < memory->renewed.ns || !monotime_reached(memory->barred, now))
+    if (evidence->peers[i].unanswered_since.ns < peer_state->reset_at.ns ||
+        !monotime_reached(peer_state->backoff_until, now))
         return BREAKER_REASON_BACKOFF;
-    if (count_lost(breaker, evidence, at, now) + 1 > breaker_limit(&evidence->params))
+    if (count_lost(breaker, evidence, i, now) + 1 > breaker_limit(&evidence->params))
         return BREAKER_REASON_LIMIT;
-    return why;
+    return reason;
 }
 
-static void become(struct breaker_memory *memory, enum breaker_state state, struct monotime now)
+static void set_state(struct breaker_peer_state *peer_state, enum breaker_state state,
+                      struct monotime now)
 {
-    memory->state = state;
-    memory->since = now;
+    peer_state->state = state;
+    peer_state->since = now;
 }
 
-static void become_open(struct breaker_memory *memory, enum breaker_reason reason,
-                        struct monotime now)
+static void open_breaker(struct breaker_peer_state *peer_state, enum breaker_reason reason,
+                         struct monotime now)
 {
-    if (monotime_since(memory->since, now) >= FORGET_NS)
-        memory->streak = 0;
-    memory->streak++;
-    memory->opened[reason]++;
-    become(memory, BREAKER_OPEN, now);
+    if (monotime_since(peer_state->since, now) >= BACKOFF_RESET_NS)
+        peer_state->open_streak = 0;
+    peer_state->open_streak++;
+    peer_state->open_counts[reason]++;
+    set_state(peer_state, BREAKER_OPEN, now);
 }
 
 /* 1, 2, 4 ... 60 s. */
-static int64_t barred_ns(unsigned streak)
+static int64_t backoff_ns(unsigned open_streak)
 {
-    int64_t span_ns = BARRED_FIRST_NS;
+    int64_t duration_ns = BACKOFF_FIRST_NS;
 
-    for (unsigned count = 1; count < streak && span_ns < BARRED_MAX_NS; count++)
-        span_ns *= 2;
-    return MIN(span_ns, BARRED_MAX_NS);
+    for (unsigned count = 1; count < open_streak && duration_ns < BACKOFF_MAX_NS; count++)
+        duration_ns *= 2;
+    return MIN(duration_ns, BACKOFF_MAX_NS);
 }
 
 /* The peer is no longer cut off, and a failure that began before this does not open it again. */
-static void let_go(struct breaker_memory *memory, enum breaker_state state, struct monotime now)
+static void release_peer(struct breaker_peer_state *peer_state, enum breaker_state state,
+                         struct monotime now)
 {
-    become(memory, state, now);
-    memory->renewed = now;
-    memory->barred = monotime_add(now, barred_ns(memory->streak));
+    set_state(peer_state, state, now);
+    peer_state->reset_at = now;
+    peer_state->backoff_until = monotime_add(now, backoff_ns(peer_state->open_streak));
 }
 
-static enum breaker_reason judge_closed(struct breaker *breaker,
-                                        const struct breaker_evidence *evidence, size_t at,
-                                        struct monotime now)
+static enum breaker_reason evaluate_closed(struct breaker *breaker,
+                                           const struct breaker_evidence *evidence, size_t i,
+                                           struct monotime now)
 {
-    struct breaker_memory *memory = &breaker->peers[at];
-    const enum breaker_reason why = allow(breaker, evidence, at, now);
+    struct breaker_peer_state *peer_state = &breaker->peers[i];
+    const enum breaker_reason reason = decide_open(breaker, evidence, i, now);
 
-    if (why >= BREAKER_REASON_HOST && why <= BREAKER_REASON_NO_ANSWER)
-        become_open(memory, why, now);
-    else if (memory->state == BREAKER_HALF_OPEN && why == BREAKER_REASON_NONE &&
-             monotime_since(memory->since, now) >= TRUST_INTERVALS * evidence->params.interval_ns &&
-             evidence->peers[at].asked.ns == 0)
-        become(memory, BREAKER_CLOSED, now);
-    return why;
+    if (reason >= BREAKER_REASON_HOST && reason <= BREAKER_REASON_NO_ANSWER)
+        open_breaker(peer_state, reason, now);
+    else if (peer_state->state == BREAKER_HALF_OPEN && reason == BREAKER_REASON_NONE &&
+             monotime_since(peer_state->since, now) >=
+                 TRUST_INTERVALS * evidence->params.interval_ns &&
+             evidence->peers[i].unanswered_since.ns == 0)
+        set_state(peer_state, BREAKER_CLOSED, now);
+    return reason;
 }
 
-static enum breaker_reason judge_open(struct breaker *breaker,
-                                      const struct breaker_evidence *evidence, size_t at,
-                                      struct monotime now)
+static enum breaker_reason evaluate_open(struct breaker *breaker,
+                                         const struct breaker_evidence *evidence, size_t i,
+                                         struct monotime now)
 {
-    struct breaker_memory *memory = &breaker->peers[at];
-    const struct breaker_peer *peer = &evidence->peers[at];
+    struct breaker_peer_state *peer_state = &breaker->peers[i];
+    const struct breaker_peer *peer = &evidence->peers[i];
 
     if (peer->is_excluded || evidence->is_off) {
-        let_go(memory, BREAKER_CLOSED, now);
+        release_peer(peer_state, BREAKER_CLOSED, now);
         return peer->is_excluded ? BREAKER_REASON_EXCLUDED : BREAKER_REASON_OFF;
     }
-    if (has_spoken(peer, memory->since)) {
-        let_go(memory, BREAKER_HALF_OPEN, now);
+    if (has_responded(peer, peer_state->since)) {
+        release_peer(peer_state, BREAKER_HALF_OPEN, now);
         return BREAKER_REASON_NONE;
     }
-    if (count_gone(breaker, evidence, at, now) + 1 > breaker_limit(&evidence->params)) {
-        let_go(memory, BREAKER_CLOSED, now);
+    if (count_gone(breaker, evidence, i, now) + 1 > breaker_limit(&evidence->params)) {
+        release_peer(peer_state, BREAKER_CLOSED, now);
         return BREAKER_REASON_LIMIT;
     }
-    return weigh(breaker, evidence, at, now);
+    return classify_silence(breaker, evidence, i, now);
 }
 
-static bool is_blind(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                     struct monotime now)
+static bool all_peers_unreachable(const struct breaker *breaker,
+                                  const struct breaker_evidence *evidence, struct monotime now)
 {
-    bool is_any_dark = false;
+    bool is_any_unreachable = false;
 
-    for (size_t at = 0; at < evidence->peer_count; at++) {
-        if (evidence->peers[at].is_excluded)
+    for (size_t i = 0; i < evidence->peer_count; i++) {
+        if (evidence->peers[i].is_excluded)
             continue;
-        if (!is_dark(breaker, evidence, at, now))
+        if (!is_unreachable(breaker, evidence, i, now))
             return false;
-        is_any_dark = true;
+        is_any_unreachable = true;
     }
-    return is_any_dark;
+    return is_any_unreachable;
 }
 
 /* Count the time since the first open question in which no answer could have been heard. */
-static void count_missing(struct breaker_memory *memory, struct monotime asked, int64_t span_ns)
+static void add_stall_time(struct breaker_peer_state *peer_state, struct monotime unanswered_since,
+                           int64_t duration_ns)
 {
-    if (memory->asked.ns != asked.ns)
-        memory->missing_ns = 0;
-    memory->asked = asked;
-    memory->missing_ns += span_ns;
+    if (peer_state->unanswered_since.ns != unanswered_since.ns)
+        peer_state->stalled_ns = 0;
+    peer_state->unanswered_since = unanswered_since;
+    peer_state->stalled_ns += duration_ns;
 }
 
 /*
  * This process stood still, so silence in that time may be its own. If it took long enough, the
  * kernel has ended the rules of the open peers.
  */
-static bool notice_standstill(struct breaker *breaker, const struct breaker_evidence *evidence,
-                              size_t count, struct monotime now)
+static bool detect_stall(struct breaker *breaker, const struct breaker_evidence *evidence,
+                         size_t count, struct monotime now)
 {
-    const bool has_stood_still =
-        breaker->judged.ns != 0 && monotime_since(breaker->again, now) >= BREAKER_LATE_NS;
-    const int64_t span_ns = has_stood_still ? monotime_since(breaker->judged, now) : 0;
+    const bool has_stalled = breaker->evaluated_at.ns != 0 &&
+                             monotime_since(breaker->next_check, now) >= BREAKER_STALL_NS;
+    const int64_t duration_ns = has_stalled ? monotime_since(breaker->evaluated_at, now) : 0;
 
-    if (has_stood_still)
-        breaker->fence = now;
-    for (size_t at = 0; at < count; at++) {
-        count_missing(&breaker->peers[at], evidence->peers[at].asked, span_ns);
-        if (span_ns >= BREAKER_LIFE_NS && breaker->peers[at].state == BREAKER_OPEN)
-            become(&breaker->peers[at], BREAKER_CLOSED, now);
+    if (has_stalled)
+        breaker->last_stall = now;
+    for (size_t i = 0; i < count; i++) {
+        add_stall_time(&breaker->peers[i], evidence->peers[i].unanswered_since, duration_ns);
+        if (duration_ns >= BREAKER_RULE_LIFETIME_NS && breaker->peers[i].state == BREAKER_OPEN)
+            set_state(&breaker->peers[i], BREAKER_CLOSED, now);
     }
-    return has_stood_still;
+    return has_stalled;
 }
 
-static struct monotime next_of(struct monotime next, struct monotime at, struct monotime now)
+static struct monotime earlier_if_future(struct monotime next, struct monotime candidate,
+                                         struct monotime now)
 {
-    return monotime_reached(at, now) ? next : monotime_earlier(next, at);
+    return monotime_reached(candidate, now) ? next : monotime_earlier(next, candidate);
 }
 
 /* The pulse may miss the instants that decide: returns when to judge again. */
-static struct monotime plan(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                            size_t at, struct breaker_peer_verdict *verdict, struct monotime now)
+static struct monotime schedule_next_check(const struct breaker *breaker,
+                                           const struct breaker_evidence *evidence, size_t i,
+                                           struct breaker_peer_verdict *verdict,
+                                           struct monotime now)
 {
     const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[at];
-    const int64_t waited = counted_ns(breaker, evidence, at, now);
+    const struct breaker_peer *peer = &evidence->peers[i];
+    const int64_t silent_ns = counted_silence_ns(breaker, evidence, i, now);
     const struct monotime end =
-        silence_end(params, peer, counted_fast_ns(breaker, evidence, at, now), now);
-    struct monotime next = next_of(MONOTIME_NEVER, end, now);
+        silence_end(params, peer, counted_host_silence_ns(breaker, evidence, i, now), now);
+    struct monotime next = earlier_if_future(MONOTIME_NEVER, end, now);
 
     if (verdict->state == BREAKER_OPEN || verdict->reason != BREAKER_REASON_EARLY)
         return next;
-    next = next_of(next, monotime_add(now, breaker_patience_ns(evidence) - waited), now);
+    next =
+        earlier_if_future(next, monotime_add(now, breaker_timeout_ns(evidence) - silent_ns), now);
     if (!monotime_reached(end, now))
         return next;
-    const struct monotime last = monotime_add(end, LAST_NS / 2);
-    verdict->ask_now = !monotime_reached(monotime_reached(last, now) ? last : end, peer->begun);
-    const struct monotime asked = verdict->ask_now ? now : peer->begun;
-    next =
-        next_of(next, monotime_reached(last, asked) ? monotime_add(asked, LAST_NS / 2) : last, now);
-    return peer->connected.ns == 0
+    const struct monotime last = monotime_add(end, FINAL_PROBE_NS / 2);
+    verdict->probe_now =
+        !monotime_reached(monotime_reached(last, now) ? last : end, peer->last_attempt_at);
+    const struct monotime probe_time = verdict->probe_now ? now : peer->last_attempt_at;
+    next = earlier_if_future(
+        next,
+        monotime_reached(last, probe_time) ? monotime_add(probe_time, FINAL_PROBE_NS / 2) : last,
+        now);
+    return peer->connected_at.ns == 0
                ? next
-               : next_of(next, monotime_add(peer->connected, 2 * params->connect_timeout_ns), now);
+               : earlier_if_future(
+                     next, monotime_add(peer->connected_at, 2 * params->connect_timeout_ns), now);
 }
 
-static void judge_peer(struct breaker *breaker, const struct breaker_evidence *evidence, size_t at,
-                       struct breaker_verdict *verdict, struct monotime now)
+static void evaluate_peer(struct breaker *breaker, const struct breaker_evidence *evidence,
+                          size_t i, struct breaker_verdict *verdict, struct monotime now)
 {
-    struct breaker_memory *memory = &breaker->peers[at];
-    struct breaker_peer_verdict *peer = &verdict->peers[at];
+    struct breaker_peer_state *peer_state = &breaker->peers[i];
+    struct breaker_peer_verdict *peer = &verdict->peers[i];
 
-    peer->reason = memory->state == BREAKER_OPEN ? judge_open(breaker, evidence, at, now)
-                                                 : judge_closed(breaker, evidence, at, now);
-    peer->state = memory->state;
-    peer->is_doubted = memory->state != BREAKER_CLOSED || peer->reason != BREAKER_REASON_NONE ||
-                       (evidence->peers[at].missed.ns != 0 &&
-                        evidence->peers[at].answered.ns < evidence->peers[at].missed.ns);
-    verdict->open_count += memory->state == BREAKER_OPEN;
-    verdict->is_urgent |= memory->state != BREAKER_OPEN && peer->is_doubted &&
-                          monotime_since(evidence->peers[at].asked, now) < URGENT_NS;
-    verdict->is_doubted |= peer->is_doubted && !evidence->peers[at].is_excluded;
-    verdict->again = monotime_earlier(verdict->again, plan(breaker, evidence, at, peer, now));
+    peer->reason = peer_state->state == BREAKER_OPEN ? evaluate_open(breaker, evidence, i, now)
+                                                     : evaluate_closed(breaker, evidence, i, now);
+    peer->state = peer_state->state;
+    peer->is_suspect = peer_state->state != BREAKER_CLOSED || peer->reason != BREAKER_REASON_NONE ||
+                       (evidence->peers[i].missed_at.ns != 0 &&
+                        evidence->peers[i].answered_at.ns < evidence->peers[i].missed_at.ns);
+    verdict->open_count += peer_state->state == BREAKER_OPEN;
+    verdict->is_urgent |= peer_state->state != BREAKER_OPEN && peer->is_suspect &&
+                          monotime_since(evidence->peers[i].unanswered_since, now) < URGENT_NS;
+    verdict->is_suspect |= peer->is_suspect && !evidence->peers[i].is_excluded;
+    verdict->next_check =
+        monotime_earlier(verdict->next_check, schedule_next_check(breaker, evidence, i, peer, now));
 }
 
-struct breaker_verdict breaker_judge(struct breaker *breaker,
-                                     const struct breaker_evidence *evidence, struct monotime now)
+struct breaker_verdict breaker_evaluate(struct breaker *breaker,
+                                        const struct breaker_evidence *evidence,
+                                        struct monotime now)
 {
     const size_t count = MIN(evidence->peer_count, BREAKER_PEERS);
     enum breaker_state before[BREAKER_PEERS];
     struct breaker_verdict verdict;
 
     memset(&verdict, 0, sizeof(verdict));
-    for (size_t at = 0; at < count; at++)
-        before[at] = breaker->peers[at].state;
-    verdict.has_stood_still = notice_standstill(breaker, evidence, count, now);
-    if (is_blind(breaker, evidence, now))
-        breaker->blind = now;
+    for (size_t i = 0; i < count; i++)
+        before[i] = breaker->peers[i].state;
+    verdict.has_stalled = detect_stall(breaker, evidence, count, now);
+    if (all_peers_unreachable(breaker, evidence, now))
+        breaker->last_isolated = now;
     verdict.limit = breaker_limit(&evidence->params);
-    verdict.again = MONOTIME_NEVER;
+    verdict.next_check = MONOTIME_NEVER;
     /* The open ones first: one that is closed makes room for another one to be opened. */
-    for (size_t at = 0; at < count; at++)
-        if (breaker->peers[at].state == BREAKER_OPEN)
-            judge_peer(breaker, evidence, at, &verdict, now);
+    for (size_t i = 0; i < count; i++)
+        if (breaker->peers[i].state == BREAKER_OPEN)
+            evaluate_peer(breaker, evidence, i, &verdict, now);
         else
-            verdict.peers[at].state = BREAKER_STATES; /* its turn comes */
-    for (size_t at = 0; at < count; at++)
-        if (verdict.peers[at].state == BREAKER_STATES)
-            judge_peer(breaker, evidence, at, &verdict, now);
-    for (size_t at = 0; at < count; at++)
-        verdict.peers[at].has_changed = before[at] != breaker->peers[at].state;
-    breaker->judged = now;
-    breaker->again = monotime_earlier(
-        verdict.again, monotime_add(now, verdict.is_urgent ? PULSE_DOUBT_NS : PULSE_NS));
-    verdict.again = breaker->again;
+            verdict.peers[i].state = BREAKER_STATES; /* its turn comes */
+    for (size_t i = 0; i < count; i++)
+        if (verdict.peers[i].state == BREAKER_STATES)
+            evaluate_peer(breaker, evidence, i, &verdict, now);
+    for (size_t i = 0; i < count; i++)
+        verdict.peers[i].has_changed = before[i] != breaker->peers[i].state;
+    breaker->evaluated_at = now;
+    breaker->next_check = monotime_earlier(
+        verdict.next_check, monotime_add(now, verdict.is_urgent ? TICK_URGENT_NS : TICK_NS));
+    verdict.next_check = breaker->next_check;
     return verdict;
 }
 
-void breaker_move(struct breaker *breaker, const size_t *former, size_t count)
+void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count)
 {
-    struct breaker_memory moved[BREAKER_PEERS];
+    struct breaker_peer_state moved[BREAKER_PEERS];
 
     memset(moved, 0, sizeof(moved));
-    for (size_t at = 0; at < count && at < BREAKER_PEERS; at++)
-        if (former[at] < BREAKER_PEERS)
-            moved[at] = breaker->peers[former[at]];
+    for (size_t i = 0; i < count && i < BREAKER_PEERS; i++)
+        if (old_index[i] < BREAKER_PEERS)
+            moved[i] = breaker->peers[old_index[i]];
     memcpy(breaker->peers, moved, sizeof(moved));
 }

@@ -22,102 +22,105 @@ size_t bundle_order_majority(size_t count)
     return count / 2 + 1;
 }
 
-size_t bundle_order_survives(size_t count)
+size_t bundle_order_tolerated_failures(size_t count)
 {
     return count - bundle_order_majority(count);
 }
 
-size_t bundle_order_heard(const struct bundle_order *order)
+size_t bundle_order_count_reachable(const struct bundle_order *order)
 {
-    size_t heard = 0;
+    size_t reachable = 0;
 
-    for (size_t at = 0; at < order->count; at++)
-        heard += order->reports[at].is_heard;
-    return heard;
+    for (size_t i = 0; i < order->count; i++)
+        reachable += order->reports[i].is_reachable;
+    return reachable;
 }
 
 bool bundle_order_has_majority(const struct bundle_order *order)
 {
-    size_t remembering = 0;
+    size_t voters = 0;
 
-    for (size_t at = 0; at < order->count; at++)
-        remembering += order->reports[at].is_heard && !order->reports[at].is_blank;
-    return remembering >= bundle_order_majority(order->count);
+    for (size_t i = 0; i < order->count; i++)
+        voters += order->reports[i].is_reachable && !order->reports[i].lacks_vote_record;
+    return voters >= bundle_order_majority(order->count);
 }
 
-static uint64_t highest_of(const struct bundle_order_report *report)
+static uint64_t highest_in_report(const struct bundle_order_report *report)
 {
     return MAX(MAX(report->acknowledged.generation, report->current.generation),
-               MAX(report->known, report->floor));
+               MAX(report->highest_seen, report->vote_floor));
 }
 
 /* The highest generation that anybody heard has anything to do with. */
-static uint64_t highest(const struct bundle_order *order)
+static uint64_t highest_reachable_generation(const struct bundle_order *order)
 {
     uint64_t generation = 0;
 
-    for (size_t at = 0; at < order->count; at++)
-        if (order->reports[at].is_heard)
-            generation = MAX(generation, highest_of(&order->reports[at]));
+    for (size_t i = 0; i < order->count; i++)
+        if (order->reports[i].is_reachable)
+            generation = MAX(generation, highest_in_report(&order->reports[i]));
     return generation;
 }
 
-uint64_t bundle_order_known(const struct bundle_order *order)
+uint64_t bundle_order_highest_seen(const struct bundle_order *order)
 {
     uint64_t generation = 0;
 
-    for (size_t at = 0; at < order->count; at++)
-        generation = MAX(generation, highest_of(&order->reports[at]));
+    for (size_t i = 0; i < order->count; i++)
+        generation = MAX(generation, highest_in_report(&order->reports[i]));
     return generation;
 }
 
 bool bundle_order_may_rejoin(const struct bundle_order *order)
 {
-    for (size_t at = 0; at < order->count; at++)
-        if (at != order->self && !(order->reports[at].is_heard && order->reports[at].knows_us))
+    for (size_t i = 0; i < order->count; i++)
+        if (i != order->self &&
+            !(order->reports[i].is_reachable && order->reports[i].knows_our_store_id))
             return false;
-    return order->reports[order->self].is_blank;
+    return order->reports[order->self].lacks_vote_record;
 }
 
-enum bundle_order_answer bundle_order_judge(const struct bundle_order *order,
-                                            const struct bundle_order_version *offered)
+enum bundle_order_vote bundle_order_check_offer(const struct bundle_order *order,
+                                                const struct bundle_order_version *offered)
 {
     const struct bundle_order_report *self = &order->reports[order->self];
-    const struct bundle_order_version *former = &self->acknowledged;
+    const struct bundle_order_version *last_vote = &self->acknowledged;
 
-    if (self->is_blank)
-        return BUNDLE_ORDER_BLANK;
-    if (offered->generation == former->generation)
-        return is_same_digest(offered->digest, former->digest) ? BUNDLE_ORDER_AGAIN
-                                                               : BUNDLE_ORDER_OTHER;
-    return offered->generation > MAX(former->generation, self->floor) ? BUNDLE_ORDER_YES
-                                                                      : BUNDLE_ORDER_OLDER;
+    if (self->lacks_vote_record)
+        return BUNDLE_ORDER_NO_VOTE_RECORD;
+    if (offered->generation == last_vote->generation)
+        return is_same_digest(offered->digest, last_vote->digest) ? BUNDLE_ORDER_DUPLICATE
+                                                                  : BUNDLE_ORDER_CONFLICT;
+    return offered->generation > MAX(last_vote->generation, self->vote_floor)
+               ? BUNDLE_ORDER_YES
+               : BUNDLE_ORDER_TOO_OLD;
 }
 
-const char *bundle_order_answer_name(enum bundle_order_answer answer)
+const char *bundle_order_vote_name(enum bundle_order_vote vote)
 {
-    static const char *const names[BUNDLE_ORDER_ANSWERS] = {
+    static const char *const names[BUNDLE_ORDER_VOTES] = {
         "acknowledged", "again", "older", "other", "blank", "nodes-differ", "former",
     };
 
-    assert(answer < BUNDLE_ORDER_ANSWERS);
-    return names[answer];
+    assert(vote < BUNDLE_ORDER_VOTES);
+    return names[vote];
 }
 
-const char *bundle_order_answer_text(enum bundle_order_answer answer)
+const char *bundle_order_vote_text(enum bundle_order_vote vote)
 {
-    static const char *const texts[BUNDLE_ORDER_ANSWERS] = {
+    static const char *const texts[BUNDLE_ORDER_VOTES] = {
         [BUNDLE_ORDER_YES] = "acknowledged",
-        [BUNDLE_ORDER_AGAIN] = "acknowledged before",
-        [BUNDLE_ORDER_OLDER] = "knows a newer generation",
-        [BUNDLE_ORDER_OTHER] = "acknowledged another bundle in this generation",
-        [BUNDLE_ORDER_BLANK] = "has no record of its votes and has not heard all other nodes yet",
+        [BUNDLE_ORDER_DUPLICATE] = "acknowledged before",
+        [BUNDLE_ORDER_TOO_OLD] = "knows a newer generation",
+        [BUNDLE_ORDER_CONFLICT] = "acknowledged another bundle in this generation",
+        [BUNDLE_ORDER_NO_VOTE_RECORD] =
+            "has no record of its votes and has not heard all other nodes yet",
         [BUNDLE_ORDER_NODES_DIFFER] = "has another list of nodes",
-        [BUNDLE_ORDER_FORMER] = "does not know yet that this node lost its state",
+        [BUNDLE_ORDER_STALE_SENDER] = "does not know yet that this node lost its state",
     };
 
-    assert(answer < BUNDLE_ORDER_ANSWERS);
-    return texts[answer];
+    assert(vote < BUNDLE_ORDER_VOTES);
+    return texts[vote];
 }
 
 static size_t count_votes(const struct bundle_order *order,
@@ -125,9 +128,9 @@ static size_t count_votes(const struct bundle_order *order,
 {
     size_t votes = 0;
 
-    for (size_t at = 0; at < order->count; at++)
-        votes += order->reports[at].is_heard &&
-                 bundle_order_is_same(&order->reports[at].acknowledged, version);
+    for (size_t i = 0; i < order->count; i++)
+        votes += order->reports[i].is_reachable &&
+                 bundle_order_is_same(&order->reports[i].acknowledged, version);
     return votes;
 }
 
@@ -135,10 +138,10 @@ struct bundle_order_version bundle_order_current(const struct bundle_order *orde
 {
     struct bundle_order_version current = {.generation = 0};
 
-    for (size_t at = 0; at < order->count; at++) {
-        const struct bundle_order_report *report = &order->reports[at];
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
 
-        if (!report->is_heard)
+        if (!report->is_reachable)
             continue;
         if (report->current.generation > current.generation)
             current = report->current;
@@ -153,17 +156,17 @@ struct bundle_order_version bundle_order_undecided(const struct bundle_order *or
 {
     const struct bundle_order_version current = bundle_order_current(order);
     struct bundle_order_version undecided = {.generation = 0};
-    size_t silent = 0; /* or not knowing what it acknowledged */
+    size_t unknown_votes = 0; /* or not knowing what it acknowledged */
 
-    for (size_t at = 0; at < order->count; at++)
-        silent += !order->reports[at].is_heard || order->reports[at].is_blank;
-    for (size_t at = 0; at < order->count; at++) {
-        const struct bundle_order_report *report = &order->reports[at];
+    for (size_t i = 0; i < order->count; i++)
+        unknown_votes += !order->reports[i].is_reachable || order->reports[i].lacks_vote_record;
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
 
-        if (!report->is_heard || report->acknowledged.generation <= current.generation ||
+        if (!report->is_reachable || report->acknowledged.generation <= current.generation ||
             report->acknowledged.generation <= undecided.generation)
             continue;
-        if (count_votes(order, &report->acknowledged) + silent >=
+        if (count_votes(order, &report->acknowledged) + unknown_votes >=
             bundle_order_majority(order->count))
             undecided = report->acknowledged;
     }
@@ -171,38 +174,39 @@ struct bundle_order_version bundle_order_undecided(const struct bundle_order *or
 }
 
 /* A node that is heard has acknowledged another bundle in that generation, and keeps to it. */
-static bool is_split(const struct bundle_order *order, const struct bundle_order_version *version)
+static bool is_vote_split(const struct bundle_order *order,
+                          const struct bundle_order_version *version)
 {
-    for (size_t at = 0; at < order->count; at++)
-        if (order->reports[at].is_heard &&
-            order->reports[at].acknowledged.generation == version->generation &&
-            !bundle_order_is_same(&order->reports[at].acknowledged, version))
+    for (size_t i = 0; i < order->count; i++)
+        if (order->reports[i].is_reachable &&
+            order->reports[i].acknowledged.generation == version->generation &&
+            !bundle_order_is_same(&order->reports[i].acknowledged, version))
             return true;
     return false;
 }
 
-struct bundle_order_version bundle_order_settling(const struct bundle_order *order)
+struct bundle_order_version bundle_order_version_to_settle(const struct bundle_order *order)
 {
     struct bundle_order_version version = bundle_order_undecided(order);
 
-    if (version.generation != 0 &&
-        (bundle_order_next(order) > version.generation + 1 || is_split(order, &version)))
-        version.generation = bundle_order_next(order);
+    if (version.generation != 0 && (bundle_order_next_generation(order) > version.generation + 1 ||
+                                    is_vote_split(order, &version)))
+        version.generation = bundle_order_next_generation(order);
     return version;
 }
 
-uint64_t bundle_order_next(const struct bundle_order *order)
+uint64_t bundle_order_next_generation(const struct bundle_order *order)
 {
-    return highest(order) + 1;
+    return highest_reachable_generation(order) + 1;
 }
 
 bool bundle_order_is_disputed(const struct bundle_order *order,
                               const struct bundle_order_version *version)
 {
-    for (size_t at = 0; at < order->count; at++)
-        if (order->reports[at].is_heard &&
-            order->reports[at].current.generation == version->generation &&
-            !is_same_digest(order->reports[at].current.digest, version->digest))
+    for (size_t i = 0; i < order->count; i++)
+        if (order->reports[i].is_reachable &&
+            order->reports[i].current.generation == version->generation &&
+            !is_same_digest(order->reports[i].current.digest, version->digest))
             return true;
     return false;
 }
@@ -212,16 +216,17 @@ const char *bundle_order_common_files(const struct bundle_order *order)
     const struct bundle_order_version current = bundle_order_current(order);
     const char *files = NULL;
 
-    for (size_t at = 0; at < order->count; at++) {
-        const struct bundle_order_report *report = &order->reports[at];
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
 
-        if (!report->is_heard)
+        if (!report->is_reachable)
             return NULL;
         if (!report->has_files)
             continue;
-        if (report->files[0] == '\0' || (files != NULL && !is_same_digest(files, report->files)))
+        if (report->files_digest[0] == '\0' ||
+            (files != NULL && !is_same_digest(files, report->files_digest)))
             return NULL;
-        files = report->files;
+        files = report->files_digest;
     }
     if (files == NULL || (current.generation > 0 && is_same_digest(files, current.digest) &&
                           !bundle_order_is_disputed(order, &current)))
@@ -229,15 +234,15 @@ const char *bundle_order_common_files(const struct bundle_order *order)
     return files;
 }
 
-bool bundle_order_is_first(const struct bundle_order *order)
+bool bundle_order_is_publisher(const struct bundle_order *order)
 {
-    for (size_t at = 0; at < order->self; at++)
-        if (order->reports[at].has_files)
+    for (size_t i = 0; i < order->self; i++)
+        if (order->reports[i].has_files)
             return false;
     return order->reports[order->self].has_files;
 }
 
-enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool waited)
+enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool wait_expired)
 {
     const struct bundle_order_report *self = &order->reports[order->self];
     const bool is_settled = bundle_order_undecided(order).generation == 0;
@@ -245,34 +250,34 @@ enum bundle_order_start bundle_order_start(const struct bundle_order *order, boo
     if (bundle_order_has_majority(order) && is_settled)
         return bundle_order_current(order).generation > 0 ? BUNDLE_ORDER_CURRENT
                                                           : BUNDLE_ORDER_FILES;
-    if (!waited)
+    if (!wait_expired)
         return BUNDLE_ORDER_WAIT;
     return self->current.generation > 0 ? BUNDLE_ORDER_UNCONFIRMED : BUNDLE_ORDER_FILES;
 }
 
-bool bundle_order_is_calm(const struct bundle_order *order)
+bool bundle_order_is_idle(const struct bundle_order *order)
 {
     const struct bundle_order_report *self = &order->reports[order->self];
     const char *files = NULL;
 
-    for (size_t at = 0; at < order->count; at++) {
-        const struct bundle_order_report *report = &order->reports[at];
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
 
-        if (!report->is_heard || report->is_blank ||
+        if (!report->is_reachable || report->lacks_vote_record ||
             !bundle_order_is_same(&report->acknowledged, &self->acknowledged) ||
             !bundle_order_is_same(&report->current, &self->current))
             return false;
         if (!report->has_files)
             continue;
-        if (files != NULL && !is_same_digest(files, report->files))
+        if (files != NULL && !is_same_digest(files, report->files_digest))
             return false;
-        files = report->files;
+        files = report->files_digest;
     }
     return bundle_order_common_files(order) == NULL;
 }
 
-void bundle_order_begin(struct bundle_order_ballot *ballot, size_t count,
-                        const struct bundle_order_version *version)
+void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
+                               const struct bundle_order_version *version)
 {
     assert(count > 0 && count <= BUNDLE_ORDER_NODES && version->generation > 0);
     memset(ballot, 0, sizeof(*ballot));
@@ -280,7 +285,7 @@ void bundle_order_begin(struct bundle_order_ballot *ballot, size_t count,
     ballot->version = *version;
 }
 
-void bundle_order_count(struct bundle_order_ballot *ballot, size_t node, bool acknowledged)
+void bundle_order_record_vote(struct bundle_order_ballot *ballot, size_t node, bool acknowledged)
 {
     assert(node < ballot->count);
     if (acknowledged)
@@ -293,9 +298,9 @@ enum bundle_order_outcome bundle_order_outcome(const struct bundle_order_ballot 
 {
     size_t acknowledged = 0, refused = 0;
 
-    for (size_t at = 0; at < ballot->count; at++) {
-        acknowledged += ballot->is_acknowledged[at];
-        refused += ballot->is_refused[at];
+    for (size_t i = 0; i < ballot->count; i++) {
+        acknowledged += ballot->is_acknowledged[i];
+        refused += ballot->is_refused[i];
     }
     if (acknowledged >= bundle_order_majority(ballot->count))
         return BUNDLE_ORDER_WON;

@@ -34,12 +34,12 @@ struct bundle_order_version {
 
 /* How the trial of a generation goes; the further state counts. bundle_trial has the rules. */
 enum bundle_order_trial_state {
-    BUNDLE_ORDER_TRIAL_NONE,     /* nothing is known: it stays */
-    BUNDLE_ORDER_TRIAL_NEW,      /* it has not served yet; if it does not, `other` comes back */
-    BUNDLE_ORDER_TRIAL_BACK,     /* the former one, for `other` did not serve; it has not yet */
-    BUNDLE_ORDER_TRIAL_RETURNED, /* the same, and it serves */
-    BUNDLE_ORDER_TRIAL_NEITHER,  /* the new one again, for `other`, the former, did not serve */
-    BUNDLE_ORDER_TRIAL_STAYS,    /* it has served, or people want it */
+    BUNDLE_ORDER_TRIAL_NONE,        /* nothing is known: it stays */
+    BUNDLE_ORDER_TRIAL_NEW,         /* it has not served yet; if it does not, `other` comes back */
+    BUNDLE_ORDER_TRIAL_ROLLBACK,    /* the former one, for `other` did not serve; it has not yet */
+    BUNDLE_ORDER_TRIAL_ROLLED_BACK, /* the same, and it serves */
+    BUNDLE_ORDER_TRIAL_BOTH_FAILED, /* the new one again, for `other`, the former, did not serve */
+    BUNDLE_ORDER_TRIAL_ACCEPTED,    /* it has served, or people want it */
     BUNDLE_ORDER_TRIAL_STATES,
 };
 
@@ -54,16 +54,17 @@ struct bundle_order_trial {
 
 /* The report of a node on itself; our own is what is on our disk. */
 struct bundle_order_report {
-    bool is_heard;  /* lately; else the rest is what it said last and does not count */
-    bool is_blank;  /* it does not know what it acknowledged: a new node, or its disk was lost */
-    bool knows_us;  /* it knows our state by the number that this has now: see store_id */
-    bool has_files; /* it runs the registry: its files count for when-all-agree */
+    bool is_reachable; /* lately; else the rest is what it said last and does not count */
+    bool
+        lacks_vote_record; /* it does not know what it acknowledged: a new node, or its disk was lost */
+    bool knows_our_store_id; /* it knows our state by the number that this has now: see store_id */
+    bool has_files;          /* it runs the registry: its files count for when-all-agree */
     struct bundle_order_version acknowledged;
     struct bundle_order_version current;
-    uint64_t known;                 /* the highest generation it has heard of, from anybody */
-    uint64_t floor;                 /* our own: nothing up to here is acknowledged any more */
-    char files[DIGEST_TEXT_BYTES];  /* of its own files; "" while unknown */
-    char binary[DIGEST_TEXT_BYTES]; /* of the registry's program there; "" while unknown */
+    uint64_t highest_seen;                /* the highest generation it has heard of, from anybody */
+    uint64_t vote_floor;                  /* our own: nothing up to here is acknowledged any more */
+    char files_digest[DIGEST_TEXT_BYTES]; /* of its own files; "" while unknown */
+    char binary_digest[DIGEST_TEXT_BYTES]; /* of the registry's program there; "" while unknown */
     uint64_t store_id; /* of the state on its disk: another number after each loss; 0: not heard */
     char replaced_files[DIGEST_TEXT_BYTES]; /* our own, when another bundle became current: these
                                                files are not new and not published by themselves */
@@ -77,33 +78,33 @@ struct bundle_order {
 };
 
 size_t bundle_order_majority(size_t count);
-size_t bundle_order_heard(const struct bundle_order *order); /* us included */
+size_t bundle_order_count_reachable(const struct bundle_order *order); /* us included */
 
 /* A majority is heard of those that know what they acknowledged. */
 bool bundle_order_has_majority(const struct bundle_order *order);
 
 /* The highest generation in any report that we have, also in those of nodes that are silent now. */
-uint64_t bundle_order_known(const struct bundle_order *order);
+uint64_t bundle_order_highest_seen(const struct bundle_order *order);
 
 /* We are blank, and may vote again, for generations beyond bundle_order_known(). */
 bool bundle_order_may_rejoin(const struct bundle_order *order);
 
 /* May this node acknowledge what it is offered? */
-enum bundle_order_answer {
+enum bundle_order_vote {
     BUNDLE_ORDER_YES,
-    BUNDLE_ORDER_AGAIN,        /* it did already */
-    BUNDLE_ORDER_OLDER,        /* it acknowledged a newer generation */
-    BUNDLE_ORDER_OTHER,        /* it acknowledged another digest in this generation */
-    BUNDLE_ORDER_BLANK,        /* it remembers nothing and has not heard all others yet */
-    BUNDLE_ORDER_NODES_DIFFER, /* its sender has another list of nodes */
-    BUNDLE_ORDER_FORMER,       /* it was offered before its sender lost its state, or so it seems */
-    BUNDLE_ORDER_ANSWERS,
+    BUNDLE_ORDER_DUPLICATE,      /* it did already */
+    BUNDLE_ORDER_TOO_OLD,        /* it acknowledged a newer generation */
+    BUNDLE_ORDER_CONFLICT,       /* it acknowledged another digest in this generation */
+    BUNDLE_ORDER_NO_VOTE_RECORD, /* it remembers nothing and has not heard all others yet */
+    BUNDLE_ORDER_NODES_DIFFER,   /* its sender has another list of nodes */
+    BUNDLE_ORDER_STALE_SENDER, /* it was offered before its sender lost its state, or so it seems */
+    BUNDLE_ORDER_VOTES,
 };
 
-enum bundle_order_answer bundle_order_judge(const struct bundle_order *order,
-                                            const struct bundle_order_version *offered);
-const char *bundle_order_answer_name(enum bundle_order_answer answer); /* "nodes-differ" */
-const char *bundle_order_answer_text(enum bundle_order_answer answer);
+enum bundle_order_vote bundle_order_check_offer(const struct bundle_order *order,
+                                                const struct bundle_order_version *offered);
+const char *bundle_order_vote_name(enum bundle_order_vote vote); /* "nodes-differ" */
+const char *bundle_order_vote_text(enum bundle_order_vote vote);
 
 /* The highest generation that is known to be current; generation 0: none is. */
 struct bundle_order_version bundle_order_current(const struct bundle_order *order);
@@ -119,10 +120,10 @@ struct bundle_order_version bundle_order_undecided(const struct bundle_order *or
  * node has acknowledged a newer generation, or another bundle in this one, for that node does not go
  * back. Generation 0: there is none.
  */
-struct bundle_order_version bundle_order_settling(const struct bundle_order *order);
+struct bundle_order_version bundle_order_version_to_settle(const struct bundle_order *order);
 
 /* The generation to publish next. */
-uint64_t bundle_order_next(const struct bundle_order *order);
+uint64_t bundle_order_next_generation(const struct bundle_order *order);
 
 /*
  * Another node has another bundle in that generation: nodes that ran apart were joined, and only a
@@ -141,10 +142,10 @@ const char *bundle_order_common_files(const struct bundle_order *order);
  * All nodes are heard, have the same votes, current bundle and files as we do, and the files are not new.
  * Nothing changes until people or files do.
  */
-bool bundle_order_is_calm(const struct bundle_order *order);
+bool bundle_order_is_idle(const struct bundle_order *order);
 
 /* This node publishes the files that all have: it is the first one with files. */
-bool bundle_order_is_first(const struct bundle_order *order);
+bool bundle_order_is_publisher(const struct bundle_order *order);
 
 /* The bundle that a registry is to start with. */
 enum bundle_order_start {
@@ -155,7 +156,7 @@ enum bundle_order_start {
 };
 
 /* `waited`: bundle_wait is over. */
-enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool waited);
+enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool wait_expired);
 
 /* One attempt to make a version current. */
 struct bundle_order_ballot {
@@ -171,13 +172,13 @@ enum bundle_order_outcome {
     BUNDLE_ORDER_LOST, /* too few nodes are left that could acknowledge it */
 };
 
-void bundle_order_begin(struct bundle_order_ballot *ballot, size_t count,
-                        const struct bundle_order_version *version);
-void bundle_order_count(struct bundle_order_ballot *ballot, size_t node, bool acknowledged);
+void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
+                               const struct bundle_order_version *version);
+void bundle_order_record_vote(struct bundle_order_ballot *ballot, size_t node, bool acknowledged);
 enum bundle_order_outcome bundle_order_outcome(const struct bundle_order_ballot *ballot);
 
 /* "3 of 4 nodes decide, so it survives the loss of 1": what a majority means here. */
-size_t bundle_order_survives(size_t count);
+size_t bundle_order_tolerated_failures(size_t count);
 
 bool bundle_order_is_same(const struct bundle_order_version *a,
                           const struct bundle_order_version *b);

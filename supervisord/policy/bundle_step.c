@@ -8,41 +8,42 @@ static bool is_same_text(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-static const struct bundle_order_report *on_disk(const struct bundle_step_state *state)
+static const struct bundle_order_report *saved_report(const struct bundle_step_state *state)
 {
     return &state->order.reports[state->order.self];
 }
 
-static struct bundle_order as_wanted(const struct bundle_step_state *state)
+static struct bundle_order order_with_unsaved(const struct bundle_step_state *state)
 {
     struct bundle_order order = state->order;
 
-    order.reports[order.self] = state->wanted;
+    order.reports[order.self] = state->own_report;
     return order;
 }
 
-enum bundle_order_answer bundle_step_judge(const struct bundle_step_state *state,
-                                           const struct bundle_order_version *offered)
+enum bundle_order_vote bundle_step_check_offer(const struct bundle_step_state *state,
+                                               const struct bundle_order_version *offered)
 {
-    const struct bundle_order order = as_wanted(state);
+    const struct bundle_order order = order_with_unsaved(state);
 
-    return bundle_order_judge(&order, offered);
+    return bundle_order_check_offer(&order, offered);
 }
 
-uint64_t bundle_step_known(const struct bundle_step_state *state)
+uint64_t bundle_step_highest_seen(const struct bundle_step_state *state)
 {
-    const struct bundle_order order = as_wanted(state);
+    const struct bundle_order order = order_with_unsaved(state);
 
-    return bundle_order_known(&order);
+    return bundle_order_highest_seen(&order);
 }
 
 static bool is_saved(const struct bundle_step_state *state)
 {
-    const struct bundle_order_report *disk = on_disk(state), *wanted = &state->wanted;
+    const struct bundle_order_report *disk = saved_report(state), *wanted = &state->own_report;
 
     return bundle_order_is_same(&disk->acknowledged, &wanted->acknowledged) &&
            bundle_order_is_same(&disk->current, &wanted->current) &&
-           disk->is_blank == wanted->is_blank && disk->floor == wanted->floor &&
+           disk->lacks_vote_record == wanted->lacks_vote_record &&
+           disk->vote_floor == wanted->vote_floor &&
            disk->trial.generation == wanted->trial.generation &&
            disk->trial.state == wanted->trial.state &&
            disk->trial.other.generation == wanted->trial.other.generation &&
@@ -53,42 +54,44 @@ static bool is_saved(const struct bundle_step_state *state)
 static bool must_save(const struct bundle_step_state *state, struct monotime now)
 {
     return !state->is_saving &&
-           (state->is_disk_broken ? monotime_reached(state->retry, now) : !is_saved(state));
+           (state->is_disk_broken ? monotime_reached(state->retry_at, now) : !is_saved(state));
 }
 
 /* Our vote for it will not reach the disk any more. */
-static bool is_given_up(const struct bundle_step_state *state,
-                        const struct bundle_order_version *version)
+static bool is_vote_abandoned(const struct bundle_step_state *state,
+                              const struct bundle_order_version *version)
 {
-    return !state->is_saving && !bundle_order_is_same(&state->wanted.acknowledged, version);
+    return !state->is_saving && !bundle_order_is_same(&state->own_report.acknowledged, version);
 }
 
-static bool is_on_disk(const struct bundle_step_state *state,
-                       const struct bundle_order_version *version)
+static bool is_vote_saved(const struct bundle_step_state *state,
+                          const struct bundle_order_version *version)
 {
-    return bundle_order_is_same(&on_disk(state)->acknowledged, version);
+    return bundle_order_is_same(&saved_report(state)->acknowledged, version);
 }
 
-static bool has_lost(const struct bundle_step_state *state, struct monotime now)
+static bool has_proposal_failed(const struct bundle_step_state *state, struct monotime now)
 {
-    return state->is_trying && (monotime_reached(state->deadline, now) ||
-                                bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_LOST ||
-                                (!state->is_offered && is_given_up(state, &state->ballot.version)));
+    return state->is_proposing &&
+           (monotime_reached(state->deadline, now) ||
+            bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_LOST ||
+            (!state->is_offered && is_vote_abandoned(state, &state->ballot.version)));
 }
 
 /* A start uses our current bundle from now on, confirmed by a majority or not. */
-static void choose(struct bundle_step_state *state, const struct bundle_step_evidence *evidence)
+static void choose_active_bundle(struct bundle_step_state *state,
+                                 const struct bundle_step_evidence *evidence)
 {
     const struct bundle_order *order = &state->order;
     const struct bundle_order_version current = bundle_order_current(order);
-    const bool has_current = bundle_order_is_same(&state->wanted.current, &current);
+    const bool has_current = bundle_order_is_same(&state->own_report.current, &current);
     bool is_confirmed = false;
 
-    switch (bundle_order_start(order, evidence->has_waited || evidence->is_alone)) {
+    switch (bundle_order_start(order, evidence->wait_expired || evidence->is_standalone)) {
     case BUNDLE_ORDER_WAIT:
         return; /* what was in force stays in force */
     case BUNDLE_ORDER_CURRENT:
-        if (!has_current && !evidence->has_waited)
+        if (!has_current && !evidence->wait_expired)
             return; /* it is being fetched */
         is_confirmed = has_current;
         break;
@@ -100,64 +103,65 @@ static void choose(struct bundle_step_state *state, const struct bundle_step_evi
     case BUNDLE_ORDER_UNCONFIRMED:
         break;
     }
-    state->in_force = state->wanted.current;
+    state->active = state->own_report.current;
     state->is_ready = true;
     state->is_confirmed = is_confirmed;
 }
 
 /* Whether this node may begin an attempt without being asked to. */
-static bool may_begin(const struct bundle_step_state *state,
-                      const struct bundle_step_evidence *evidence, struct monotime now)
+static bool may_propose(const struct bundle_step_state *state,
+                        const struct bundle_step_evidence *evidence, struct monotime now)
 {
     /* After a commit the reports of the other nodes are older than what is current. */
     const bool is_ahead =
-        state->wanted.current.generation > bundle_order_current(&state->order).generation;
+        state->own_report.current.generation > bundle_order_current(&state->order).generation;
 
-    return !is_ahead && !state->is_trying && !state->wanted.is_blank && !evidence->is_alone &&
-           !state->is_disk_broken && monotime_reached(state->retry, now) &&
-           bundle_order_has_majority(&state->order);
+    return !is_ahead && !state->is_proposing && !state->own_report.lacks_vote_record &&
+           !evidence->is_standalone && !state->is_disk_broken &&
+           monotime_reached(state->retry_at, now) && bundle_order_has_majority(&state->order);
 }
 
-static bool settles(const struct bundle_step_state *state,
-                    const struct bundle_step_evidence *evidence, struct monotime now)
+static bool should_settle(const struct bundle_step_state *state,
+                          const struct bundle_step_evidence *evidence, struct monotime now)
 {
     const struct bundle_order_version undecided = bundle_order_undecided(&state->order);
 
-    return may_begin(state, evidence, now) && undecided.generation > 0 &&
-           is_on_disk(state, &undecided) && evidence->has_vote;
+    return may_propose(state, evidence, now) && undecided.generation > 0 &&
+           is_vote_saved(state, &undecided) && evidence->has_voted_bundle;
 }
 
 /* All nodes have new files that are to be published, apart from what holds that up. */
-static bool publishes(const struct bundle_step_state *state,
-                      const struct bundle_step_evidence *evidence, struct monotime now)
+static bool should_publish(const struct bundle_step_state *state,
+                           const struct bundle_step_evidence *evidence, struct monotime now)
 {
     /* Until a newer bundle is here, files that it has replaced look new. */
     const bool is_behind =
-        state->wanted.current.generation < bundle_order_current(&state->order).generation;
+        state->own_report.current.generation < bundle_order_current(&state->order).generation;
 
-    return state->common_files[0] != '\0' && !is_behind && may_begin(state, evidence, now) &&
+    return state->common_files[0] != '\0' && !is_behind && may_propose(state, evidence, now) &&
            bundle_order_undecided(&state->order).generation == 0;
 }
 
-bool bundle_step_returns(const struct bundle_step_state *state)
+bool bundle_step_needs_rollback(const struct bundle_step_state *state)
 {
-    return state->has_failed && bundle_trial_is_open(&state->wanted);
+    return state->has_failed && bundle_trial_is_open(&state->own_report);
 }
 
-static bool may_return(const struct bundle_step_state *state,
-                       const struct bundle_step_evidence *evidence, struct monotime now)
+static bool may_roll_back(const struct bundle_step_state *state,
+                          const struct bundle_step_evidence *evidence, struct monotime now)
 {
     const struct bundle_order_version current = bundle_order_current(&state->order);
 
-    return bundle_step_returns(state) && may_begin(state, evidence, now) &&
-           bundle_order_is_same(&current, &state->wanted.current) &&
+    return bundle_step_needs_rollback(state) && may_propose(state, evidence, now) &&
+           bundle_order_is_same(&current, &state->own_report.current) &&
            bundle_order_undecided(&state->order).generation == 0;
 }
 
-static const char *publish_hold(const struct bundle_step_state *state,
-                                const struct bundle_step_evidence *evidence, struct monotime now)
+static const char *publish_delay_reason(const struct bundle_step_state *state,
+                                        const struct bundle_step_evidence *evidence,
+                                        struct monotime now)
 {
-    const bool is_first_bundle = state->wanted.current.generation == 0;
+    const bool is_first_bundle = state->own_report.current.generation == 0;
 
     /*
      * Files are copied to one node after the other: for a moment all may have a new certificate with
@@ -165,104 +169,107 @@ static const char *publish_hold(const struct bundle_step_state *state,
      */
     if (!is_first_bundle && monotime_since(state->common_since, now) < evidence->settle_ns)
         return "all nodes have the same new files: published once they have stayed the same";
-    if (!bundle_order_is_first(&state->order))
+    if (!bundle_order_is_publisher(&state->order))
         return NULL;
-    if (bundle_trial_has_failed(&state->wanted, state->common_files))
+    if (bundle_trial_has_failed(&state->own_report, state->common_files))
         return "all nodes have files that did not serve: see bundle publish";
-    if (is_same_text(state->common_files, state->wanted.replaced_files))
+    if (is_same_text(state->common_files, state->own_report.replaced_files))
         return "all nodes have the same files, and another bundle was published later: see bundle "
                "publish";
     /* A registry that runs would be replaced by one that does not start. */
-    if (!is_first_bundle && evidence->has_mistake)
+    if (!is_first_bundle && evidence->has_error)
         return "all nodes have the same new files, which cannot be understood: see bundle publish";
     return evidence->is_paused ? "all nodes have the same new files: published after the pause"
                                : NULL;
 }
 
-bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running)
+bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running_digest)
 {
-    return running[0] != '\0' && !is_same_text(running, state->in_force.digest) &&
-           !bundle_order_is_same(&state->restarted, &state->in_force);
+    return running_digest[0] != '\0' && !is_same_text(running_digest, state->active.digest) &&
+           !bundle_order_is_same(&state->restarted_version, &state->active);
 }
 
-static bool restarts(const struct bundle_step_state *state,
-                     const struct bundle_step_evidence *evidence)
+static bool should_restart(const struct bundle_step_state *state,
+                           const struct bundle_step_evidence *evidence)
 {
-    return bundle_step_awaits_restart(state, evidence->running) && evidence->is_wanted &&
-           state->is_confirmed && state->in_force.digest[0] != '\0';
+    return bundle_step_awaits_restart(state, evidence->running_digest) && evidence->should_run &&
+           state->is_confirmed && state->active.digest[0] != '\0';
 }
 
-static const char *restart_hold(const struct bundle_step_state *state,
-                                const struct bundle_step_evidence *evidence, struct monotime now)
+static const char *restart_delay_reason(const struct bundle_step_state *state,
+                                        const struct bundle_step_evidence *evidence,
+                                        struct monotime now)
 {
     /* A bundle that may not serve is first tried by one node. */
-    const int64_t turns = bundle_trial_state(&state->wanted) == BUNDLE_ORDER_TRIAL_NEW ? 2 : 1;
+    const int64_t delay_factor =
+        bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW ? 2 : 1;
 
     if (evidence->is_paused)
         return "the registry runs with another one: restarted after the pause";
-    return monotime_since(state->due_since, now) < turns * evidence->turn_ns
+    return monotime_since(state->restart_due_since, now) < delay_factor * evidence->restart_delay_ns
                ? "the registry runs with another one: restarted when it is this node's turn"
                : NULL;
 }
 
-const char *bundle_step_hold(const struct bundle_step_state *state,
-                             const struct bundle_step_evidence *evidence, struct monotime now)
+const char *bundle_step_delay_reason(const struct bundle_step_state *state,
+                                     const struct bundle_step_evidence *evidence,
+                                     struct monotime now)
 {
-    if (restarts(state, evidence))
-        return restart_hold(state, evidence, now);
-    if (bundle_step_returns(state))
+    if (should_restart(state, evidence))
+        return restart_delay_reason(state, evidence, now);
+    if (bundle_step_needs_rollback(state))
         return evidence->is_paused
                    ? "the current one does not serve: the former one comes back after the pause"
                    : "the current one does not serve: the former one comes back once a majority "
                      "agrees";
-    return publishes(state, evidence, now) ? publish_hold(state, evidence, now) : NULL;
+    return should_publish(state, evidence, now) ? publish_delay_reason(state, evidence, now) : NULL;
 }
 
 struct bundle_order_version bundle_step_version(const struct bundle_step_state *state)
 {
-    struct bundle_order_version version = bundle_order_settling(&state->order);
-    const char *digest =
-        bundle_step_returns(state) ? state->wanted.trial.other.digest : state->common_files;
+    struct bundle_order_version version = bundle_order_version_to_settle(&state->order);
+    const char *digest = bundle_step_needs_rollback(state) ? state->own_report.trial.other.digest
+                                                           : state->common_files;
 
     if (version.generation == 0) {
-        version.generation = bundle_order_next(&state->order);
+        version.generation = bundle_order_next_generation(&state->order);
         memcpy(version.digest, digest, sizeof(version.digest));
     }
     return version;
 }
 
-bool bundle_step_is_calm(const struct bundle_step_state *state)
+bool bundle_step_is_idle(const struct bundle_step_state *state)
 {
-    return !state->is_trying && !state->is_fetching && !state->is_saving &&
-           !bundle_trial_is_open(&state->wanted) && bundle_order_is_calm(&state->order);
+    return !state->is_proposing && !state->is_fetching && !state->is_saving &&
+           !bundle_trial_is_open(&state->own_report) && bundle_order_is_idle(&state->order);
 }
 
 /* Since when new files are the same on all nodes, and a restart is due. */
-static void note_times(struct bundle_step_state *state, const struct bundle_step_evidence *evidence,
-                       struct monotime now)
+static void update_timestamps(struct bundle_step_state *state,
+                              const struct bundle_step_evidence *evidence, struct monotime now)
 {
-    const char *files = evidence->publishes ? bundle_order_common_files(&state->order) : NULL;
+    const char *files = evidence->auto_publish ? bundle_order_common_files(&state->order) : NULL;
 
     if (!is_same_text(state->common_files, files ? files : "")) {
         memset(state->common_files, 0, sizeof(state->common_files));
         memcpy(state->common_files, files ? files : "", files ? strlen(files) : 0);
         state->common_since = now;
     }
-    if (restarts(state, evidence) && !evidence->is_paused &&
-        !bundle_order_is_same(&state->due, &state->in_force)) {
-        state->due = state->in_force;
-        state->due_since = now;
+    if (should_restart(state, evidence) && !evidence->is_paused &&
+        !bundle_order_is_same(&state->restart_version, &state->active)) {
+        state->restart_version = state->active;
+        state->restart_due_since = now;
     }
 }
 
 /* The registry is to run here, and runs or starts with the current bundle. */
-static bool is_tried(const struct bundle_step_state *state,
-                     const struct bundle_step_evidence *evidence)
+static bool is_on_trial_here(const struct bundle_step_state *state,
+                             const struct bundle_step_evidence *evidence)
 {
-    return evidence->is_wanted && evidence->trial.is_known && state->in_force.generation > 0 &&
-           bundle_order_is_same(&state->in_force, &state->wanted.current) &&
-           (evidence->running[0] == '\0' ||
-            is_same_text(evidence->running, state->in_force.digest));
+    return evidence->should_run && evidence->trial.is_known && state->active.generation > 0 &&
+           bundle_order_is_same(&state->active, &state->own_report.current) &&
+           (evidence->running_digest[0] == '\0' ||
+            is_same_text(evidence->running_digest, state->active.digest));
 }
 
 /*
@@ -272,46 +279,49 @@ static bool is_tried(const struct bundle_step_state *state,
 static void watch_trial(struct bundle_step_state *state,
                         const struct bundle_step_evidence *evidence, struct monotime now)
 {
-    bundle_trial_learn(&state->order, &state->wanted);
-    if (bundle_trial_state(&state->wanted) == BUNDLE_ORDER_TRIAL_NEW && evidence->trial.is_down &&
-        is_same_text(evidence->running, state->wanted.trial.other.digest) &&
-        restarts(state, evidence) && !restart_hold(state, evidence, now))
-        state->wanted.trial.state = BUNDLE_ORDER_TRIAL_STAYS;
-    if (!is_tried(state, evidence))
+    bundle_trial_merge(&state->order, &state->own_report);
+    if (bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW &&
+        evidence->trial.is_down &&
+        is_same_text(evidence->running_digest, state->own_report.trial.other.digest) &&
+        should_restart(state, evidence) && !restart_delay_reason(state, evidence, now))
+        state->own_report.trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
+    if (!is_on_trial_here(state, evidence))
         state->watch = (struct bundle_trial_watch){.version = {.generation = 0}};
-    state->has_failed = is_tried(state, evidence) &&
-                        bundle_trial_watch(&state->watch, &state->wanted, &evidence->trial, now);
+    state->has_failed =
+        is_on_trial_here(state, evidence) &&
+        bundle_trial_watch(&state->watch, &state->own_report, &evidence->trial, now);
 }
 
-static bool applies(enum bundle_step step, const struct bundle_step_state *state,
-                    const struct bundle_step_evidence *evidence, struct monotime now)
+static bool step_applies(enum bundle_step step, const struct bundle_step_state *state,
+                         const struct bundle_step_evidence *evidence, struct monotime now)
 {
     const struct bundle_order_version *own = &state->ballot.version;
 
     switch (step) {
     case BUNDLE_STEP_SAVE:
         return must_save(state, now);
-    case BUNDLE_STEP_ANSWER:
+    case BUNDLE_STEP_REPLY:
         return state->offer.generation > 0 &&
-               (is_on_disk(state, &state->offer) || is_given_up(state, &state->offer));
+               (is_vote_saved(state, &state->offer) || is_vote_abandoned(state, &state->offer));
     case BUNDLE_STEP_OFFER:
-        return state->is_trying && !state->is_offered && is_on_disk(state, own);
-    case BUNDLE_STEP_WIN:
-        return state->is_trying && bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON;
-    case BUNDLE_STEP_LOSE:
-        return has_lost(state, now);
+        return state->is_proposing && !state->is_offered && is_vote_saved(state, own);
+    case BUNDLE_STEP_COMMIT:
+        return state->is_proposing && bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON;
+    case BUNDLE_STEP_ABORT:
+        return has_proposal_failed(state, now);
     case BUNDLE_STEP_FOLLOW:
-        return bundle_order_current(&state->order).generation > state->wanted.current.generation;
+        return bundle_order_current(&state->order).generation >
+               state->own_report.current.generation;
     case BUNDLE_STEP_REJOIN:
-        return state->wanted.is_blank && !state->is_disk_broken && !evidence->is_alone &&
-               bundle_order_may_rejoin(&state->order);
-    case BUNDLE_STEP_BEGIN:
-        return settles(state, evidence, now) ||
-               (may_return(state, evidence, now) && !evidence->is_paused) ||
-               (publishes(state, evidence, now) && bundle_order_is_first(&state->order) &&
-                !publish_hold(state, evidence, now));
+        return state->own_report.lacks_vote_record && !state->is_disk_broken &&
+               !evidence->is_standalone && bundle_order_may_rejoin(&state->order);
+    case BUNDLE_STEP_PROPOSE:
+        return should_settle(state, evidence, now) ||
+               (may_roll_back(state, evidence, now) && !evidence->is_paused) ||
+               (should_publish(state, evidence, now) && bundle_order_is_publisher(&state->order) &&
+                !publish_delay_reason(state, evidence, now));
     case BUNDLE_STEP_RESTART:
-        return restarts(state, evidence) && !restart_hold(state, evidence, now);
+        return should_restart(state, evidence) && !restart_delay_reason(state, evidence, now);
     case BUNDLE_STEP_NONE:
         break;
     }
@@ -324,10 +334,10 @@ enum bundle_step bundle_step_next(struct bundle_step_state *state,
 {
     enum bundle_step step = BUNDLE_STEP_SAVE;
 
-    choose(state, evidence);
-    note_times(state, evidence, now);
+    choose_active_bundle(state, evidence);
+    update_timestamps(state, evidence, now);
     watch_trial(state, evidence, now);
-    while (((done >> step) & 1) != 0 || !applies(step, state, evidence, now))
+    while (((done >> step) & 1) != 0 || !step_applies(step, state, evidence, now))
         step++;
     return step;
 }

@@ -23,37 +23,38 @@ bool bundle_trial_is_open(const struct bundle_order_report *report)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(report);
 
-    return state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_BACK;
+    return state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 }
 
 bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(report);
 
-    return (state == BUNDLE_ORDER_TRIAL_BACK || state == BUNDLE_ORDER_TRIAL_RETURNED) &&
+    return (state == BUNDLE_ORDER_TRIAL_ROLLBACK || state == BUNDLE_ORDER_TRIAL_ROLLED_BACK) &&
            is_same_digest(report->trial.other.digest, digest);
 }
 
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next,
-                                             enum bundle_trial_by by)
+                                             enum bundle_trial_cause cause)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(report);
-    const bool is_other = state != BUNDLE_ORDER_TRIAL_NONE && state != BUNDLE_ORDER_TRIAL_STAYS &&
-                          is_same_digest(report->trial.other.digest, next->digest);
+    const bool matches_other = state != BUNDLE_ORDER_TRIAL_NONE &&
+                               state != BUNDLE_ORDER_TRIAL_ACCEPTED &&
+                               is_same_digest(report->trial.other.digest, next->digest);
     struct bundle_order_trial trial = {.generation = next->generation,
-                                       .state = BUNDLE_ORDER_TRIAL_STAYS};
+                                       .state = BUNDLE_ORDER_TRIAL_ACCEPTED};
 
-    if (report->current.generation == 0 || by == BUNDLE_TRIAL_BY_ROLLBACK ||
+    if (report->current.generation == 0 || cause == BUNDLE_TRIAL_BY_ROLLBACK ||
         is_same_digest(report->current.digest, next->digest) ||
-        (by == BUNDLE_TRIAL_BY_PUBLISH && is_other))
+        (cause == BUNDLE_TRIAL_BY_PUBLISH && matches_other))
         return trial;
     trial.state = BUNDLE_ORDER_TRIAL_NEW;
     trial.other = report->current;
-    if (is_other && state == BUNDLE_ORDER_TRIAL_NEW) {
-        trial.state = BUNDLE_ORDER_TRIAL_BACK;
-    } else if (is_other && state == BUNDLE_ORDER_TRIAL_BACK) {
-        trial.state = BUNDLE_ORDER_TRIAL_NEITHER;
+    if (matches_other && state == BUNDLE_ORDER_TRIAL_NEW) {
+        trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
+    } else if (matches_other && state == BUNDLE_ORDER_TRIAL_ROLLBACK) {
+        trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
     } else if (state == BUNDLE_ORDER_TRIAL_NEW) {
         trial.other = report->trial.other; /* the last one that is known to have served */
@@ -65,7 +66,7 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
                                              const struct bundle_order_version *next)
 {
     const struct bundle_order_trial trial =
-        bundle_trial_begin(report, next, BUNDLE_TRIAL_BY_ITSELF);
+        bundle_trial_begin(report, next, BUNDLE_TRIAL_AUTOMATIC);
 
     /* People may have chosen a bundle of the former trial once more. */
     if (trial.state != BUNDLE_ORDER_TRIAL_NEW ||
@@ -75,8 +76,8 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
 }
 
 /* A node that was away may know an older one as the former. */
-static bool knows_more(const struct bundle_order_report *theirs,
-                       const struct bundle_order_report *ours)
+static bool has_newer_trial(const struct bundle_order_report *theirs,
+                            const struct bundle_order_report *ours)
 {
     const struct bundle_order_trial *a = &theirs->trial, *b = &ours->trial;
 
@@ -89,26 +90,26 @@ static bool knows_more(const struct bundle_order_report *theirs,
                : a->reason[0] != '\0' && b->reason[0] == '\0';
 }
 
-void bundle_trial_learn(const struct bundle_order *order, struct bundle_order_report *own)
+void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own)
 {
-    for (size_t at = 0; at < order->count; at++) {
-        const struct bundle_order_report *report = &order->reports[at];
+    for (size_t i = 0; i < order->count; i++) {
+        const struct bundle_order_report *report = &order->reports[i];
 
-        if (at != order->self && report->is_heard &&
-            bundle_order_is_same(&report->current, &own->current) && knows_more(report, own))
+        if (i != order->self && report->is_reachable &&
+            bundle_order_is_same(&report->current, &own->current) && has_newer_trial(report, own))
             own->trial = report->trial;
     }
 }
 
 /* It serves: whatever was to follow if it did not is over. */
-static void settle(struct bundle_order_report *own)
+static void accept_bundle(struct bundle_order_report *own)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(own);
 
-    if (state == BUNDLE_ORDER_TRIAL_BACK)
-        own->trial.state = BUNDLE_ORDER_TRIAL_RETURNED;
-    else if (state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_NEITHER)
-        own->trial.state = BUNDLE_ORDER_TRIAL_STAYS;
+    if (state == BUNDLE_ORDER_TRIAL_ROLLBACK)
+        own->trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK;
+    else if (state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
+        own->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
 }
 
 bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own,
@@ -118,16 +119,17 @@ bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_re
         *watch = (struct bundle_trial_watch){
             .version = own->current, .since = now, .starts = evidence->starts};
     if (!evidence->has_errors)
-        watch->errors = (struct monotime){0};
-    else if (watch->errors.ns == 0)
-        watch->errors = now;
-    const bool is_over = monotime_since(watch->since, now) >= evidence->start_timeout_ns;
+        watch->errors_since = (struct monotime){0};
+    else if (watch->errors_since.ns == 0)
+        watch->errors_since = now;
+    const bool has_timed_out = monotime_since(watch->since, now) >= evidence->start_timeout_ns;
 
-    if (evidence->serves || (is_over && evidence->is_unproven)) {
-        settle(own);
+    if (evidence->serves || (has_timed_out && evidence->is_unproven)) {
+        accept_bundle(own);
         return false;
     }
     /* The first start may still have been one with the former bundle. */
-    return is_over || (evidence->is_crashing && evidence->starts - watch->starts >= 2) ||
-           (watch->errors.ns != 0 && monotime_since(watch->errors, now) >= BUNDLE_TRIAL_ERRORS_NS);
+    return has_timed_out || (evidence->is_crashing && evidence->starts - watch->starts >= 2) ||
+           (watch->errors_since.ns != 0 &&
+            monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_ERRORS_NS);
 }

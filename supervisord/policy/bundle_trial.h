@@ -23,8 +23,8 @@
 #define BUNDLE_TRIAL_ERRORS_NS (5 * NS_PER_S)
 
 /* By whom a bundle is published. */
-enum bundle_trial_by {
-    BUNDLE_TRIAL_BY_ITSELF,
+enum bundle_trial_cause {
+    BUNDLE_TRIAL_AUTOMATIC,
     BUNDLE_TRIAL_BY_PUBLISH, /* people, their files */
     BUNDLE_TRIAL_BY_ROLLBACK,
 };
@@ -32,7 +32,7 @@ enum bundle_trial_by {
 /* The trial of `next`, which is to follow `report->current`. */
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next,
-                                             enum bundle_trial_by by);
+                                             enum bundle_trial_cause cause);
 
 /*
  * The same if another node has published it, as far as that is clear. What that node says is believed
@@ -51,7 +51,7 @@ bool bundle_trial_is_open(const struct bundle_order_report *report);
 bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest);
 
 /* Take what other nodes know of the trial of our current generation. */
-void bundle_trial_learn(const struct bundle_order *order, struct bundle_order_report *own);
+void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own);
 
 /*
  * The registry of this node, as its ready probe and the launcher see it. Where that probe reads
@@ -72,8 +72,8 @@ struct bundle_trial_evidence {
 struct bundle_trial_watch {
     struct bundle_order_version version; /* generation 0: none is tried here */
     struct monotime since;
-    uint32_t starts;        /* before that */
-    struct monotime errors; /* since when it has answered with errors only; 0: it does not */
+    uint32_t starts;              /* before that */
+    struct monotime errors_since; /* since when it has answered with errors only; 0: it does not */
 };
 
 /* It is tried here, now. Returns whether it does not serve; if it does, the trial is over. */

@@ -7,131 +7,135 @@
 
 #define PRIORITIES 256
 
-static const char no_other[] = "no other node is Active";
+static const char no_active_message[] = "no other node is Active";
 
-static const struct handover_peer *find(const struct handover_evidence *evidence, int node)
+static const struct handover_peer *find_peer(const struct handover_evidence *evidence, int node)
 {
-    for (size_t at = 0; at < evidence->peer_count; at++)
-        if (evidence->peers[at].node == node)
-            return &evidence->peers[at];
+    for (size_t i = 0; i < evidence->peer_count; i++)
+        if (evidence->peers[i].node == node)
+            return &evidence->peers[i];
     return NULL;
 }
 
-static uint32_t bit_of(int node)
+static uint32_t node_bit(int node)
 {
     return UINT32_C(1) << node;
 }
 
-static bool may_take(const struct handover *handover, const struct handover_peer *peer)
+static bool is_eligible(const struct handover *handover, const struct handover_peer *peer)
 {
-    return peer && (handover->is_forced ? peer->is_heard : peer->could_take);
+    return peer && (handover->is_forced ? peer->is_available : peer->can_take_over);
 }
 
 /* A node with which the last hand-over failed comes behind all others. */
-static int rank(const struct handover *handover, const struct handover_peer *peer)
+static int rank_peer(const struct handover *handover, const struct handover_peer *peer)
 {
-    return handover->avoided & bit_of(peer->node) ? peer->priority - PRIORITIES : peer->priority;
+    return handover->avoided_nodes & node_bit(peer->node) ? peer->priority - PRIORITIES
+                                                          : peer->priority;
 }
 
-static int choose(const struct handover *handover, const struct handover_evidence *evidence)
+static int choose_successor(const struct handover *handover,
+                            const struct handover_evidence *evidence)
 {
     const struct handover_peer *best = NULL;
 
-    for (size_t at = 0; at < evidence->peer_count; at++) {
-        const struct handover_peer *peer = &evidence->peers[at];
+    for (size_t i = 0; i < evidence->peer_count; i++) {
+        const struct handover_peer *peer = &evidence->peers[i];
 
-        if ((handover->asked != HANDOVER_ANYBODY && peer->node != handover->asked) ||
-            !may_take(handover, peer) || (handover->failed & bit_of(peer->node)))
+        if ((handover->target != HANDOVER_ANY_NODE && peer->node != handover->target) ||
+            !is_eligible(handover, peer) || (handover->failed_nodes & node_bit(peer->node)))
             continue;
-        if (!best || rank(handover, peer) > rank(handover, best))
+        if (!best || rank_peer(handover, peer) > rank_peer(handover, best))
             best = peer;
     }
     return best ? best->node : -1;
 }
 
-int handover_choose(const struct handover_evidence *evidence, int asked)
+int handover_choose(const struct handover_evidence *evidence, int target)
 {
-    const struct handover handover = {.asked = asked};
+    const struct handover handover = {.target = target};
 
-    return choose(&handover, evidence);
+    return choose_successor(&handover, evidence);
 }
 
-static void enter(struct handover *handover, enum handover_phase phase, struct monotime now)
+static void enter_phase(struct handover *handover, enum handover_phase phase, struct monotime now)
 {
     handover->phase = phase;
     handover->since = now;
     if (phase == HANDOVER_FAILED && handover->successor >= 0)
-        handover->failed |= bit_of(handover->successor);
+        handover->failed_nodes |= node_bit(handover->successor);
     /* Given up, or taken back: it serves on. */
-    handover->ends_here = handover->ends_here && phase == HANDOVER_GIVES;
+    handover->stop_local = handover->stop_local && phase == HANDOVER_RELEASING;
 }
 
-static void fail(struct handover *handover, const char *why, struct monotime now)
+static void fail_handover(struct handover *handover, const char *reason, struct monotime now)
 {
-    memcpy(handover->why, why, strlen(why) + 1);
-    enter(handover, HANDOVER_FAILED, now);
+    memcpy(handover->failure_reason, reason, strlen(reason) + 1);
+    enter_phase(handover, HANDOVER_FAILED, now);
 }
 
-static void fail_because(struct handover *handover, const char *what, const char *why,
-                         struct monotime now)
+static void fail_with_detail(struct handover *handover, const char *prefix, const char *detail,
+                             struct monotime now)
 {
-    char sentence[HANDOVER_WHY_BYTES] = "";
-    size_t used = strlen(what);
+    char message[HANDOVER_REASON_BYTES] = "";
+    size_t used = strlen(prefix);
 
-    memcpy(sentence, what, used);
-    for (const char *at = why; at && *at && used < sizeof(sentence) - 1; at++)
-        sentence[used++] = *at;
-    fail(handover, sentence, now);
+    memcpy(message, prefix, used);
+    for (const char *next = detail; next && *next && used < sizeof(message) - 1; next++)
+        message[used++] = *next;
+    fail_handover(handover, message, now);
 }
 
-int handover_to(const struct handover *handover)
+int handover_destination(const struct handover *handover)
 {
-    return handover->successor >= 0 ? handover->successor : handover->asked;
+    return handover->successor >= 0 ? handover->successor : handover->target;
 }
 
 /* The successor cannot take over, and no other node could. */
-static void fail_unwilling(struct handover *handover, const struct handover_evidence *evidence,
-                           struct monotime now)
+static void fail_no_candidate(struct handover *handover, const struct handover_evidence *evidence,
+                              struct monotime now)
 {
-    const struct handover_peer *peer = find(evidence, handover_to(handover));
+    const struct handover_peer *peer = find_peer(evidence, handover_destination(handover));
 
-    if (peer && peer->objection)
-        fail_because(handover, "the successor cannot take over: ", peer->objection, now);
+    if (peer && peer->blocked_reason)
+        fail_with_detail(handover, "the successor cannot take over: ", peer->blocked_reason, now);
     else
-        fail(handover, "no other node could take over", now);
+        fail_handover(handover, "no other node could take over", now);
 }
 
-void handover_begin(struct handover *handover, int asked, int64_t prepare_ns, int64_t drain_ns,
+void handover_begin(struct handover *handover, int target, int64_t prepare_ns, int64_t drain_ns,
                     struct monotime now)
 {
     const struct handover before = *handover;
 
     *handover = (struct handover){
-        .asked = asked,
+        .target = target,
         .successor = -1,
-        .begun = now,
+        .started_at = now,
         .prepare_ns = prepare_ns,
         .drain_ns = drain_ns,
     };
     if (before.phase == HANDOVER_FAILED) {
-        handover->setbacks = before.setbacks;
-        handover->avoided = before.failed != 0 ? before.failed : before.avoided;
+        handover->revert_count = before.revert_count;
+        handover->avoided_nodes =
+            before.failed_nodes != 0 ? before.failed_nodes : before.avoided_nodes;
     }
-    enter(handover, HANDOVER_PREPARES, now);
+    enter_phase(handover, HANDOVER_PREPARING, now);
 }
 
-static bool has_lasted(const struct handover *handover, int64_t span_ns, struct monotime now)
+static bool phase_has_lasted(const struct handover *handover, int64_t duration_ns,
+                             struct monotime now)
 {
-    return monotime_reached(monotime_add(handover->since, span_ns), now);
+    return monotime_reached(monotime_add(handover->since, duration_ns), now);
 }
 
 /* The successor had its time. Name the next one, which has its own; false: there is none. */
-static bool name_next(struct handover *handover, const struct handover_evidence *evidence,
-                      struct monotime now)
+static bool try_next_successor(struct handover *handover, const struct handover_evidence *evidence,
+                               struct monotime now)
 {
     if (handover->successor >= 0)
-        handover->failed |= bit_of(handover->successor);
-    const int next = choose(handover, evidence);
+        handover->failed_nodes |= node_bit(handover->successor);
+    const int next = choose_successor(handover, evidence);
     if (next < 0)
         return false;
     handover->successor = next;
@@ -139,151 +143,154 @@ static bool name_next(struct handover *handover, const struct handover_evidence 
     return true;
 }
 
-static void prepare(struct handover *handover, const struct handover_evidence *evidence,
-                    struct monotime now)
+static void step_preparing(struct handover *handover, const struct handover_evidence *evidence,
+                           struct monotime now)
 {
-    const struct handover_peer *peer = find(evidence, handover->successor);
+    const struct handover_peer *peer = find_peer(evidence, handover->successor);
 
     if (!evidence->is_active) {
-        enter(handover, HANDOVER_VERIFIES, now);
+        enter_phase(handover, HANDOVER_VERIFYING, now);
         return;
     }
-    handover->was_read = handover->was_read || evidence->read == HANDOVER_READ_GOOD;
-    if (!may_take(handover, peer)) { /* none yet, or it is not what it was */
-        if (!name_next(handover, evidence, now))
-            fail_unwilling(handover, evidence, now);
+    handover->was_readable = handover->was_readable || evidence->read == HANDOVER_READ_GOOD;
+    if (!is_eligible(handover, peer)) { /* none yet, or it is not what it was */
+        if (!try_next_successor(handover, evidence, now))
+            fail_no_candidate(handover, evidence, now);
     } else if ((peer->is_ready || handover->is_forced) &&
-               has_lasted(handover, HANDOVER_NAMED_NS, now)) {
-        enter(handover, handover->hold_ns > 0 ? HANDOVER_EMPTIES : HANDOVER_GIVES, now);
-    } else if (has_lasted(handover, handover->prepare_ns, now) &&
-               !name_next(handover, evidence, now)) {
-        fail(handover, "the successor did not get ready in time", now);
+               phase_has_lasted(handover, HANDOVER_ANNOUNCE_NS, now)) {
+        enter_phase(handover, handover->hold_ns > 0 ? HANDOVER_QUIESCING : HANDOVER_RELEASING, now);
+    } else if (phase_has_lasted(handover, handover->prepare_ns, now) &&
+               !try_next_successor(handover, evidence, now)) {
+        fail_handover(handover, "the successor did not get ready in time", now);
     }
 }
 
 /* When the hand-over goes on although requests are still under way. */
-static struct monotime patience(const struct handover *handover)
+static struct monotime quiesce_deadline(const struct handover *handover)
 {
-    return handover->held.ns == 0 ? monotime_add(handover->since, HANDOVER_HOLD_SET_NS)
-                                  : monotime_add(handover->held, handover->hold_ns);
+    return handover->held_since.ns == 0 ? monotime_add(handover->since, HANDOVER_HOLD_SET_NS)
+                                        : monotime_add(handover->held_since, handover->hold_ns);
 }
 
 /* No request is under way here any more, and clients have got all answers. */
-static bool has_emptied(const struct handover *handover, const struct handover_hold *hold,
-                        struct monotime now)
+static bool has_quiesced(const struct handover *handover, const struct handover_hold *hold,
+                         struct monotime now)
 {
-    const struct monotime paused = monotime_add(handover->held, HANDOVER_PAUSE_NS);
+    const struct monotime paused = monotime_add(handover->held_since, HANDOVER_PAUSE_NS);
 
-    if (!hold->is_held || hold->is_unsent)
+    if (!hold->is_held || hold->has_unsent_data)
         return false;
-    if (!hold->can_end)
+    if (!hold->stops_gracefully)
         return monotime_reached(paused, now);
     /* Only a question to the kernel after the registry's end tells of its last answers. */
-    return handover->emptied.ns != 0 && hold->asked.ns > handover->emptied.ns;
+    return handover->quiesced_since.ns != 0 && hold->queried_at.ns > handover->quiesced_since.ns;
 }
 
-static void empty(struct handover *handover, const struct handover_evidence *evidence,
-                  struct monotime now)
+static void step_quiescing(struct handover *handover, const struct handover_evidence *evidence,
+                           struct monotime now)
 {
     const struct handover_hold *hold = &evidence->hold;
 
     if (!evidence->is_active) {
-        enter(handover, HANDOVER_VERIFIES, now);
+        enter_phase(handover, HANDOVER_VERIFYING, now);
         return;
     }
-    if (!may_take(handover, find(evidence, handover->successor))) {
-        fail_unwilling(handover, evidence, now);
+    if (!is_eligible(handover, find_peer(evidence, handover->successor))) {
+        fail_no_candidate(handover, evidence, now);
         return;
     }
-    if (hold->is_held && handover->held.ns == 0)
-        handover->held = now;
-    if (handover->held.ns != 0 && hold->can_end &&
-        monotime_reached(monotime_add(handover->held, HANDOVER_ACCEPT_NS), now))
-        handover->ends_here = true;
-    if (handover->ends_here && evidence->is_drained && handover->emptied.ns == 0)
-        handover->emptied = now;
-    if (has_emptied(handover, hold, now)) {
-        enter(handover, HANDOVER_GIVES, now);
-    } else if (monotime_reached(patience(handover), now)) {
-        handover->is_cut = true;
-        enter(handover, HANDOVER_GIVES, now);
+    if (hold->is_held && handover->held_since.ns == 0)
+        handover->held_since = now;
+    if (handover->held_since.ns != 0 && hold->stops_gracefully &&
+        monotime_reached(monotime_add(handover->held_since, HANDOVER_ACCEPT_NS), now))
+        handover->stop_local = true;
+    if (handover->stop_local && evidence->is_drained && handover->quiesced_since.ns == 0)
+        handover->quiesced_since = now;
+    if (has_quiesced(handover, hold, now)) {
+        enter_phase(handover, HANDOVER_RELEASING, now);
+    } else if (monotime_reached(quiesce_deadline(handover), now)) {
+        handover->was_interrupted = true;
+        enter_phase(handover, HANDOVER_RELEASING, now);
     }
 }
 
-static void give(struct handover *handover, const struct handover_evidence *evidence,
-                 struct monotime now)
+static void step_releasing(struct handover *handover, const struct handover_evidence *evidence,
+                           struct monotime now)
 {
-    const struct handover_peer *peer = find(evidence, handover->successor);
+    const struct handover_peer *peer = find_peer(evidence, handover->successor);
 
     if (!evidence->is_active)
-        enter(handover, HANDOVER_VERIFIES, now);
-    else if (!may_take(handover, peer))
-        fail_unwilling(handover, evidence, now);
-    else if (has_lasted(handover, HANDOVER_GIVE_NS, now))
-        fail(handover, "the successor did not take over", now);
+        enter_phase(handover, HANDOVER_VERIFYING, now);
+    else if (!is_eligible(handover, peer))
+        fail_no_candidate(handover, evidence, now);
+    else if (phase_has_lasted(handover, HANDOVER_RELEASE_NS, now))
+        fail_handover(handover, "the successor did not take over", now);
 }
 
 static void fail_given_back(struct handover *handover, struct monotime now)
 {
-    handover->setbacks++;
-    fail(handover, "the successor gave it back", now);
+    handover->revert_count++;
+    fail_handover(handover, "the successor gave it back", now);
 }
 
 /*
  * If no read was answered before the hand-over, one that fails now shows nothing: it is enough that
  * another node is Active.
  */
-static bool serves_there(const struct handover *handover, const struct handover_evidence *evidence)
+static bool successor_serves(const struct handover *handover,
+                             const struct handover_evidence *evidence)
 {
     return evidence->is_other_active &&
-           (!handover->was_read || evidence->read == HANDOVER_READ_GOOD);
+           (!handover->was_readable || evidence->read == HANDOVER_READ_GOOD);
 }
 
 /* A forced hand-over needs no read that is answered. */
-static void verify(struct handover *handover, const struct handover_evidence *evidence,
-                   struct monotime now)
+static void step_verifying(struct handover *handover, const struct handover_evidence *evidence,
+                           struct monotime now)
 {
-    handover->is_verified = handover->was_read && serves_there(handover, evidence);
+    handover->is_verified = handover->was_readable && successor_serves(handover, evidence);
     if (evidence->is_active) {
         fail_given_back(handover, now);
-    } else if (serves_there(handover, evidence) || handover->is_forced) {
-        enter(handover, HANDOVER_DRAINS, now);
-    } else if (has_lasted(handover, HANDOVER_VERIFY_NS, now)) {
-        handover->setbacks++;
+    } else if (successor_serves(handover, evidence) || handover->is_forced) {
+        enter_phase(handover, HANDOVER_DRAINING, now);
+    } else if (phase_has_lasted(handover, HANDOVER_VERIFY_NS, now)) {
+        handover->revert_count++;
         if (evidence->is_other_active)
-            fail_because(handover, "no read through the address worked: ", evidence->read_text,
-                         now);
+            fail_with_detail(handover, "no read through the address worked: ", evidence->read_text,
+                             now);
         else
-            fail(handover, no_other, now);
-        enter(handover, HANDOVER_RETURNS, now);
+            fail_handover(handover, no_active_message, now);
+        enter_phase(handover, HANDOVER_REVERTING, now);
     }
 }
 
 /* This node asks for the router back, until it holds it or the successor serves after all. */
-static void take_back(struct handover *handover, const struct handover_evidence *evidence,
-                      struct monotime now)
+static void step_reverting(struct handover *handover, const struct handover_evidence *evidence,
+                           struct monotime now)
 {
-    handover->asks_back = evidence->is_ready_here;
-    if (serves_there(handover, evidence)) { /* after all, and rather than this node */
-        handover->asks_back = false;
-        handover->why[0] = '\0';
-        enter(handover, HANDOVER_DRAINS, now);
-    } else if (evidence->is_active || has_lasted(handover, handover->prepare_ns, now)) {
-        handover->asks_back = false;
-        enter(handover, HANDOVER_FAILED, now);
+    handover->requests_return = evidence->is_ready_here;
+    if (successor_serves(handover, evidence)) { /* after all, and rather than this node */
+        handover->requests_return = false;
+        handover->failure_reason[0] = '\0';
+        enter_phase(handover, HANDOVER_DRAINING, now);
+    } else if (evidence->is_active || phase_has_lasted(handover, handover->prepare_ns, now)) {
+        handover->requests_return = false;
+        enter_phase(handover, HANDOVER_FAILED, now);
     }
 }
 
-static void drain(struct handover *handover, const struct handover_evidence *evidence,
-                  struct monotime now)
+static void step_draining(struct handover *handover, const struct handover_evidence *evidence,
+                          struct monotime now)
 {
     if (evidence->is_active)
         fail_given_back(handover, now);
     else if (evidence->is_other_active && evidence->is_drained)
-        enter(handover, HANDOVER_DONE, now);
-    else if (has_lasted(handover, handover->drain_ns, now))
-        fail(handover,
-             evidence->is_other_active ? "what served here did not end in time" : no_other, now);
+        enter_phase(handover, HANDOVER_DONE, now);
+    else if (phase_has_lasted(handover, handover->drain_ns, now))
+        fail_handover(handover,
+                      evidence->is_other_active ? "what served here did not end in time"
+                                                : no_active_message,
+                      now);
 }
 
 bool handover_step(struct handover *handover, const struct handover_evidence *evidence,
@@ -292,23 +299,23 @@ bool handover_step(struct handover *handover, const struct handover_evidence *ev
     const enum handover_phase before = handover->phase;
 
     switch (handover->phase) {
-    case HANDOVER_PREPARES:
-        prepare(handover, evidence, now);
+    case HANDOVER_PREPARING:
+        step_preparing(handover, evidence, now);
         break;
-    case HANDOVER_EMPTIES:
-        empty(handover, evidence, now);
+    case HANDOVER_QUIESCING:
+        step_quiescing(handover, evidence, now);
         break;
-    case HANDOVER_GIVES:
-        give(handover, evidence, now);
+    case HANDOVER_RELEASING:
+        step_releasing(handover, evidence, now);
         break;
-    case HANDOVER_VERIFIES:
-        verify(handover, evidence, now);
+    case HANDOVER_VERIFYING:
+        step_verifying(handover, evidence, now);
         break;
-    case HANDOVER_RETURNS:
-        take_back(handover, evidence, now);
+    case HANDOVER_REVERTING:
+        step_reverting(handover, evidence, now);
         break;
-    case HANDOVER_DRAINS:
-        drain(handover, evidence, now);
+    case HANDOVER_DRAINING:
+        step_draining(handover, evidence, now);
         break;
     case HANDOVER_NONE:
     case HANDOVER_DONE:
@@ -319,13 +326,13 @@ bool handover_step(struct handover *handover, const struct handover_evidence *ev
     return handover->phase != before;
 }
 
-static struct monotime next_look_at_empty(const struct handover *handover, struct monotime now)
+static struct monotime next_quiesce_check(const struct handover *handover, struct monotime now)
 {
     const int64_t steps[] = {HANDOVER_ACCEPT_NS, HANDOVER_PAUSE_NS};
-    struct monotime next = patience(handover);
+    struct monotime next = quiesce_deadline(handover);
 
-    for (size_t at = 0; at < ARRAY_SIZE(steps) && handover->held.ns != 0; at++) {
-        const struct monotime due = monotime_add(handover->held, steps[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(steps) && handover->held_since.ns != 0; i++) {
+        const struct monotime due = monotime_add(handover->held_since, steps[i]);
 
         if (!monotime_reached(due, now))
             next = monotime_earlier(next, due);
@@ -333,23 +340,23 @@ static struct monotime next_look_at_empty(const struct handover *handover, struc
     return next;
 }
 
-struct monotime handover_again(const struct handover *handover, struct monotime now)
+struct monotime handover_next_check(const struct handover *handover, struct monotime now)
 {
-    const struct monotime named = monotime_add(handover->since, HANDOVER_NAMED_NS);
+    const struct monotime announced = monotime_add(handover->since, HANDOVER_ANNOUNCE_NS);
     const struct monotime ready = monotime_add(handover->since, handover->prepare_ns);
 
     switch (handover->phase) {
-    case HANDOVER_PREPARES:
-        return monotime_reached(named, now) ? ready : monotime_earlier(named, ready);
-    case HANDOVER_EMPTIES:
-        return next_look_at_empty(handover, now);
-    case HANDOVER_GIVES:
-        return monotime_add(handover->since, HANDOVER_GIVE_NS);
-    case HANDOVER_RETURNS:
+    case HANDOVER_PREPARING:
+        return monotime_reached(announced, now) ? ready : monotime_earlier(announced, ready);
+    case HANDOVER_QUIESCING:
+        return next_quiesce_check(handover, now);
+    case HANDOVER_RELEASING:
+        return monotime_add(handover->since, HANDOVER_RELEASE_NS);
+    case HANDOVER_REVERTING:
         return ready;
-    case HANDOVER_VERIFIES:
+    case HANDOVER_VERIFYING:
         return monotime_add(handover->since, HANDOVER_VERIFY_NS);
-    case HANDOVER_DRAINS:
+    case HANDOVER_DRAINING:
         return monotime_add(handover->since, handover->drain_ns);
     case HANDOVER_NONE:
     case HANDOVER_DONE:
@@ -360,16 +367,16 @@ struct monotime handover_again(const struct handover *handover, struct monotime 
     return MONOTIME_NEVER;
 }
 
-struct monotime handover_retry(const struct handover *handover)
+struct monotime handover_retry_time(const struct handover *handover)
 {
     int64_t wait_ns = HANDOVER_RETRY_NS;
 
-    for (unsigned at = 0; at < handover->setbacks && wait_ns < HANDOVER_RETRY_MAX_NS; at++)
+    for (unsigned i = 0; i < handover->revert_count && wait_ns < HANDOVER_RETRY_MAX_NS; i++)
         wait_ns *= 2;
     return monotime_add(handover->since, wait_ns);
 }
 
-bool handover_is_under_way(const struct handover *handover)
+bool handover_is_in_progress(const struct handover *handover)
 {
     return handover->phase > HANDOVER_NONE && handover->phase < HANDOVER_DONE;
 }

@@ -22,12 +22,12 @@
 
 #include "base/monotime.h"
 
-#define HANDOVER_PEERS     32 /* a bit for each */
-#define HANDOVER_ANYBODY   (-1)
-#define HANDOVER_WHY_BYTES 96
+#define HANDOVER_PEERS        32 /* a bit for each */
+#define HANDOVER_ANY_NODE     (-1)
+#define HANDOVER_REASON_BYTES 96
 
 /* The successor is named for so long before anything moves, so that each node has heard of it. */
-#define HANDOVER_NAMED_NS (400 * NS_PER_MS)
+#define HANDOVER_ANNOUNCE_NS (400 * NS_PER_MS)
 /* The kernel has so long to delay new connections; after that requests under way are cut. */
 #define HANDOVER_HOLD_SET_NS NS_PER_S
 /* From then on until the registry is told to end: it accepts connections that are made already. */
@@ -35,7 +35,7 @@
 /* A registry that serves on afterwards has so long to answer requests under way. */
 #define HANDOVER_PAUSE_NS (200 * NS_PER_MS)
 /* From the goal to give up the addresses to the successor's first advert. */
-#define HANDOVER_GIVE_NS (5 * NS_PER_S)
+#define HANDOVER_RELEASE_NS (5 * NS_PER_S)
 /* From then on until another node holds them, and a read is answered that was answered before. */
 #define HANDOVER_VERIFY_NS (5 * NS_PER_S)
 /* The wait after a failure; twice as long each time that the addresses went and came back. */
@@ -44,12 +44,12 @@
 
 enum handover_phase {
     HANDOVER_NONE,
-    HANDOVER_PREPARES, /* the successor is getting ready */
-    HANDOVER_EMPTIES,  /* it is ready: new connections wait, what has begun here ends */
-    HANDOVER_GIVES,    /* this node gives up the addresses, and then resigns */
-    HANDOVER_VERIFIES, /* this node is not Active any more; is the other one seen to serve? */
-    HANDOVER_RETURNS,  /* it is not: this node asks for it back */
-    HANDOVER_DRAINS,   /* another node is Active; what served here ends */
+    HANDOVER_PREPARING, /* the successor is getting ready */
+    HANDOVER_QUIESCING, /* it is ready: new connections wait, what has begun here ends */
+    HANDOVER_RELEASING, /* this node gives up the addresses, and then resigns */
+    HANDOVER_VERIFYING, /* this node is not Active any more; is the other one seen to serve? */
+    HANDOVER_REVERTING, /* it is not: this node asks for it back */
+    HANDOVER_DRAINING,  /* another node is Active; what served here ends */
     HANDOVER_DONE,
     HANDOVER_FAILED, /* given up; see why */
     HANDOVER_PHASES,
@@ -57,49 +57,49 @@ enum handover_phase {
 
 struct handover {
     enum handover_phase phase;
-    int asked;               /* the node it is to go to, or HANDOVER_ANYBODY */
-    int successor;           /* the one chosen, -1: none */
-    bool is_forced;          /* to `asked`, whether or not it is well and ready */
-    int64_t hold_ns;         /* how long new connections may wait; 0: nothing waits */
-    struct monotime held;    /* since when they do; 0: not yet */
-    struct monotime emptied; /* since when nothing serves here; 0: it does */
-    bool ends_here;          /* what serves here is to end now, before the addresses go */
-    bool is_cut;             /* it did not in time: answers under way were cut */
-    bool was_read;           /* a read through the addresses was answered before */
-    bool is_verified;        /* and after */
-    bool asks_back;          /* this node is ready to take it back, and says so */
-    unsigned setbacks;       /* how often in a row it went and came back; begins anew after DONE */
-    uint32_t failed;         /* bit per node: named already, and nothing came of it */
-    uint32_t avoided;        /* the same, of the one before: rather another node */
-    struct monotime since;   /* of the phase */
-    struct monotime begun;   /* of it all */
-    int64_t prepare_ns;      /* how long a successor may take to get ready, or this node again */
-    int64_t drain_ns;        /* how long what served here may take to end */
-    char why[HANDOVER_WHY_BYTES]; /* it failed; "" */
+    int target;                     /* the node it is to go to, or HANDOVER_ANYBODY */
+    int successor;                  /* the one chosen, -1: none */
+    bool is_forced;                 /* to `asked`, whether or not it is well and ready */
+    int64_t hold_ns;                /* how long new connections may wait; 0: nothing waits */
+    struct monotime held_since;     /* since when they do; 0: not yet */
+    struct monotime quiesced_since; /* since when nothing serves here; 0: it does */
+    bool stop_local;                /* what serves here is to end now, before the addresses go */
+    bool was_interrupted;           /* it did not in time: answers under way were cut */
+    bool was_readable;              /* a read through the addresses was answered before */
+    bool is_verified;               /* and after */
+    bool requests_return;           /* this node is ready to take it back, and says so */
+    unsigned revert_count;  /* how often in a row it went and came back; begins anew after DONE */
+    uint32_t failed_nodes;  /* bit per node: named already, and nothing came of it */
+    uint32_t avoided_nodes; /* the same, of the one before: rather another node */
+    struct monotime since;  /* of the phase */
+    struct monotime started_at; /* of it all */
+    int64_t prepare_ns;         /* how long a successor may take to get ready, or this node again */
+    int64_t drain_ns;           /* how long what served here may take to end */
+    char failure_reason[HANDOVER_REASON_BYTES]; /* it failed; "" */
 };
 
 /* Another node, as it says itself. */
 struct handover_peer {
     int node; /* index among the nodes */
     int priority;
-    bool could_take;       /* heard, eligible, neither drained nor in maintenance */
-    bool is_heard;         /* heard, and neither drained nor in maintenance: enough for force */
-    bool is_ready;         /* and each service that follows serves there already */
-    const char *objection; /* why it could not, in words; NULL: it could */
+    bool can_take_over; /* heard, eligible, neither drained nor in maintenance */
+    bool is_available;  /* heard, and neither drained nor in maintenance: enough for force */
+    bool is_ready;      /* and each service that follows serves there already */
+    const char *blocked_reason; /* why it could not, in words; NULL: it could */
 };
 
 /* How the kernel has new connections to the addresses. */
 struct handover_hold {
-    bool is_held;          /* they wait */
-    bool is_unsent;        /* and some client has not got all that was written for it */
-    struct monotime asked; /* when that was asked */
-    bool can_end;          /* what serves here ends what it has begun when it is told to end */
+    bool is_held;               /* they wait */
+    bool has_unsent_data;       /* and some client has not got all that was written for it */
+    struct monotime queried_at; /* when that was asked */
+    bool stops_gracefully;      /* what serves here ends what it has begun when it is told to end */
 };
 
 /* A read from here through the addresses, by a connection of its own. */
 enum handover_read {
     HANDOVER_READ_NONE, /* there is nothing to read, or nobody knows how */
-    HANDOVER_READ_AWAITED,
+    HANDOVER_READ_PENDING,
     HANDOVER_READ_GOOD,
     HANDOVER_READ_BAD,
 };
@@ -117,10 +117,10 @@ struct handover_evidence {
 };
 
 /* The node it would go to, `asked` or the best one; -1: none could. */
-int handover_choose(const struct handover_evidence *evidence, int asked);
+int handover_choose(const struct handover_evidence *evidence, int target);
 
 /* One that follows a failed one remembers with whom that failed. `handover` is zeroed at first. */
-void handover_begin(struct handover *handover, int asked, int64_t prepare_ns, int64_t drain_ns,
+void handover_begin(struct handover *handover, int target, int64_t prepare_ns, int64_t drain_ns,
                     struct monotime now);
 
 /* One step as the evidence is now. Returns whether the phase changed. */
@@ -128,15 +128,15 @@ bool handover_step(struct handover *handover, const struct handover_evidence *ev
                    struct monotime now);
 
 /* When to look again although nothing happened; after `now`, or there would be no end of looking. */
-struct monotime handover_again(const struct handover *handover, struct monotime now);
+struct monotime handover_next_check(const struct handover *handover, struct monotime now);
 
 /* When a failed one may be tried again without being asked to. */
-struct monotime handover_retry(const struct handover *handover);
+struct monotime handover_retry_time(const struct handover *handover);
 
 /* The node that was named last, or else the one it was asked for; -1: none. */
-int handover_to(const struct handover *handover);
+int handover_destination(const struct handover *handover);
 
-bool handover_is_under_way(const struct handover *handover);
+bool handover_is_in_progress(const struct handover *handover);
 
 const char *handover_phase_name(enum handover_phase phase); /* "prepares" */
 

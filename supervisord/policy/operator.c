@@ -18,24 +18,24 @@ const char *operator_mode_name(enum operator_mode mode)
 const struct operator_registry *operator_registry(const struct operator_state *state,
                                                   const char *name)
 {
-    for (size_t at = 0; at < state->registry_count; at++)
-        if (strcmp(state->registries[at].name, name) == 0)
-            return &state->registries[at];
+    for (size_t i = 0; i < state->registry_count; i++)
+        if (strcmp(state->registries[i].name, name) == 0)
+            return &state->registries[i];
     return NULL;
 }
 
-bool operator_stops(const struct operator_state *state, const char *name)
+bool operator_has_stopped(const struct operator_state *state, const char *name)
 {
-    const struct operator_registry *word = operator_registry(state, name);
+    const struct operator_registry *override = operator_registry(state, name);
 
-    return word && word->run == OPERATOR_RUN_STOP;
+    return override && override->run == OPERATOR_RUN_STOP;
 }
 
 struct operator_registry *operator_add_registry(struct operator_state *state, const char *name)
 {
-    for (size_t at = 0; at < state->registry_count; at++)
-        if (strcmp(state->registries[at].name, name) == 0)
-            return &state->registries[at];
+    for (size_t i = 0; i < state->registry_count; i++)
+        if (strcmp(state->registries[i].name, name) == 0)
+            return &state->registries[i];
     if (state->registry_count == OPERATOR_REGISTRIES || strlen(name) >= OPERATOR_NAME_BYTES)
         return NULL;
     struct operator_registry *added = &state->registries[state->registry_count++];
@@ -44,22 +44,22 @@ struct operator_registry *operator_add_registry(struct operator_state *state, co
     return added;
 }
 
-void operator_tidy(struct operator_state *state)
+void operator_prune(struct operator_state *state)
 {
     size_t kept = 0;
 
-    for (size_t at = 0; at < state->registry_count; at++)
-        if (state->registries[at].run != OPERATOR_RUN_AUTO ||
-            state->registries[at].write != OPERATOR_WRITE_AUTO)
-            state->registries[kept++] = state->registries[at];
+    for (size_t i = 0; i < state->registry_count; i++)
+        if (state->registries[i].run != OPERATOR_RUN_AUTO ||
+            state->registries[i].write != OPERATOR_WRITE_AUTO)
+            state->registries[kept++] = state->registries[i];
     state->registry_count = kept;
 }
 
 const struct operator_probe *operator_probe(const struct operator_state *state, const char *name)
 {
-    for (size_t at = 0; at < state->probe_count; at++)
-        if (strcmp(state->probes[at].name, name) == 0)
-            return &state->probes[at];
+    for (size_t i = 0; i < state->probe_count; i++)
+        if (strcmp(state->probes[i].name, name) == 0)
+            return &state->probes[i];
     return NULL;
 }
 
@@ -77,8 +77,8 @@ void operator_enable_probe(struct operator_state *state, const char *name)
 {
     size_t kept = 0;
 
-    for (size_t at = 0; at < state->probe_count; at++)
-        if (strcmp(state->probes[at].name, name) != 0)
-            state->probes[kept++] = state->probes[at];
+    for (size_t i = 0; i < state->probe_count; i++)
+        if (strcmp(state->probes[i].name, name) != 0)
+            state->probes[kept++] = state->probes[i];
     state->probe_count = kept;
 }

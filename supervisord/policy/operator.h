@@ -19,7 +19,7 @@ enum operator_mode {
     OPERATOR_MODES,
 };
 
-#define OPERATOR_FOR_EVER INT64_MAX
+#define OPERATOR_FOREVER INT64_MAX
 
 /* An operator's word on one registry of this node, which goes before the policy. */
 enum operator_run {
@@ -54,8 +54,8 @@ struct operator_probe {
 
 struct operator_state {
     enum operator_mode mode;
-    bool mode_is_once;    /* only until reghad starts again: for a shutdown of the host */
-    int64_t mode_wall_ns; /* CLOCK_REALTIME when it was said; 0: never */
+    bool mode_is_transient; /* only until reghad starts again: for a shutdown of the host */
+    int64_t mode_wall_ns;   /* CLOCK_REALTIME when it was said; 0: never */
     uid_t mode_uid;
     int64_t paused_until_wall_ns; /* 0: not paused; OPERATOR_FOR_EVER: until resumed */
     int64_t paused_wall_ns;
@@ -73,14 +73,14 @@ const struct operator_registry *operator_registry(const struct operator_state *s
                                                   const char *name);
 
 /* Whether people keep this registry stopped here. */
-bool operator_stops(const struct operator_state *state, const char *name);
+bool operator_has_stopped(const struct operator_state *state, const char *name);
 
 /*
  * Its entry, to be changed, made if there is none; NULL: there is no room. One that says nothing any
  * more goes with operator_tidy().
  */
 struct operator_registry *operator_add_registry(struct operator_state *state, const char *name);
-void operator_tidy(struct operator_state *state);
+void operator_prune(struct operator_state *state);
 
 /* The word that disables this probe; NULL: it is enabled. */
 const struct operator_probe *operator_probe(const struct operator_state *state, const char *name);

@@ -22,14 +22,15 @@
 
 #include "supervisord/policy/role_verdict.h"
 
-struct role_verdict role_judge(const struct role_evidence *evidence, struct role_memory *memory,
-                               struct monotime now);
+struct role_verdict role_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+                                  struct monotime now);
 
 /* People say that the service is mended: it has its time to start, and then counts anew. */
-void role_forgive(struct role_memory *memory, struct role_past *service, struct monotime now);
+void role_clear_failure(struct role_memory *memory, struct role_recovery *registry,
+                        struct monotime now);
 
 /* The service is gone for good. */
-void role_forget(struct role_memory *memory, const struct role_past *service);
+void role_remove_registry(struct role_memory *memory, const struct role_recovery *registry);
 
 const char *role_cause_text(enum role_cause cause);
 

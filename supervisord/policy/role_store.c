@@ -2,9 +2,9 @@
 #include "supervisord/policy/role_store.h"
 
 /* Judge again this often while the store is unsettled, for no event tells when that ends. */
-#define LOOK_AGAIN_NS NS_PER_S
+#define RECHECK_NS NS_PER_S
 
-bool role_store_is_ours(const struct role_requirement *requirement, bool unsettled)
+bool role_store_is_local_fault(const struct role_requirement *requirement, bool unsettled)
 {
     if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
         return false;
@@ -15,89 +15,92 @@ bool role_store_is_ours(const struct role_requirement *requirement, bool unsettl
 }
 
 bool role_store_is_unsettled(const struct role_evidence *evidence, struct role_memory *memory,
-                             struct monotime now, struct monotime *ret_again)
+                             struct monotime now, struct monotime *ret_next_check)
 {
-    const struct monotime settled = monotime_add(memory->unsettled, ROLE_SETTLED_NS);
+    const struct monotime settled = monotime_add(memory->last_unsettled, ROLE_SETTLED_NS);
 
     if (evidence->store_unsettled) {
-        memory->unsettled = now;
+        memory->last_unsettled = now;
         return true;
     }
-    if (memory->unsettled.ns == 0 || monotime_reached(settled, now))
+    if (memory->last_unsettled.ns == 0 || monotime_reached(settled, now))
         return false;
-    *ret_again = monotime_earlier(*ret_again, settled);
+    *ret_next_check = monotime_earlier(*ret_next_check, settled);
     return true;
 }
 
-bool role_store_in_doubt(const struct role_store_behind *behind, struct monotime failure_started,
+bool role_store_in_doubt(const struct role_store_backend *backend, struct monotime failure_started,
                          int64_t recover_ns, struct monotime now)
 {
-    if (behind->health != PROBE_UP || behind->success_started.ns < failure_started.ns)
+    if (backend->health != PROBE_UP || backend->success_started.ns < failure_started.ns)
         return true;
-    const struct monotime healed = monotime_later(behind->changed, behind->failed);
+    const struct monotime recovered_at = monotime_later(backend->changed, backend->failed);
     /*
      * A probe that failed with the store may succeed once, and fail again by an attempt from
      * before.
      */
-    return !monotime_reached(monotime_add(healed, recover_ns), now);
+    return !monotime_reached(monotime_add(recovered_at, recover_ns), now);
 }
 
 bool role_store_contradicts(struct monotime success_started, struct monotime failure_started)
 {
     return failure_started.ns != 0 &&
-           success_started.ns > monotime_add(failure_started, ROLE_HEARSAY_NS).ns;
+           success_started.ns > monotime_add(failure_started, ROLE_STATUS_DELAY_NS).ns;
 }
 
-struct monotime role_store_since(const struct role_shared *shared)
+struct monotime role_store_state_since(const struct role_shared_probe *shared)
 {
     const bool fails = shared->health == PROBE_DOWN && shared->failure_started.ns != 0;
 
     return fails ? shared->failure_started : shared->changed;
 }
 
-bool role_store_is_lost_here(const struct role_shared *shared, bool unsettled, struct monotime now,
-                             struct monotime *ret_again)
+bool role_store_is_lost_here(const struct role_shared_probe *shared, bool unsettled,
+                             struct monotime now, struct monotime *ret_next_check)
 {
-    const int64_t whole_ns = shared->interval_ns + shared->timeout_ns;
-    const bool is_quick = shared->is_refused && whole_ns > ROLE_REFUSED_NS;
+    const int64_t probe_cycle_ns = shared->interval_ns + shared->timeout_ns;
+    const bool use_short_wait = shared->is_refused && probe_cycle_ns > ROLE_REFUSED_NS;
     /* A store that failed on all nodes does not come back on all of them at the same moment. */
-    const struct monotime due = monotime_add(shared->proved, is_quick ? ROLE_REFUSED_NS : whole_ns);
+    const struct monotime due =
+        monotime_add(shared->contradicted_since, use_short_wait ? ROLE_REFUSED_NS : probe_cycle_ns);
 
-    if (shared->health != PROBE_DOWN || shared->failure_started.ns == 0 || shared->proved.ns == 0)
+    if (shared->health != PROBE_DOWN || shared->failure_started.ns == 0 ||
+        shared->contradicted_since.ns == 0)
         return false;
     /* A server of the store waits for the silent peer, each for as long as its connections let it. */
     if (unsettled && shared->is_hanging)
         return false;
     if (monotime_reached(due, now))
-        return !unsettled || shared->failed.ns >= due.ns;
-    *ret_again = monotime_earlier(*ret_again, due);
+        return !unsettled || shared->failed_attempt_start.ns >= due.ns;
+    *ret_next_check = monotime_earlier(*ret_next_check, due);
     return false;
 }
 
 int role_store_find_lost(const struct role_evidence *evidence, struct monotime now,
-                         struct monotime *ret_again)
+                         struct monotime *ret_next_check)
 {
-    for (size_t at = 0; at < evidence->store_count; at++)
-        if (role_store_is_lost_here(&evidence->stores[at].shared, evidence->store_unsettled, now,
-                                    ret_again))
-            return (int)at;
-    for (size_t at = 0; at < evidence->requirement_count; at++)
-        if (evidence->requirements[at].scope == PROBE_SCOPE_SHARED &&
-            role_store_is_lost_here(&evidence->requirements[at].shared, evidence->store_unsettled,
-                                    now, ret_again))
-            return (int)(evidence->store_count + at);
+    for (size_t i = 0; i < evidence->store_count; i++)
+        if (role_store_is_lost_here(&evidence->stores[i].shared, evidence->store_unsettled, now,
+                                    ret_next_check))
+            return (int)i;
+    for (size_t i = 0; i < evidence->requirement_count; i++)
+        if (evidence->requirements[i].scope == PROBE_SCOPE_SHARED &&
+            role_store_is_lost_here(&evidence->requirements[i].shared, evidence->store_unsettled,
+                                    now, ret_next_check))
+            return (int)(evidence->store_count + i);
     return -1;
 }
 
 /* When the last probe that shows this use was disabled; 0: one is still enabled. */
-static struct monotime silenced(const struct role_evidence *evidence, enum role_store_use which)
+static struct monotime all_disabled_since(const struct role_evidence *evidence,
+                                          enum role_store_use use_mask)
 {
     struct monotime last = {0};
 
-    for (size_t at = 0; at < evidence->store_count; at++) {
-        const struct role_store *store = &evidence->stores[at];
+    for (size_t i = 0; i < evidence->store_count; i++) {
+        const struct role_store *store = &evidence->stores[i];
 
-        if (!(store->uses & which))
+        if (!(store->uses & use_mask))
             continue;
         if (store->shared.health != PROBE_NOT_APPLICABLE)
             return (struct monotime){0};
@@ -107,63 +110,66 @@ static struct monotime silenced(const struct role_evidence *evidence, enum role_
 }
 
 /* How one use of the store is, of all probes that show it: one that is UP proves that it works. */
-struct use {
+struct use_health {
     bool is_up, is_down;
     struct monotime since; /* when the first failure of one that is DOWN began, or UP began */
 };
 
-static struct use look(const struct role_evidence *evidence, enum role_store_use which)
+static struct use_health combine_probes(const struct role_evidence *evidence,
+                                        enum role_store_use use_mask)
 {
-    struct use use = {.since = silenced(evidence, which)};
+    struct use_health use_health = {.since = all_disabled_since(evidence, use_mask)};
 
-    use.is_up = use.since.ns != 0; /* nobody speaks against it */
-    for (size_t at = 0; at < evidence->store_count; at++) {
-        const struct role_store *store = &evidence->stores[at];
+    use_health.is_up = use_health.since.ns != 0; /* nobody speaks against it */
+    for (size_t i = 0; i < evidence->store_count; i++) {
+        const struct role_store *store = &evidence->stores[i];
         const bool down = store->shared.health == PROBE_DOWN;
 
-        if (!(store->uses & which) || (!down && store->shared.health != PROBE_UP))
+        if (!(store->uses & use_mask) || (!down && store->shared.health != PROBE_UP))
             continue;
-        const struct monotime since = role_store_since(&store->shared);
-        if (down && !use.is_down)
-            use = (struct use){.is_down = true, .since = since};
-        else if (!down && !use.is_down && (!use.is_up || since.ns > use.since.ns))
-            use = (struct use){.is_up = true, .since = since};
+        const struct monotime since = role_store_state_since(&store->shared);
+        if (down && !use_health.is_down)
+            use_health = (struct use_health){.is_down = true, .since = since};
+        else if (!down && !use_health.is_down &&
+                 (!use_health.is_up || since.ns > use_health.since.ns))
+            use_health = (struct use_health){.is_up = true, .since = since};
     }
-    return use;
+    return use_health;
 }
 
 /* True once `since` is longer ago than readonly_hold. */
 static bool has_lasted(const struct role_evidence *evidence, struct monotime since,
-                       struct monotime now, struct monotime *ret_again)
+                       struct monotime now, struct monotime *ret_next_check)
 {
     const struct monotime due = monotime_add(since, evidence->policy.readonly_hold_ns);
 
     if (monotime_reached(due, now))
         return true;
-    *ret_again = monotime_earlier(*ret_again, due);
+    *ret_next_check = monotime_earlier(*ret_next_check, due);
     return false;
 }
 
 /* Reads fail on all nodes: stop if the policy says so. A read-only registry stays read-only. */
-static void judge_down(const struct role_evidence *evidence, struct role_memory *memory,
-                       const struct use *read, struct monotime now, struct monotime *ret_again)
+static void handle_reads_down(const struct role_evidence *evidence, struct role_memory *memory,
+                              const struct use_health *read, struct monotime now,
+                              struct monotime *ret_next_check)
 {
     if (evidence->policy.on_store_down == ROLE_ON_STORE_STOP)
-        memory->store_stop |= has_lasted(evidence, read->since, now, ret_again);
+        memory->store_stop |= has_lasted(evidence, read->since, now, ret_next_check);
 }
 
 /*
  * A registry waits for a store that has just lost a peer. A restart would cut its clients, and when
  * they ask again the store would begin anew to wait for the peer.
  */
-static bool do_reads_wait(const struct role_evidence *evidence)
+static bool are_reads_stalled(const struct role_evidence *evidence)
 {
-    for (size_t at = 0; at < evidence->requirement_count; at++) {
-        const struct role_requirement *requirement = &evidence->requirements[at];
+    for (size_t i = 0; i < evidence->requirement_count; i++) {
+        const struct role_requirement *requirement = &evidence->requirements[i];
 
-        if (evidence->store_unsettled && requirement->service != ROLE_NO_SERVICE &&
+        if (evidence->store_unsettled && requirement->registry != ROLE_NO_REGISTRY &&
             requirement->reads_storage && requirement->health == PROBE_DOWN &&
-            evidence->services[requirement->service].state == REGISTRY_RUNNING)
+            evidence->registries[requirement->registry].state == REGISTRY_RUNNING)
             return true;
     }
     return false;
@@ -173,49 +179,52 @@ static bool do_reads_wait(const struct role_evidence *evidence)
  * Since `since` reads work and writes do not. That must last for readonly_hold: after an outage of
  * both, reads may come back a moment before writes.
  */
-static void judge_readonly(const struct role_evidence *evidence, struct role_memory *memory,
-                           struct monotime since, struct monotime now, struct monotime *ret_again)
+static void handle_writes_down(const struct role_evidence *evidence, struct role_memory *memory,
+                               struct monotime since, struct monotime now,
+                               struct monotime *ret_next_check)
 {
-    const enum role_on_store wanted = evidence->policy.on_store_readonly;
+    const enum role_on_store policy = evidence->policy.on_store_readonly;
 
     /* Forget what another policy decided, or an outage of reads that is over. */
-    memory->readonly &= wanted == ROLE_ON_STORE_READONLY;
-    memory->store_stop &= wanted == ROLE_ON_STORE_STOP;
-    if (wanted == ROLE_ON_STORE_KEEP || !has_lasted(evidence, since, now, ret_again))
+    memory->readonly &= policy == ROLE_ON_STORE_READONLY;
+    memory->store_stop &= policy == ROLE_ON_STORE_STOP;
+    if (policy == ROLE_ON_STORE_KEEP || !has_lasted(evidence, since, now, ret_next_check))
         return;
-    if (do_reads_wait(evidence)) {
-        *ret_again = monotime_earlier(*ret_again, monotime_add(now, LOOK_AGAIN_NS));
+    if (are_reads_stalled(evidence)) {
+        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_NS));
         return;
     }
-    memory->readonly = wanted == ROLE_ON_STORE_READONLY;
-    memory->store_stop = wanted == ROLE_ON_STORE_STOP;
+    memory->readonly = policy == ROLE_ON_STORE_READONLY;
+    memory->store_stop = policy == ROLE_ON_STORE_STOP;
 }
 
-void role_store_judge(const struct role_evidence *evidence, struct role_memory *memory,
-                      struct monotime now, struct monotime *ret_again)
+void role_store_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+                         struct monotime now, struct monotime *ret_next_check)
 {
-    const struct use read = look(evidence, ROLE_STORE_READ);
-    const struct use write = look(evidence, ROLE_STORE_WRITE);
+    const struct use_health read = combine_probes(evidence, ROLE_STORE_READ);
+    const struct use_health write = combine_probes(evidence, ROLE_STORE_WRITE);
 
     if (read.is_down) {
-        judge_down(evidence, memory, &read, now, ret_again);
+        handle_reads_down(evidence, memory, &read, now, ret_next_check);
         return;
     }
     if (write.is_down) {
-        judge_readonly(evidence, memory, monotime_later(write.since, read.since), now, ret_again);
+        handle_writes_down(evidence, memory, monotime_later(write.since, read.since), now,
+                           ret_next_check);
         return;
     }
     /* UNKNOWN turns nothing back: what was read-only stays so until writes are seen to work. */
     if (read.is_up || write.is_up)
         memory->store_stop = false;
-    if (!write.is_up || !memory->readonly || !has_lasted(evidence, write.since, now, ret_again))
+    if (!write.is_up || !memory->readonly ||
+        !has_lasted(evidence, write.since, now, ret_next_check))
         return;
     /*
      * A storage peer has just fallen silent. Writes may need it, and the last probe was asked
      * before.
      */
     if (evidence->store_unsettled)
-        *ret_again = monotime_earlier(*ret_again, monotime_add(now, LOOK_AGAIN_NS));
+        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_NS));
     else
         memory->readonly = false;
 }

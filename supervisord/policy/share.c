@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/policy/share.h"
 
-enum share_state share_judge(const struct share_evidence *evidence)
+enum share_state share_evaluate(const struct share_evidence *evidence)
 {
     if (!evidence->has_address)
         return SHARE_ABSENT;
     if (evidence->path == VRRP_RING_UNTESTED)
-        return evidence->is_beginning ? SHARE_DOUBTED : SHARE_ABSENT;
-    if (evidence->path != VRRP_RING_ANSWERS && !evidence->is_heard)
+        return evidence->is_starting_up ? SHARE_SUSPECT : SHARE_ABSENT;
+    if (evidence->path != VRRP_RING_ANSWERS && !evidence->is_reachable)
         return SHARE_LOST;
     if (evidence->path == VRRP_RING_BROKEN)
-        return SHARE_UNREACHED;
-    if (evidence->is_unsteered)
+        return SHARE_PATH_DOWN;
+    if (evidence->is_unmanaged)
         return SHARE_ABSENT;
-    if (evidence->path == VRRP_RING_LATE || !evidence->is_heard || evidence->is_late ||
+    if (evidence->path == VRRP_RING_LATE || !evidence->is_reachable || evidence->is_late ||
         evidence->has_returned)
-        return SHARE_DOUBTED;
-    return evidence->says_serves && !evidence->is_passed_over ? SHARE_SERVES : SHARE_RESTS;
+        return SHARE_SUSPECT;
+    return evidence->reports_serving && !evidence->is_skipped ? SHARE_SERVING : SHARE_STANDBY;
 }
 
 struct monotime share_leave_end(const struct share_leave *leave)
 {
-    const struct monotime last = monotime_later(leave->busy, leave->since);
+    const struct monotime last = monotime_later(leave->last_busy, leave->since);
 
     if (leave->since.ns == 0)
         return leave->since;
@@ -29,18 +29,20 @@ struct monotime share_leave_end(const struct share_leave *leave)
                             monotime_add(leave->since, leave->limit_ns));
 }
 
-bool share_deaf_hear(struct share_deaf *deaf, uint64_t unanswered, struct monotime now)
+bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered,
+                              struct monotime now)
 {
-    if (unanswered < deaf->counted)
-        *deaf = (struct share_deaf){.counted = 0};
-    if (!monotime_reached(deaf->until, now))
-        deaf->counted = unanswered;
-    if (unanswered - deaf->counted < SHARE_DEAF_SYNS)
+    if (unanswered < backoff->counted)
+        *backoff = (struct share_syn_backoff){.counted = 0};
+    if (!monotime_reached(backoff->until, now))
+        backoff->counted = unanswered;
+    if (unanswered - backoff->counted < SHARE_SYN_BACKOFF_THRESHOLD)
         return false;
-    if (deaf->rest_ns < SHARE_DEAF_MAX_NS)
-        deaf->rest_ns = deaf->rest_ns == 0 ? SHARE_DEAF_NS : 2 * deaf->rest_ns;
-    deaf->until = monotime_add(now, deaf->rest_ns);
-    deaf->counted = unanswered;
+    if (backoff->backoff_ns < SHARE_SYN_BACKOFF_MAX_NS)
+        backoff->backoff_ns =
+            backoff->backoff_ns == 0 ? SHARE_SYN_BACKOFF_NS : 2 * backoff->backoff_ns;
+    backoff->until = monotime_add(now, backoff->backoff_ns);
+    backoff->counted = unanswered;
     return true;
 }
 

@@ -15,38 +15,38 @@
 
 enum share_state {
     SHARE_ABSENT,    /* it has not said that it shares the port, as an older regha does not */
-    SHARE_UNREACHED, /* it is heard, but no test packet comes back */
+    SHARE_PATH_DOWN, /* it is heard, but no test packet comes back */
     SHARE_LOST,      /* neither frames nor test packets */
-    SHARE_DOUBTED,   /* in the ring, as are all that follow; a frame or an answer is late */
-    SHARE_RESTS,     /* it is well, and takes no new connections */
-    SHARE_SERVES,
+    SHARE_SUSPECT,   /* in the ring, as are all that follow; a frame or an answer is late */
+    SHARE_STANDBY,   /* it is well, and takes no new connections */
+    SHARE_SERVING,
     SHARE_STATES,
 };
 
 /* Another node. */
 struct share_evidence {
-    bool has_address;    /* it has told one lately */
-    bool says_serves;    /* in its last news */
-    bool is_passed_over; /* it has other addresses; or it is a reserve, and a better node serves */
-    bool is_heard;       /* its frames */
-    bool is_late;        /* a frame or advert is missing, or its news are old */
-    bool is_unsteered;   /* its reghad has been away for as long as a drain may take */
-    bool has_returned;   /* a moment ago: its own ring may still be empty */
-    bool is_beginning;   /* this reghad: a node that is not tested yet may have connections */
+    bool has_address;     /* it has told one lately */
+    bool reports_serving; /* in its last news */
+    bool is_skipped;      /* it has other addresses; or it is a reserve, and a better node serves */
+    bool is_reachable;    /* its frames */
+    bool is_late;         /* a frame or advert is missing, or its news are old */
+    bool is_unmanaged;    /* its reghad has been away for as long as a drain may take */
+    bool has_returned;    /* a moment ago: its own ring may still be empty */
+    bool is_starting_up;  /* this reghad: a node that is not tested yet may have connections */
     enum vrrp_ring_path path;
 };
 
-enum share_state share_judge(const struct share_evidence *evidence);
+enum share_state share_evaluate(const struct share_evidence *evidence);
 
 static inline bool share_is_in_ring(enum share_state state)
 {
-    return state >= SHARE_DOUBTED;
+    return state >= SHARE_SUSPECT;
 }
 
 /* This node, once it takes no new connections. */
 struct share_leave {
-    struct monotime since; /* 0: it does not leave */
-    struct monotime busy;  /* when data last flowed or waited */
+    struct monotime since;     /* 0: it does not leave */
+    struct monotime last_busy; /* when data last flowed or waited */
     int64_t limit_ns;
 };
 
@@ -62,18 +62,19 @@ struct monotime share_leave_end(const struct share_leave *leave);
  * This node, while its own firewall may drop the connections that it is handed; test packets do not come
  * that far. It takes none for a while, and for twice as long if the next ones fare no better.
  */
-struct share_deaf {
+struct share_syn_backoff {
     uint64_t counted; /* unanswered SYNs that have been judged */
     struct monotime until;
-    int64_t rest_ns;
+    int64_t backoff_ns;
 };
 
-#define SHARE_DEAF_SYNS   3 /* one client sends so many in three seconds */
-#define SHARE_DEAF_NS     (60 * NS_PER_S)
-#define SHARE_DEAF_MAX_NS (64 * SHARE_DEAF_NS)
+#define SHARE_SYN_BACKOFF_THRESHOLD 3 /* one client sends so many in three seconds */
+#define SHARE_SYN_BACKOFF_NS        (60 * NS_PER_S)
+#define SHARE_SYN_BACKOFF_MAX_NS    (64 * SHARE_SYN_BACKOFF_NS)
 
 /* `unanswered`: SYNs since the last one that was answered. Returns whether a rest begins. */
-bool share_deaf_hear(struct share_deaf *deaf, uint64_t unanswered, struct monotime now);
+bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered,
+                              struct monotime now);
 
 const char *share_state_name(enum share_state state);
 

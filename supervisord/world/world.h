@@ -99,8 +99,8 @@ struct world_bundle_attempt {
 };
 
 /* Answers to offers of other nodes are counted by enum bundle_order_answer, or as failed. */
-#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_ANSWERS
-#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_ANSWERS + 1)
+#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_VOTES
+#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_VOTES + 1)
 
 /* Where a bundle was found whose bytes have another digest. */
 enum world_bundle_damage {
@@ -181,7 +181,7 @@ struct world_registry {
     char facts_error[192];
 
     /* The policy's memory. */
-    struct role_past past;
+    struct role_recovery past;
     uint32_t restart_serial;
     int64_t cache_restart_pid; /* the process being replaced because settings.no_cache changed */
     bool no_purging;           /* of its next start: another node purges uploads */

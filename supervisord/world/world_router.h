@@ -9,8 +9,8 @@
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/policy/handover.h"
+#include "supervisord/policy/hook_state.h"
 #include "supervisord/policy/role.h"
-#include "supervisord/policy/turn.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
@@ -32,7 +32,7 @@ struct world_conflict {
 
 /* The last goal to the launcher for the hooks of a virtual router or registry. */
 struct world_hooks {
-    struct turn turn;
+    struct hook_state turn;
     bool is_sent;
     struct registry_hook_goal sent;
 };

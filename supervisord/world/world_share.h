@@ -37,7 +37,7 @@ struct world_share {
     struct address holder;             /* the Active router, when one was last known */
     uint8_t failovers;                 /* changes of that while a node was missed */
     struct share_leave leave;
-    struct share_deaf deaf;
+    struct share_syn_backoff deaf;
     bool finishes; /* this node leaves, and still has connections to finish */
     size_t node_count;
     struct world_share_node nodes[SETTINGS_NODES_MAX]; /* in the order of the settings */

@@ -65,9 +65,9 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)core;
     (void)err;
     core_fixture.handovers++;
-    router->handover = (struct handover){.phase = HANDOVER_PREPARES,
+    router->handover = (struct handover){.phase = HANDOVER_PREPARING,
                                          .successor = order->node,
-                                         .begun = now,
+                                         .started_at = now,
                                          .is_forced = order->is_forced};
     return 0;
 }

@@ -296,7 +296,7 @@ static void init_share(struct world_fixture *fixture)
                      .received_bytes = 1 << 24,
                      .orphans_reset = 4},
             .told_at = AGO(1),
-            .state = SHARE_SERVES,
+            .state = SHARE_SERVING,
             .since = AGO(890),
         };
     }
@@ -319,7 +319,7 @@ static void init_breakers(struct world_fixture *fixture)
 
         NAME(peer->label, labels[at]);
         NAME(peer->node, nodes[at]);
-        peer->host = BREAKER_HOST_HEARD;
+        peer->host = BREAKER_HOST_REACHABLE;
         peer->answered = AGO(0.4);
         peer->is_seen = true;
         peer->seen.sockets = at < 2 ? 6 : 0;
@@ -327,7 +327,7 @@ static void init_breakers(struct world_fixture *fixture)
     }
     view->open_count = 1;
     view->peers[1].verdict = (struct breaker_peer_verdict){
-        .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST, .is_doubted = true};
+        .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST, .is_suspect = true};
     view->peers[1].host = BREAKER_HOST_SILENT;
     view->peers[1].since = AGO(74);
     view->peers[1].asked = AGO(74);
@@ -438,7 +438,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     struct world *world = &fixture->world;
 
     world_fixture_init(fixture);
-    world->shares[0].nodes[0].state = SHARE_UNREACHED;
+    world->shares[0].nodes[0].state = SHARE_PATH_DOWN;
     world->shares[0].nodes[3].state = SHARE_ABSENT;
     world->reload.failures = 1;
     world->reload.last_succeeded = false;

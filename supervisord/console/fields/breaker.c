@@ -21,7 +21,7 @@ static const char *host_name(int host)
 {
     static const char *const names[] = {
         [BREAKER_HOST_UNKNOWN] = "unknown",
-        [BREAKER_HOST_HEARD] = "heard",
+        [BREAKER_HOST_REACHABLE] = "heard",
         [BREAKER_HOST_SILENT] = "silent",
     };
 
@@ -30,14 +30,14 @@ static const char *host_name(int host)
 
 FIELD_DEFINE_TEXT(write_probe, breaker_view_peer,
                   object->is_refusing                                   ? "refuses"
-                  : object->asked.ns != 0 && object->verdict.is_doubted ? "silent"
+                  : object->asked.ns != 0 && object->verdict.is_suspect ? "silent"
                   : object->answered.ns != 0                            ? "answers"
                                                                         : "unknown")
 FIELD_DEFINE_NUMBER(is_known, breaker_view_peer, ctx->world->breakers.is_known)
 FIELD_DEFINE_NUMBER(has_effect, breaker_view_peer,
                     world_breaker_has_effect(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER(is_answering, breaker_view_peer,
-                    object->answered.ns != 0 && !object->is_refusing && !object->verdict.is_doubted)
+                    object->answered.ns != 0 && !object->is_refusing && !object->verdict.is_suspect)
 
 static void write_reason(const struct field_context *ctx, FILE *out)
 {

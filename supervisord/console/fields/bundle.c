@@ -4,13 +4,15 @@
 
 FIELD_DEFINE_NUMBER(majority, world_registry, (int64_t)bundle_order_majority(object->bundle.nodes))
 FIELD_DEFINE_NUMBER(tolerated_losses, world_registry,
-                    object->bundle.nodes ? (int64_t)bundle_order_survives(object->bundle.nodes) : 0)
+                    object->bundle.nodes
+                        ? (int64_t)bundle_order_tolerated_failures(object->bundle.nodes)
+                        : 0)
 FIELD_DEFINE_NUMBER(is_confirmed, world_registry,
                     object->bundle.is_confirmed && object->bundle.generation > 0)
 FIELD_DEFINE_NUMBER(was_rolled_back, world_registry,
                     object->bundle.differs &&
-                        (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_BACK ||
-                         object->bundle.trial.state == BUNDLE_ORDER_TRIAL_RETURNED))
+                        (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
+                         object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER(is_voting, world_registry, object->bundle.can_agree && !object->bundle.is_blank)
 
 static void write_attempt(const struct field_context *ctx, FILE *out)
@@ -33,9 +35,9 @@ static void write_trial(const struct field_context *ctx, FILE *out)
 {
     static const char *const texts[BUNDLE_ORDER_TRIAL_STATES] = {
         [BUNDLE_ORDER_TRIAL_NEW] = "has not served yet; else comes back",
-        [BUNDLE_ORDER_TRIAL_BACK] = "came back, has not served yet; did not serve",
-        [BUNDLE_ORDER_TRIAL_RETURNED] = "came back; did not serve",
-        [BUNDLE_ORDER_TRIAL_NEITHER] = "has not served; nor did",
+        [BUNDLE_ORDER_TRIAL_ROLLBACK] = "came back, has not served yet; did not serve",
+        [BUNDLE_ORDER_TRIAL_ROLLED_BACK] = "came back; did not serve",
+        [BUNDLE_ORDER_TRIAL_BOTH_FAILED] = "has not served; nor did",
     };
     const struct bundle_order_trial *trial =
         &((const struct world_registry *)ctx->object)->bundle.trial;
@@ -50,7 +52,7 @@ static const char *offer_name(int result)
 {
     return result == WORLD_BUNDLE_OFFER_FAILED
                ? "failed"
-               : bundle_order_answer_name((enum bundle_order_answer)result);
+               : bundle_order_vote_name((enum bundle_order_vote)result);
 }
 
 static const char *source_name(int source)

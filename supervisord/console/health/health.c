@@ -31,7 +31,7 @@ static void check_operator_overrides(struct health_report *report)
                           "paused for %s, by uid %u: nothing changes by itself until %s",
                           display_duration(report->world->wall_ns - state->paused_wall_ns, ago),
                           (unsigned)state->paused_uid,
-                          state->paused_until_wall_ns == OPERATOR_FOR_EVER
+                          state->paused_until_wall_ns == OPERATOR_FOREVER
                               ? "it is resumed"
                               : display_time(state->paused_until_wall_ns, when));
     for (size_t i = 0; i < state->probe_count; i++)

@@ -239,8 +239,8 @@ static void check_registry_override(struct health_report *report, const char *na
 static void check_trial(struct health_report *report, const struct world_registry *registry)
 {
     const struct bundle_order_trial *trial = &registry->bundle.trial;
-    const bool is_rolled_back =
-        trial->state == BUNDLE_ORDER_TRIAL_BACK || trial->state == BUNDLE_ORDER_TRIAL_RETURNED;
+    const bool is_rolled_back = trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
+                                trial->state == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
     if (is_rolled_back && registry->bundle.differs)
@@ -249,7 +249,7 @@ static void check_trial(struct health_report *report, const struct world_registr
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
             name, (unsigned long long)trial->other.generation, trial->reason);
-    if (trial->state == BUNDLE_ORDER_TRIAL_NEITHER)
+    if (trial->state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl bundle history",
             "registry %s serves neither with generation %llu of its configuration nor "
@@ -400,7 +400,7 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer and is cut off %s", peer->label,
                           peer->node, health_report_since(peer->since.ns, report->now, text));
-    else if (peer->asked.ns != 0 && peer->verdict.is_doubted &&
+    else if (peer->asked.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->asked, report->now) >= HEALTH_REPORT_SETTLE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer %s and is not cut off: %s",

@@ -196,24 +196,24 @@ static void check_discards(struct health_report *report, const struct world_rout
 
 /* Where it shows why this node may not be Active. */
 static const char *const cause_hints[ROLE_CAUSES] = {
-    [ROLE_WELL] = "reghactl show history",
+    [ROLE_HEALTHY] = "reghactl show history",
     [ROLE_WITNESS] = "witness in regha.conf(5)",
-    [ROLE_RIVAL] = "systemctl status keepalived; regha-migrate(7)",
+    [ROLE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
     [ROLE_STARTING] = "reghactl show probes",
     [ROLE_REQUIREMENT_DOWN] = "reghactl show probes",
     [ROLE_STORAGE_DOWN] = "reghactl show probes",
     [ROLE_STORAGE_LOST] = "reghactl show probes",
-    [ROLE_SERVICE_FAILED] = "reghactl show registries",
+    [ROLE_REGISTRY_FAILED] = "reghactl show registries",
     [ROLE_FAILED_EVERYWHERE] = "reghactl show registries on every node",
-    [ROLE_SERVICE_UNKNOWN] = "journalctl -u regha-launcher",
-    [ROLE_SERVICE_UNREADABLE] = "journalctl -u regha-launcher",
-    [ROLE_SERVICE_STOPPED] = "reghactl show registries",
+    [ROLE_REGISTRY_UNKNOWN] = "journalctl -u regha-launcher",
+    [ROLE_REGISTRY_UNREADABLE] = "journalctl -u regha-launcher",
+    [ROLE_REGISTRY_STOPPED] = "reghactl show registries",
     [ROLE_ISOLATED] = "reghactl show nodes; the network",
-    [ROLE_ASTRAY] = "ip address; interface in regha.conf(5)",
+    [ROLE_WRONG_NETWORK] = "ip address; interface in regha.conf(5)",
     [ROLE_DRAINED] = "reghactl ready",
     [ROLE_MAINTENANCE] = "reghactl ready",
-    [ROLE_HANDS_OVER] = "reghactl show history",
-    [ROLE_STEPS_ASIDE] = "reghactl show history",
+    [ROLE_HANDING_OVER] = "reghactl show history",
+    [ROLE_STEPPING_ASIDE] = "reghactl show history",
     [ROLE_READS_FAIL] = "reghactl show probes",
 };
 
@@ -311,7 +311,7 @@ static void check_share_node(const struct health_report *report,
     if (peer->self || peer->settings.witness || !peer->reachable ||
         monotime_since(peer->since, report->now) < SHARE_SETTLE_NS)
         return;
-    if (node->state == SHARE_UNREACHED)
+    if (node->state == SHARE_PATH_DOWN)
         health_report_add(report, HEALTH_DEGRADED,
                           "checks of source addresses in switches or the cloud; output rules of "
                           "both firewalls; SHARED PORTS in reghad(8)",

@@ -48,14 +48,14 @@ static void log_opened(struct world *world, const struct breaker_evidence *evide
                                         "closed", breaker_state_name(BREAKER_OPEN)};
     char host[64] = "";
 
-    if (observed->host == BREAKER_HOST_SILENT && observed->missed.ns != 0)
+    if (observed->host == BREAKER_HOST_SILENT && observed->missed_at.ns != 0)
         snprintf(host, sizeof(host), ", %s silent for %lld ms", peer->node,
-                 ms_since(observed->missed, now));
+                 ms_since(observed->missed_at, now));
     journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
-                breaker_reason_name(peer->verdict.reason), observed->asked_count,
-                ms_since(observed->asked, now),
-                observed->connected.ns != 0 ? "connected and not answered" : "no connection", host,
-                count_answering(world, i), world->breakers.peer_count - 1);
+                breaker_reason_name(peer->verdict.reason), observed->attempt_count,
+                ms_since(observed->unanswered_since, now),
+                observed->connected_at.ns != 0 ? "connected and not answered" : "no connection",
+                host, count_answering(world, i), world->breakers.peer_count - 1);
 }
 
 static void log_state_change(struct world *world, const struct breaker_log *change,
@@ -137,7 +137,7 @@ struct breakers_peer {
     enum breaker_host host;
     struct monotime missed_at;
     struct monotime last_recorded_reply; /* the answer that was looked at last */
-    struct breaker_patience response_times;
+    struct breaker_timeout response_times;
     struct monotime
         suspect_since; /* when it began to be, or changed its state meanwhile; 0: it is not */
     enum breaker_reason logged_reason;
@@ -157,7 +157,7 @@ struct breakers {
 _Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
                    (int)BREAKER_PEERS == KERNEL_BREAKER_PEERS,
                "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_LIFE_NS == KERNEL_BREAKER_LIFE_NS, "one life");
+_Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFE_NS, "one life");
 
 /* Soon, but after all that has come in by now. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)
@@ -190,14 +190,14 @@ static unsigned read_quorum(struct breakers *breakers)
 
 /* An answer that was late because the peer was cut off does not show that the store is busy. */
 static void record_response_time(struct breakers_peer *peer,
-                                 const struct breaker_memory *peer_state, struct monotime now)
+                                 const struct breaker_peer_state *peer_state, struct monotime now)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
     const bool counts = results->answered_at.ns != peer->last_recorded_reply.ns &&
                         peer_state->state != BREAKER_OPEN;
 
     peer->last_recorded_reply = results->answered_at;
-    breaker_patience_note(&peer->response_times, counts ? results->response_ns : 0, now);
+    breaker_timeout_record(&peer->response_times, counts ? results->response_ns : 0, now);
 }
 
 static struct breaker_peer evidence_of(const struct breakers_peer *peer)
@@ -206,17 +206,17 @@ static struct breaker_peer evidence_of(const struct breakers_peer *peer)
 
     return (struct breaker_peer){
         .host = peer->host,
-        .missed = peer->missed_at,
-        .asked = results->unanswered_since,
-        .asked_count = results->attempt_count,
-        .asked_two = results->second_attempt_at,
-        .begun = peer->probe.last_attempt_at,
-        .connected = results->connected_at,
-        .answered_begun = results->answered_probe_start,
-        .answered = results->answered_at,
-        .refused_begun = results->refused_probe_start,
-        .refused = results->refused_at,
-        .slow_ns = breaker_patience_slow_ns(&peer->response_times),
+        .missed_at = peer->missed_at,
+        .unanswered_since = results->unanswered_since,
+        .attempt_count = results->attempt_count,
+        .second_attempt_at = results->second_attempt_at,
+        .last_attempt_at = peer->probe.last_attempt_at,
+        .connected_at = results->connected_at,
+        .answered_probe_start = results->answered_probe_start,
+        .answered_at = results->answered_at,
+        .refused_probe_start = results->refused_probe_start,
+        .refused_at = results->refused_at,
+        .slowest_ns = breaker_timeout_slowest_ns(&peer->response_times),
     };
 }
 
@@ -228,7 +228,7 @@ static void gather_evidence(struct breakers *breakers, struct breaker_evidence *
     memset(evidence, 0, sizeof(*evidence));
     evidence->params = (struct breaker_params){
         .interval_ns = NORMAL_INTERVAL_NS,
-        .doubt_interval_ns = SUSPECT_INTERVAL_NS,
+        .suspect_interval_ns = SUSPECT_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
         .answer_timeout_ns = settings->answer_timeout_ns,
         .silence_ns = settings->silence_ns,
@@ -255,9 +255,9 @@ static int64_t interval_ns(const struct breakers_peer *peer, const struct breake
     const bool is_recent = results->unanswered_since.ns == 0 ||
                            monotime_since(results->unanswered_since, now) < FAST_PROBING_NS;
 
-    if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_doubted && !is_recent))
+    if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_suspect && !is_recent))
         return SLOW_INTERVAL_NS;
-    if (peer_verdict->is_doubted)
+    if (peer_verdict->is_suspect)
         return results->attempt_count == 1 ? SECOND_ATTEMPT_NS : SUSPECT_INTERVAL_NS;
     return verdict->is_urgent ? SUSPECT_INTERVAL_NS : NORMAL_INTERVAL_NS;
 }
@@ -267,7 +267,7 @@ static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_
 {
     const struct monotime last_attempt = peer->probe.last_attempt_at;
 
-    return last_attempt.ns == 0 || verdict->peers[i].ask_now || verdict->has_stood_still ||
+    return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_stalled ||
            (peer->missed_at.ns != 0 && last_attempt.ns < peer->missed_at.ns) ||
            monotime_reached(monotime_add(last_attempt, interval_ns(peer, verdict, i, now)), now);
 }
@@ -300,11 +300,11 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
 {
     struct breakers_peer *peer = breakers->peers[i];
     struct breaker_view_peer *view = &breakers->core->world.breakers.peers[i];
-    const struct breaker_memory *peer_state = &breakers->breaker.peers[i];
+    const struct breaker_peer_state *peer_state = &breakers->breaker.peers[i];
     const bool is_refusing = peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
-    const bool was_suspect = view->verdict.is_doubted;
+    const bool was_suspect = view->verdict.is_suspect;
     const bool has_changed = verdict->peers[i].has_changed || view->is_refusing != is_refusing ||
-                             was_suspect != verdict->peers[i].is_doubted;
+                             was_suspect != verdict->peers[i].is_suspect;
 
     view->verdict = verdict->peers[i];
     view->host = peer->host;
@@ -312,8 +312,8 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
     view->since = peer_state->since;
     view->asked = peer->probe.results.unanswered_since;
     view->answered = peer->probe.results.answered_at;
-    memcpy(view->opened, peer_state->opened, sizeof(view->opened));
-    if (!view->verdict.is_doubted)
+    memcpy(view->opened, peer_state->open_counts, sizeof(view->opened));
+    if (!view->verdict.is_suspect)
         peer->suspect_since.ns = 0;
     else if (has_changed || peer->suspect_since.ns == 0)
         peer->suspect_since = now;
@@ -394,13 +394,13 @@ static void evaluate(struct breakers *breakers, struct monotime now)
     struct breaker_evidence evidence;
 
     gather_evidence(breakers, &evidence, now);
-    const struct breaker_verdict verdict = breaker_judge(&breakers->breaker, &evidence, now);
+    const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &evidence, now);
     for (size_t i = 0; i < breakers->count; i++)
         breakers->goal_pending |= verdict.peers[i].has_changed;
     send_goal(breakers, verdict.open_count, now); /* first: it is what others wait for */
     update_views(breakers, &evidence, &verdict, now);
     probe_peers(breakers, &verdict, now);
-    (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.again);
+    (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_check);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -463,7 +463,7 @@ static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old,
         old_index[breakers->count] = position;
         breakers->peers[breakers->count++] = peer;
     }
-    breaker_move(&breakers->breaker, old_index, breakers->count);
+    breaker_remap(&breakers->breaker, old_index, breakers->count);
 }
 
 static void set_node_name(const struct settings *settings, struct breaker_view_peer *view)
@@ -538,7 +538,7 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
         if (strcmp(view->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
             continue;
         peer->host = state->silent && !state->leaving               ? BREAKER_HOST_SILENT
-                     : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_HEARD
+                     : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_REACHABLE
                                                                     : BREAKER_HOST_UNKNOWN;
         peer->missed_at.ns = state->leaving ? 0 : state->missed_ns;
         if (peer->missed_at.ns != before.ns || peer->host != host)

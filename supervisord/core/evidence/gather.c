@@ -22,7 +22,7 @@
 
 #define GATEWAY_PROBE "gateway"
 
-_Static_assert(ROLE_SERVICES >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
+_Static_assert(ROLE_REGISTRIES >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
 _Static_assert(ROLE_REQUIREMENTS >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
 _Static_assert(ROLE_PEERS >= SETTINGS_NODES_MAX, "all may be peers");
 _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
@@ -30,7 +30,7 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
                "what people say means the same in both");
 
 /* Find nodes whose success contradicts a failure here, and since when they do. */
-static void add_peer_successes(struct role_shared *shared, const struct world *world,
+static void add_peer_successes(struct role_shared_probe *shared, const struct world *world,
                                const char *probe, struct monotime now)
 {
     for (size_t i = 0; i < world->node_count; i++) {
@@ -46,19 +46,19 @@ static void add_peer_successes(struct role_shared *shared, const struct world *w
 
         shared->is_up_elsewhere = true;
         if (since.ns != 0 && role_store_contradicts(started, shared->failure_started) &&
-            (shared->proved.ns == 0 || since.ns < shared->proved.ns))
-            shared->proved = since;
+            (shared->contradicted_since.ns == 0 || since.ns < shared->contradicted_since.ns))
+            shared->contradicted_since = since;
     }
 }
 
-static struct role_shared shared_of(const struct core *core, const struct probe_state *state,
-                                    struct monotime now)
+static struct role_shared_probe shared_of(const struct core *core, const struct probe_state *state,
+                                          struct monotime now)
 {
-    struct role_shared shared = {
+    struct role_shared_probe shared = {
         .health = state->health,
         .changed = state->health_changed_at,
         .failure_started = state->failure_started,
-        .failed = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started.ns : 0},
+        .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started.ns : 0},
         .interval_ns = state->params.interval_ns,
         .timeout_ns = state->params.timeout_ns,
         .is_refused =
@@ -88,7 +88,7 @@ static bool is_healthy(const struct world *world, const struct world_registry *r
 static int64_t start_timeout_of(const struct world_registry *registry)
 {
     const uint8_t trial = registry->bundle.trial.state;
-    const bool is_open = trial == BUNDLE_ORDER_TRIAL_NEW || trial == BUNDLE_ORDER_TRIAL_BACK;
+    const bool is_open = trial == BUNDLE_ORDER_TRIAL_NEW || trial == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
     return registry->settings.start_timeout_ns + (is_open ? ROLLBACK_NS : 0);
 }
@@ -101,20 +101,20 @@ static void gather_registries(const struct core *core, const struct world_router
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
-        if (!world_lead_follows(router, registry) || evidence->service_count == ROLE_SERVICES)
+        if (!world_lead_follows(router, registry) || evidence->registry_count == ROLE_REGISTRIES)
             continue;
-        gather->registries[evidence->service_count] = registry;
-        evidence->services[evidence->service_count++] = (struct role_service){
-            .past = &registry->past,
-            .known = registry->known && core->world.processes[WORLD_LAUNCHER].connected,
+        gather->registries[evidence->registry_count] = registry;
+        evidence->registries[evidence->registry_count++] = (struct role_registry){
+            .recovery = &registry->past,
+            .is_known = registry->known && core->world.processes[WORLD_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
             .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
             .started = {registry->status.started_ns},
             .start_timeout_ns = start_timeout_of(registry),
-            .is_told_to_stop =
-                operator_stops(&core->world.operator, registry->settings.params.name),
-            .is_well = is_healthy(&core->world, registry, now),
+            .is_stopped_by_operator =
+                operator_has_stopped(&core->world.operator, registry->settings.params.name),
+            .is_healthy = is_healthy(&core->world, registry, now),
             .is_cache = registry->settings.is_cache,
         };
     }
@@ -122,23 +122,23 @@ static void gather_registries(const struct core *core, const struct world_router
 
 static int registry_index_of(const struct gather *gather, const char *probe)
 {
-    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
         const struct world_registry *registry = gather->registries[i];
         if (strcmp(registry->settings.ready, probe) == 0)
             return (int)i;
     }
-    return ROLE_NO_SERVICE;
+    return ROLE_NO_REGISTRY;
 }
 
 /* The probe of the store behind it is disabled here: the results of other nodes count instead. */
 static void use_peer_results(const struct core *core, const struct probe_state *state,
-                             struct monotime now, struct role_store_behind *backend)
+                             struct monotime now, struct role_store_backend *backend)
 {
-    struct role_shared shared = {.failure_started = state->failure_started};
+    struct role_shared_probe shared = {.failure_started = state->failure_started};
 
     add_peer_successes(&shared, &core->world, state->params.depends, now);
-    backend->health = shared.proved.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
-    backend->changed = backend->success_started = shared.proved;
+    backend->health = shared.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    backend->changed = backend->success_started = shared.contradicted_since;
 }
 
 /* The store that the probe's target reads from may be to blame. */
@@ -151,8 +151,8 @@ static bool is_storage_in_doubt(const struct core *core, const struct probe_stat
 
     if (!backend)
         return false;
-    struct role_store_behind store = {backend->health, backend->health_changed_at,
-                                      backend->success_started, core->store_failed_at};
+    struct role_store_backend store = {backend->health, backend->health_changed_at,
+                                       backend->success_started, core->store_failed_at};
     if (backend->health == PROBE_NOT_APPLICABLE)
         use_peer_results(core, state, now, &store);
     const int64_t recover_ns =
@@ -186,7 +186,7 @@ static void gather_requirements(const struct core *core, const struct world_rout
             .is_storage = probe_params_are_storage(&state->params),
             .reads_storage = state->params.depends[0] != '\0',
             .storage_in_doubt = is_storage_in_doubt(core, state, now),
-            .service = registry_index_of(gather, name),
+            .registry = registry_index_of(gather, name),
             .shared = shared_of(core, state, now),
             .fault = state->fault,
         };
@@ -207,7 +207,7 @@ static unsigned uses_of(const struct probe_params *params)
 }
 
 static void add_store(struct gather *gather, const char *name, unsigned uses,
-                      const struct role_shared *shared)
+                      const struct role_shared_probe *shared)
 {
     struct role_evidence *evidence = &gather->evidence;
 
@@ -225,7 +225,7 @@ static void gather_store(const struct core *core, struct gather *gather,
                          const struct probe_state *state, struct monotime now)
 {
     const unsigned uses = uses_of(&state->params);
-    struct role_shared shared = shared_of(core, state, now);
+    struct role_shared_probe shared = shared_of(core, state, now);
 
     if (uses != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
         state->readable == PROBE_ABILITY_UNKNOWN) {
@@ -261,18 +261,18 @@ static void gather_peer_status(const struct core *core, const struct gather *gat
 {
     const int64_t status_age_ns = monotime_since(node->news_at, now);
 
-    for (size_t i = 0; i < gather->evidence.service_count; i++) {
+    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
         const struct world_registry *registry = gather->registries[i];
         const struct peer_status_registry *theirs =
             peer_status_registry(&node->news, registry->settings.params.name);
 
         if (theirs && theirs->failed_age_ns >= 0 &&
             theirs->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
-            peer->failed |= UINT32_C(1) << i;
+            peer->failed_mask |= UINT32_C(1) << i;
         if (theirs && theirs->flags & PEER_STATUS_STOPPED)
-            peer->stopped |= UINT32_C(1) << i;
+            peer->stopped_mask |= UINT32_C(1) << i;
         if (theirs && theirs->flags & PEER_STATUS_READY)
-            peer->ready |= UINT32_C(1) << i;
+            peer->ready_mask |= UINT32_C(1) << i;
     }
 }
 
@@ -327,7 +327,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         *peer = (struct role_peer){
             .is_reachable = world_node_is_fresh(node, now),
             .is_active = is_active,
-            .is_out = node->news.mode != OPERATOR_READY && !is_active,
+            .is_out_of_service = node->news.mode != OPERATOR_READY && !is_active,
         };
         gather_peer_status(core, gather, node, now, peer);
     }
@@ -373,7 +373,7 @@ static void gather_members(const struct core *core, const struct world_router *r
         if (world->routers[i]->lead != router)
             continue;
         gather_requirements(core, world->routers[i], gather, now);
-        gather->evidence.has_rival |=
+        gather->evidence.vrid_in_use |=
             import_other_daemon_uses_vrid(&world->rival, &world->routers[i]->settings.params);
     }
 }
@@ -390,17 +390,17 @@ void gather_evidence(const struct core *core, const struct world_router *router,
             {
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
-                .betters = count_higher_priority(settings, &router->settings),
+                .higher_priority_nodes = count_higher_priority(settings, &router->settings),
                 .is_witness =
                     settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
-                .is_guessed = router->settings.is_guessed,
-                .is_homeless = router->settings.is_homeless,
-                .hears_active = router->status.active.family != 0,
+                .interface_guessed = router->settings.is_guessed,
+                .interface_missing = router->settings.is_homeless,
+                .receives_adverts = router->status.active.family != 0,
                 .gateway = gateway ? gateway->health : PROBE_UNKNOWN,
                 .mode = (enum role_mode)overrides->mode,
                 .is_forced = core->world.operator_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
-                .asked = core->probing_since,
+                .probing_since = core->probing_since,
                 .policy = policy_of(&settings->policy),
             },
     };
@@ -415,9 +415,9 @@ void gather_evidence(const struct core *core, const struct world_router *router,
 
 const char *gather_cause_name(const struct gather *gather, const struct role_verdict *verdict)
 {
-    const size_t cause_index = (size_t)verdict->which, stores = gather->evidence.store_count;
+    const size_t cause_index = (size_t)verdict->cause_index, stores = gather->evidence.store_count;
 
-    if (verdict->which < 0)
+    if (verdict->cause_index < 0)
         return "";
     if (verdict->cause == ROLE_STORAGE_LOST)
         return cause_index < stores ? gather->stores[cause_index]
@@ -448,9 +448,9 @@ __attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer
 }
 
 static void append_probe(struct text_buffer *buffer, const char *name,
-                         const struct role_shared *probe, struct monotime now)
+                         const struct role_shared_probe *probe, struct monotime now)
 {
-    const struct monotime since = role_store_since(probe);
+    const struct monotime since = role_store_state_since(probe);
     char duration[DISPLAY_DURATION_BYTES];
 
     if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
@@ -464,11 +464,11 @@ static void append_probe(struct text_buffer *buffer, const char *name,
 
 static void append_registries(struct text_buffer *buffer, const struct gather *gather)
 {
-    for (size_t i = 0; i < gather->evidence.service_count; i++) {
-        const struct role_service *registry = &gather->evidence.services[i];
+    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
+        const struct role_registry *registry = &gather->evidence.registries[i];
 
         append_text(buffer, " %s=%s", gather->registries[i]->settings.params.name,
-                    registry->known ? registry_message_state_name(registry->state) : "unknown");
+                    registry->is_known ? registry_message_state_name(registry->state) : "unknown");
     }
 }
 

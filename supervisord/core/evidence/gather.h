@@ -13,7 +13,7 @@
 /* The evidence of one router, and what each part of it is called. */
 struct gather {
     struct role_evidence evidence;
-    struct world_registry *registries[ROLE_SERVICES]; /* of each service */
+    struct world_registry *registries[ROLE_REGISTRIES]; /* of each service */
     const char *requirements[ROLE_REQUIREMENTS];
     const char *stores[ROLE_STORES];
     size_t node_count, reachable_count; /* others, and those that are heard */

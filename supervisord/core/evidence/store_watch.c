@@ -96,7 +96,7 @@ bool store_watch_peer_needs_proof(const struct world *world, const struct probe_
         if (!theirs || theirs->failure_age_ns < 0)
             continue;
         const struct monotime proof =
-            monotime_add(node->news_at, ROLE_HEARSAY_NS - theirs->failure_age_ns);
+            monotime_add(node->news_at, ROLE_STATUS_DELAY_NS - theirs->failure_age_ns);
         needs_probe |= monotime_since(proof, now) > 0 && state->success_started.ns <= proof.ns;
     }
     return needs_probe;

@@ -52,7 +52,7 @@ static int check_nodes(const struct world *world, struct err *err)
                            node->settings.name);
     }
     for (size_t i = 0; i < world->router_count; i++)
-        if (handover_is_under_way(&world->routers[i]->handover))
+        if (handover_is_in_progress(&world->routers[i]->handover))
             return err_set(err, EAGAIN, "%s is being handed over",
                            world->routers[i]->settings.params.name);
     return 0;

@@ -47,7 +47,7 @@ static bool is_ready_here(const struct world *world, const struct world_router *
             ready ? ready->health == PROBE_UP : registry->status.state == REGISTRY_RUNNING;
 
         if (world_lead_follows(router, registry) &&
-            !operator_stops(&world->operator, registry->settings.params.name) &&
+            !operator_has_stopped(&world->operator, registry->settings.params.name) &&
             (registry->status.pid == 0 || !serves))
             return false;
     }
@@ -63,10 +63,10 @@ static struct handover_peer peer_of(const struct world *world, const struct worl
     return (struct handover_peer){
         .node = (int)i,
         .priority = *router_family_priority(&router->settings, &node->settings),
-        .could_take = !blocked_reason,
-        .is_heard = !world_taker_objection(world, router, node, true, now),
+        .can_take_over = !blocked_reason,
+        .is_available = !world_taker_objection(world, router, node, true, now),
         .is_ready = world_taker_is_ready(world, router, node),
-        .objection = blocked_reason,
+        .blocked_reason = blocked_reason,
     };
 }
 
@@ -122,7 +122,7 @@ static int explain_refusal(const struct world *world, const struct world_router 
 {
     const char *name = router->settings.params.name, *reason;
 
-    if (node == HANDOVER_ANYBODY)
+    if (node == HANDOVER_ANY_NODE)
         return err_set(err, ENOENT,
                        "no other node could take virtual router %s over now; see show nodes", name);
     reason = world_taker_objection(world, router, world->nodes[node], false, now);
@@ -139,7 +139,7 @@ int core_handover_begin(struct core *core, struct world_router *router,
 
     if (leader->status.state != VRRP_ACTIVE)
         return err_set(err, EPERM, "virtual router %s is not held here", name);
-    if (handover_is_under_way(&leader->handover))
+    if (handover_is_in_progress(&leader->handover))
         return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
     if (!request->is_forced && core_handover_choose(core, leader, request->node, now) < 0)
         return explain_refusal(&core->world, leader, request->node, now, err);
@@ -158,18 +158,18 @@ static void log_phase_change(struct core *core, struct world_router *router,
                                         has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
                                         router->settings.params.name, handover_phase_name(before),
                                         handover_phase_name(handover->phase)};
-    const int node = handover_to(handover);
+    const int node = handover_destination(handover);
     const char *to = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
     char duration[DISPLAY_DURATION_BYTES], retry_delay[DISPLAY_DURATION_BYTES] = "";
-    const char *reason = handover->why;
+    const char *reason = handover->failure_reason;
 
-    if (before == HANDOVER_VERIFIES && handover->phase == HANDOVER_DRAINS)
+    if (before == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
         reason = handover->is_verified ? "it answers a read through the address"
                                        : "not verified by a read through the address";
-    if (before == HANDOVER_EMPTIES && handover->is_cut)
+    if (before == HANDOVER_QUIESCING && handover->was_interrupted)
         reason = "what is under way did not end in time and is cut";
     if (has_failed && router->is_emptied)
-        (void)display_duration(monotime_since(now, handover_retry(handover)), retry_delay);
+        (void)display_duration(monotime_since(now, handover_retry_time(handover)), retry_delay);
     journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", to,
                 display_duration(monotime_since(since, now), duration), reason[0] ? ": " : "",
                 reason, retry_delay[0] ? "; tried again in " : "", retry_delay);
@@ -196,7 +196,7 @@ static void update_test_reads(struct core *core, struct world_router *router)
 {
     const enum handover_phase phase = router->handover.phase;
 
-    if (phase == HANDOVER_VERIFIES || phase == HANDOVER_RETURNS)
+    if (phase == HANDOVER_VERIFYING || phase == HANDOVER_REVERTING)
         vip_probe_start(core, router);
     else
         vip_probe_stop(router);
@@ -209,7 +209,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
     const struct handover before = *handover;
 
     /* It depends on the successor whether connections have to wait. By force nothing does. */
-    if (handover->phase == HANDOVER_PREPARES)
+    if (handover->phase == HANDOVER_PREPARING)
         handover->hold_ns = !handover->is_forced && holds_is_possible(core, router)
                                 ? core->world.settings->policy.handover_hold_ns
                                 : 0;
@@ -223,7 +223,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
     }
     (void)loop_timer_set(
         core->loop, &core->recheck_timer,
-        monotime_earlier(core->recheck_timer.deadline, handover_again(handover, now)));
+        monotime_earlier(core->recheck_timer.deadline, handover_next_check(handover, now)));
 }
 
 /*
@@ -236,11 +236,11 @@ static void apply_operator_mode(struct core *core, struct world_router *router, 
     const bool is_out_of_service =
         core->world.operator.mode != OPERATOR_READY && !core->world.operator_forced;
     const bool may_retry =
-        handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry(handover), now);
+        handover->phase != HANDOVER_FAILED || monotime_reached(handover_retry_time(handover), now);
 
     if (is_out_of_service && router->status.state == VRRP_ACTIVE &&
-        !handover_is_under_way(handover) && may_retry) {
-        start_handover(core, router, HANDOVER_ANYBODY, now);
+        !handover_is_in_progress(handover) && may_retry) {
+        start_handover(core, router, HANDOVER_ANY_NODE, now);
         router->is_emptied = true;
     } else if (!is_out_of_service && router->is_emptied) {
         router->is_emptied = false;
@@ -291,8 +291,8 @@ static void update_pinning(struct core *core, struct world_router *router, bool 
         leader->imposed_until = monotime_add(now, core->world.settings->policy.forget_ns);
     else if (gather->evidence.handover == ROLE_HANDOVER_GIVE)
         leader->imposed_until = (struct monotime){0};
-    gather->evidence.is_imposed = !monotime_reached(leader->imposed_until, now);
-    if (gather->evidence.is_imposed)
+    gather->evidence.is_pinned = !monotime_reached(leader->imposed_until, now);
+    if (gather->evidence.is_pinned)
         (void)loop_timer_set(core->loop, &core->recheck_timer,
                              monotime_earlier(core->recheck_timer.deadline, leader->imposed_until));
 }
@@ -303,11 +303,11 @@ void core_handover_advance(struct core *core, struct world_router *router, struc
     bool is_forced = false;
 
     apply_operator_mode(core, router, now);
-    if (handover_is_under_way(&router->handover))
+    if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
-    if (router->handover.phase == HANDOVER_GIVES)
+    if (router->handover.phase == HANDOVER_RELEASING)
         gather->evidence.handover = ROLE_HANDOVER_GIVE;
-    else if (router->handover.phase == HANDOVER_RETURNS)
+    else if (router->handover.phase == HANDOVER_REVERTING)
         gather->evidence.handover = ROLE_HANDOVER_RETURN;
     else
         gather->evidence.handover = part_in_remote_handover(&core->world, router, now, &is_forced);

@@ -49,7 +49,7 @@ static bool is_holding(const struct world_router *router)
     const struct handover *handover = &router->lead->handover;
 
     return handover->hold_ns > 0 &&
-           (handover->phase == HANDOVER_EMPTIES || handover->phase == HANDOVER_GIVES);
+           (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
 }
 
 static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_params *params,
@@ -109,8 +109,8 @@ static struct monotime next_goal_time(const struct core *core)
     const bool is_answered = holds->status.serial == holds->sent.serial;
 
     for (size_t i = 0; i < core->world.router_count && is_answered; i++)
-        if (core->world.routers[i]->handover.phase == HANDOVER_EMPTIES &&
-            core->world.routers[i]->handover.emptied.ns >= holds->sent_at.ns)
+        if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
+            core->world.routers[i]->handover.quiesced_since.ns >= holds->sent_at.ns)
             return holds->sent_at;
     /* A registry that is stopped for gc waits for no answer. */
     const bool needs_fast_reply = is_answered && !(core->world.gc_close.effects & WORLD_GC_STOPPED);
@@ -181,8 +181,8 @@ struct handover_hold holds_get_state(const struct core *core, const struct world
 
     return (struct handover_hold){
         .is_held = is_held && is_holding(router),
-        .is_unsent = holds->status.unsent > 0,
-        .asked = holds->confirmed_goal_at,
-        .can_end = all_stop_gracefully(core, router),
+        .has_unsent_data = holds->status.unsent > 0,
+        .queried_at = holds->confirmed_goal_at,
+        .stops_gracefully = all_stop_gracefully(core, router),
     };
 }

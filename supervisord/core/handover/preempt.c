@@ -62,7 +62,7 @@ static bool may_start_handover(const struct core *core, const struct world_route
     return router->status.state == VRRP_ACTIVE && !core_preempt_by_election(core, router) &&
            world->operator.mode ==
            OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
-           monotime_reached(router->imposed_until, now) && !handover_is_under_way(handover) &&
+           monotime_reached(router->imposed_until, now) && !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED || handover->since.ns < router->status.since_ns ||
             monotime_reached(failure_expiry, now));
 }
@@ -75,7 +75,7 @@ static int find_preferred_node(const struct core *core, const struct world_route
                                struct monotime now)
 {
     const struct settings_router *settings = &router->settings;
-    const int node = core_handover_choose(core, router, HANDOVER_ANYBODY, now);
+    const int node = core_handover_choose(core, router, HANDOVER_ANY_NODE, now);
 
     return node >= 0 &&
                    core->world.nodes[node]->news.settings_hash == core->world.settings->text_hash &&

@@ -45,7 +45,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
         const struct vrrp_params *followed = followed_router(world, registry);
 
         if (world_lead_follows(router, world->registries[i]) && followed && ready &&
-            count < ROLE_SERVICES &&
+            count < ROLE_REGISTRIES &&
             probe_aim_at(&ready->params, vrrp_params_client_address(followed), &params[count]))
             count++;
     }
@@ -54,7 +54,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
 
 static int open_probes(struct core *core, struct world_router *router, struct err *err)
 {
-    struct probe_params *params = calloc(ROLE_SERVICES, sizeof(*params));
+    struct probe_params *params = calloc(ROLE_REGISTRIES, sizeof(*params));
 
     if (!params)
         return err_set(err, ENOMEM, "no memory");
@@ -100,5 +100,5 @@ enum handover_read vip_probe_result(const struct world_router *router, const cha
         if (state->attempts > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
             return HANDOVER_READ_BAD;
     }
-    return is_pending ? HANDOVER_READ_AWAITED : HANDOVER_READ_GOOD;
+    return is_pending ? HANDOVER_READ_PENDING : HANDOVER_READ_GOOD;
 }

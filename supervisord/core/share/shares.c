@@ -147,7 +147,7 @@ static bool is_unmanaged(const struct world *world, const struct world_node *nod
 static bool has_regular_server(const struct world_share *share)
 {
     for (size_t i = 0; i < share->node_count; i++)
-        if (share->nodes[i].state == SHARE_SERVES && !share->nodes[i].told.is_reserve)
+        if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].told.is_reserve)
             return true;
     return false;
 }
@@ -158,21 +158,21 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
     const bool is_self = node->node->self;
     const struct share_evidence evidence = {
         .has_address = node->told.address.family != 0,
-        .says_serves = node->told.serves && node->node->settings.weight > 0,
-        .is_passed_over =
-            (node->told.is_reserve && has_regular_server(share)) ||
-            node->told.addresses_hash != hash_addresses(&share->router->settings.params),
+        .reports_serving = node->told.serves && node->node->settings.weight > 0,
+        .is_skipped = (node->told.is_reserve && has_regular_server(share)) ||
+                      node->told.addresses_hash != hash_addresses(&share->router->settings.params),
         .has_returned =
             !is_self && node->lost.ns != 0 &&
             (!share_is_in_ring(node->state) || monotime_since(node->returned, now) < REJOIN_NS),
-        .is_heard = node->node->reachable,
+        .is_reachable = node->node->reachable,
         .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
-        .is_unsteered = is_unmanaged(world, node->node, now),
-        .is_beginning = share->begun.ns == 0 || monotime_since(share->begun, now) < STARTUP_WAIT_NS,
+        .is_unmanaged = is_unmanaged(world, node->node, now),
+        .is_starting_up =
+            share->begun.ns == 0 || monotime_since(share->begun, now) < STARTUP_WAIT_NS,
         .path = is_self ? VRRP_RING_ANSWERS : node->path,
     };
 
-    return share_judge(&evidence);
+    return share_evaluate(&evidence);
 }
 
 /* Steps into and out of the ring are told; those within it come with each late frame. */
@@ -307,7 +307,7 @@ static void make_share(struct core *core, const struct settings_share *settings,
     share->id = router ? id_of(router, settings) : 0;
     share->settings = *settings;
     share->router = router;
-    share->deaf = (struct share_deaf){.counted = share->status.unanswered};
+    share->deaf = (struct share_syn_backoff){.counted = share->status.unanswered};
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -352,16 +352,16 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
     const uint64_t bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unsent > 0 ||
         bytes - before->sent_bytes - before->received_bytes >= SHARE_BUSY_BYTES)
-        share->leave.busy = now;
+        share->leave.last_busy = now;
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
     share->status = *status;
-    if (!share_deaf_hear(&share->deaf, status->unanswered, now))
+    if (!share_syn_backoff_update(&share->deaf, status->unanswered, now))
         return;
     core->is_dirty = true;
     log_warning("connections to a shared port are not answered, a firewall may drop them",
                 "vrouter=%s port=%u rest_seconds=%lld", share->settings.router,
-                share->settings.port, (long long)(share->deaf.rest_ns / NS_PER_S));
+                share->settings.port, (long long)(share->deaf.backoff_ns / NS_PER_S));
 }
 
 /* A regha-vrrp that has just started knows less than its predecessor did. */
@@ -439,7 +439,7 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
         goal->nodes[i].in_ring = share_is_in_ring(node->state);
-        goal->nodes[i].serves = node->state == SHARE_SERVES;
+        goal->nodes[i].serves = node->state == SHARE_SERVING;
     }
 }
 
@@ -510,7 +510,7 @@ bool shares_are_busy(const struct world *world, const struct world_registry *reg
 {
     for (size_t i = 0; i < world->share_count; i++)
         if (world->shares[i].registry == registry &&
-            monotime_since(world->shares[i].leave.busy, now) < SHARE_QUIET_NS)
+            monotime_since(world->shares[i].leave.last_busy, now) < SHARE_QUIET_NS)
             return true;
     return false;
 }

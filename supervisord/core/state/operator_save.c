@@ -68,7 +68,7 @@ static bool parse_mode(const struct line *line, struct operator_state *state)
     for (int mode = 0; mode < OPERATOR_MODES; mode++)
         if (strcmp(line->tokens[1], operator_mode_name((enum operator_mode)mode)) == 0) {
             state->mode = (enum operator_mode)mode;
-            state->mode_is_once = line->count == 5 && strcmp(line->tokens[4], "once") == 0;
+            state->mode_is_transient = line->count == 5 && strcmp(line->tokens[4], "once") == 0;
             return parse_number(line->tokens[2], INT64_MAX, &state->mode_wall_ns) &&
                    parse_uid(line->tokens[3], &state->mode_uid);
         }
@@ -173,7 +173,7 @@ static size_t format_state(const struct operator_state *state, char *text, size_
     size_t used = (size_t)snprintf(
         text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
         operator_mode_name(state->mode), (long long)state->mode_wall_ns,
-        (unsigned long)state->mode_uid, state->mode_is_once ? " once" : "",
+        (unsigned long)state->mode_uid, state->mode_is_transient ? " once" : "",
         (long long)state->paused_until_wall_ns, (long long)state->paused_wall_ns,
         (unsigned long)state->paused_uid);
 

@@ -29,7 +29,7 @@ static struct bundle_message_state make_state(size_t count)
         report->store_id = registry->requester_store_id = UINT64_MAX;
         report->acknowledged.generation = report->current.generation = 7;
         report->trial.generation = 7;
-        report->trial.state = BUNDLE_ORDER_TRIAL_BACK;
+        report->trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
         report->trial.other.generation = 6;
         memcpy(report->acknowledged.digest, digest, sizeof(digest));
         memcpy(report->current.digest, digest, sizeof(digest));

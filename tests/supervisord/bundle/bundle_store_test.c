@@ -38,7 +38,7 @@ static void write_generation(struct stage *stage, uint64_t generation)
     assert_non_null(stage->blob);
     stage->job.bundles[0] = stage->job.bundles[1] = stage->blob;
     state->own.store_id = 7;
-    state->own.floor = 3;
+    state->own.vote_floor = 3;
     state->own.acknowledged.generation = generation;
     memcpy(state->own.acknowledged.digest, stage->blob->digest, sizeof(stage->blob->digest));
     state->own.current = state->own.acknowledged;
@@ -140,7 +140,8 @@ static void test_older_state(void **slot)
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
     assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
-    assert_true(state.own.store_id != 0 && !state.own.is_blank && state.own.floor == 0);
+    assert_true(state.own.store_id != 0 && !state.own.lacks_vote_record &&
+                state.own.vote_floor == 0);
     assert_int_equal(state.own.current.generation, 1);
 }
 

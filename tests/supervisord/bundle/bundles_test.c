@@ -293,9 +293,9 @@ static bool all_have_it(struct stage *stage)
 
         if (agreement &&
             (!shown(stage, at)->is_confirmed || shown(stage, at)->is_blank ||
-             on_disk(stage, at)->is_blank ||
+             on_disk(stage, at)->lacks_vote_record ||
              on_disk(stage, at)->current.generation != stage->generation ||
-             shown(stage, at)->generation != stage->generation || agreement->state.is_trying))
+             shown(stage, at)->generation != stage->generation || agreement->state.is_proposing))
             return false;
     }
     return true;
@@ -476,7 +476,7 @@ static void those_that_serve_together_restart_by_turns(void **slot)
 /* n1, whose turn it would be to publish. */
 static void pause_first(struct stage *stage, bool is_paused)
 {
-    stage->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOR_EVER : 0;
+    stage->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOREVER : 0;
 }
 
 static void while_paused_nothing_is_published_or_restarted(void **slot)
@@ -525,7 +525,7 @@ static void what_does_not_serve_is_replaced_by_the_former(void **slot)
     memcpy(stage->broken[0], shown(stage, 1)->digest, DIGEST_TEXT_BYTES);
     stage->has_launcher = true;
     await_generation(stage, 3);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_RETURNED);
+    await_trial(stage, BUNDLE_ORDER_TRIAL_ROLLED_BACK);
     for (int at = 0; at < NODES; at++) {
         assert_int_equal(shown(stage, at)->trial.other.generation, 2);
         assert_string_equal(shown(stage, at)->trial.reason,
@@ -540,7 +540,7 @@ static void what_does_not_serve_is_replaced_by_the_former(void **slot)
     /* People may insist. */
     assert_int_equal(publish(stage, 2, 0, &err), 0);
     await_generation(stage, 4);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_STAYS);
+    await_trial(stage, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
 /* Neither serves: the new one it is, and there it ends. */
@@ -556,10 +556,10 @@ static void where_neither_serves_the_new_one_stays(void **slot)
     memcpy(stage->broken[1], shown(stage, 1)->digest, DIGEST_TEXT_BYTES);
     stage->has_launcher = true;
     await_generation(stage, 4);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_NEITHER);
+    await_trial(stage, BUNDLE_ORDER_TRIAL_BOTH_FAILED);
     assert_string_equal(shown(stage, 1)->digest, shown(stage, 1)->files);
     memset(stage->broken, 0, sizeof(stage->broken));
-    await_trial(stage, BUNDLE_ORDER_TRIAL_STAYS);
+    await_trial(stage, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
 static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
@@ -615,7 +615,7 @@ static void what_is_damaged_is_refused(void **slot)
     tell(stage, REQUESTS_BUNDLE_OFFER, 3, list, -EPROTO);
     assert_int_equal(shown(stage, 1)->damaged[WORLD_BUNDLE_OFFERED], 2);
     await_generation(stage, 1);
-    assert_int_equal(agreement_of(stage, 1)->state.wanted.acknowledged.generation, 1);
+    assert_int_equal(agreement_of(stage, 1)->state.own_report.acknowledged.generation, 1);
 }
 
 /* A majority of other nodes decided it, which need not have one in common with ours. */
@@ -627,9 +627,9 @@ static void what_strangers_agreed_on_is_not_current(void **slot)
     publish_first(stage);
     digest_of("others", 6, other);
     tell(stage, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
-    assert_int_equal(agreement_of(stage, 1)->state.wanted.current.generation, 1);
+    assert_int_equal(agreement_of(stage, 1)->state.own_report.current.generation, 1);
     tell(stage, REQUESTS_BUNDLE_COMMIT, 0, stage->nodes[0].bundles->node_list_digest, 0);
-    assert_int_equal(agreement_of(stage, 1)->state.wanted.current.generation, 9);
+    assert_int_equal(agreement_of(stage, 1)->state.own_report.current.generation, 9);
 }
 
 static bool third_is_a_stranger(struct stage *stage)

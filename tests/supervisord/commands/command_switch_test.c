@@ -98,7 +98,7 @@ static void who_cannot_take_it(void **unused)
     fixture->routers[0].settings.params.priority = 200;
     expect("switchover registry to n1", WORLD_PRECONDITION, "preempt is set");
     fixture->routers[0].settings.params.preempt = false;
-    world->operator.paused_until_wall_ns = OPERATOR_FOR_EVER;
+    world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
     expect("switchover registry to n1", WORLD_PRECONDITION, "paused");
     assert_int_equal(core_fixture.handovers + core_fixture.asked, 0);
 }
@@ -145,7 +145,8 @@ static void ones_that_do_not(void **unused)
     start();
     expect("switchover registry to n4", COMMAND_PENDING, "");
     handover->phase = HANDOVER_FAILED;
-    snprintf(handover->why, sizeof(handover->why), "the successor did not take over");
+    snprintf(handover->failure_reason, sizeof(handover->failure_reason),
+             "the successor did not take over");
     expect(NULL, WORLD_FAILED,
            "the hand-over to n4 was rolled back: the successor did not take over; virtual router "
            "registry is held by this node as before");
@@ -230,7 +231,7 @@ static void a_group_moves_as_one(void **unused)
     other->settings.params.preempt = false; /* and so the group does not */
     expect("switchover storage", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
-    assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARES);
+    assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARING);
     assert_int_equal(other->handover.phase, HANDOVER_NONE);
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->routers[0].handover.since = fixture->now;

@@ -320,7 +320,7 @@ static void test_clear(void **state)
     expect_event("", "failures cleared");
     expect("clear failures registri", WORLD_USAGE,
            "there is no registry \"registri\", the nearest name is registry\n");
-    world->operator.paused_until_wall_ns = OPERATOR_FOR_EVER;
+    world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
     expect("clear failures registry", WORLD_DONE,
            "what failed here is forgotten; this node is judged anew after the pause\n");
     expect_event("registry", "failures cleared");
@@ -440,7 +440,7 @@ static void test_drain(void **state)
     core_fixture_agree();
     expect("drain", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
-    fixture->routers[0].handover.phase = HANDOVER_PREPARES;
+    fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(call.wait.description, "registry prepares");
     become_empty();
@@ -461,8 +461,8 @@ static void test_drain_that_fails_is_taken_back(void **state)
     core_fixture_agree();
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
-    fixture->routers[0].handover =
-        (struct handover){.phase = HANDOVER_FAILED, .since = fixture->now, .why = "it went away"};
+    fixture->routers[0].handover = (struct handover){
+        .phase = HANDOVER_FAILED, .since = fixture->now, .failure_reason = "it went away"};
     /* It was drained by force before, and is so again. */
     expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: drained\n");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
@@ -474,7 +474,7 @@ static void test_drain_that_fails_is_taken_back(void **state)
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     /* Before a shutdown, in maintenance already: the stronger word stays. */
     world->operator.mode = OPERATOR_MAINTENANCE;
-    fixture->routers[0].handover.phase = HANDOVER_EMPTIES; /* and what it holds is on its way */
+    fixture->routers[0].handover.phase = HANDOVER_QUIESCING; /* and what it holds is on its way */
     expect("drain --once", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
     become_empty();
@@ -554,7 +554,7 @@ static void test_ready_and_pause(void **state)
     expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
     expect("pause", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOR_EVER);
+    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
     world->operator_unsaved = true;
     call.wait.deadline = fixture->now;
     expect(NULL, WORLD_FAILED,
@@ -562,7 +562,7 @@ static void test_ready_and_pause(void **state)
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* no clock goes that far */
     expect("pause 30m", COMMAND_PENDING, "");
-    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOR_EVER);
+    assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
     expect("resume", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, 0);
 }
@@ -574,7 +574,7 @@ static void test_what_a_registry_is_told(void **state)
     (void)state;
     snprintf(registry->why, sizeof(registry->why), "because");
     expect("registry registry stop", COMMAND_PENDING, "");
-    assert_true(operator_stops(&world->operator, "registry"));
+    assert_true(operator_has_stopped(&world->operator, "registry"));
     registry->wanted = false;
     expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;

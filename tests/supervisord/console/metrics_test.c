@@ -97,7 +97,7 @@ static void test_promtool(void **state)
     }
 
 MOVE(mode, fixture.world.operator.mode = OPERATOR_DRAINED)
-MOVE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_FOR_EVER)
+MOVE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_FOREVER)
 MOVE(state, ROUTER.status.state = VRRP_BACKUP)
 MOVE(priority, ROUTER.status.priority = 5)
 MOVE(left_active, ROUTER.left_active.ns = fixture.now.ns - 5 * NS_PER_S)
@@ -134,7 +134,7 @@ MOVE(conflict, ROUTER.conflicts[0].rival = ((struct vrrp_address_conflict){
                    .address = ROUTER.kernel.addresses[0], .count = 3}))
 MOVE(unguarded, ROUTER.kernel.guarded = false)
 MOVE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)
-MOVE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_RESTS)
+MOVE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_STANDBY)
 MOVE(share_connections, fixture.world.shares[0].nodes[1].told.connections++)
 MOVE(share_sent, fixture.world.shares[0].nodes[1].told.sent_bytes++)
 MOVE(share_received, fixture.world.shares[0].nodes[1].told.received_bytes++)
@@ -160,7 +160,7 @@ MOVE(votes, (REGISTRY.bundle.can_agree = true))
 MOVE(binary, (REGISTRY.bundle.binary[0] = 'e', REGISTRY.bundle.binary[1] = 0))
 MOVE(binary_differs, REGISTRY.bundle.other_binaries++)
 MOVE(returned, REGISTRY.bundle.differs = true;
-     REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_RETURNED)
+     REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK)
 MOVE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                      .stored.bytes = 900,
                                                      .garbage.bytes = 300,
@@ -171,7 +171,7 @@ MOVE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                           .done_wall_ns = 1000 * NS_PER_S}))
 MOVE(closed, (fixture.world.gc_close = (struct world_gc_close){"registry", WORLD_GC_STOPPED, {0}}))
 MOVE(strangers, REGISTRY.bundle.strangers++)
-MOVE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_OTHER]++)
+MOVE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_CONFLICT]++)
 MOVE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
 MOVE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
 MOVE(drift, REGISTRY.drifted = true)

@@ -174,17 +174,17 @@ static void test_configuration_did_not_serve(void **state)
     (void)state;
     world_fixture_init_well(&fixture);
     bundle->trial = (struct bundle_order_trial){
-        9, BUNDLE_ORDER_TRIAL_RETURNED, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
+        9, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_trouble(0, NULL);
     bundle->differs = true;
     expect_trouble(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
-    bundle->trial.state = BUNDLE_ORDER_TRIAL_NEITHER;
+    bundle->trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
     expect_trouble(
         1, "registry registry serves neither with generation 9 of its configuration nor with "
            "the former one: /etc/config.yml: 503 in 2 ms");
-    bundle->trial.state = BUNDLE_ORDER_TRIAL_STAYS;
+    bundle->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
     expect_trouble(0, NULL);
 }
 
@@ -258,7 +258,7 @@ static void test_router_is_not_eligible(void **state)
         snprintf(router->why, sizeof(router->why), "%s", role_cause_text(router->cause));
         expect_trouble(1, "virtual router storage may not become Active here");
     }
-    router->cause = ROLE_SERVICE_FAILED;
+    router->cause = ROLE_REGISTRY_FAILED;
     expect_trouble(1, "look at: reghactl show registries\n");
 }
 

@@ -94,20 +94,20 @@ static void what_is_remembered_of_a_service_goes_with_it(void **slot)
 
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         apply(stage, 0, rows[at].before);
-        struct role_past *past = &world->registries[rows[at].was]->past;
-        world->routers[0]->memory =
-            (struct role_memory){.hold_is_over = true, .failed_until = {9}, .failed = past};
-        *past = (struct role_past){.retried = {8}, .restarted = {7}};
+        struct role_recovery *past = &world->registries[rows[at].was]->past;
+        world->routers[0]->memory = (struct role_memory){
+            .startup_hold_over = true, .failed_until = {9}, .failed_registry = past};
+        *past = (struct role_recovery){.retried_at = {8}, .restarted_at = {7}};
         apply(stage, 1, rows[at].after);
         const struct role_memory *memory = &world->routers[0]->memory;
-        assert_true(memory->hold_is_over);
+        assert_true(memory->startup_hold_over);
         for (int service = 0; service < (int)world->registry_count; service++) {
             past = &world->registries[service]->past;
-            assert_int_equal(past->restarted.ns, service == rows[at].is ? 7 : 0);
-            assert_int_equal(past->retried.ns, service == rows[at].is ? 8 : 0);
+            assert_int_equal(past->restarted_at.ns, service == rows[at].is ? 7 : 0);
+            assert_int_equal(past->retried_at.ns, service == rows[at].is ? 8 : 0);
         }
         assert_int_equal(memory->failed_until.ns, rows[at].is >= 0 ? 9 : 0);
-        assert_ptr_equal(memory->failed,
+        assert_ptr_equal(memory->failed_registry,
                          rows[at].is >= 0 ? &world->registries[rows[at].is]->past : NULL);
         apply(stage, 0, "");
     }
@@ -185,12 +185,13 @@ static void groups_are_left_and_joined(void **slot)
         snprintf(stage->routers[at].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply(stage, 0, "a");
     assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[0]);
-    core->world.routers[0]->memory.hold_is_over = true;
+    core->world.routers[0]->memory.startup_hold_over = true;
     stage->routers[1].params.group[0] = '\0';
     apply(stage, 1, "a");
     assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[1]);
-    assert_true(core->world.routers[1]->memory.hold_is_over);
-    core->world.routers[1]->handover = (struct handover){.phase = HANDOVER_GIVES, .begun = {7}};
+    assert_true(core->world.routers[1]->memory.startup_hold_over);
+    core->world.routers[1]->handover =
+        (struct handover){.phase = HANDOVER_RELEASING, .started_at = {7}};
     snprintf(stage->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply(stage, 0, "a");
     assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[0]);
@@ -204,7 +205,7 @@ static void a_hand_over_ends_when_the_nodes_are_others(void **slot)
         const char *rule, *before, *after;
         enum handover_phase is;
     } rows[] = {
-        {"nothing changed", "ab", "ab", HANDOVER_PREPARES},
+        {"nothing changed", "ab", "ab", HANDOVER_PREPARING},
         {"one is gone", "ab", "a", HANDOVER_FAILED},
         {"they stand in another order", "ab", "ba", HANDOVER_FAILED},
         {"one has another name", "ab", "ac", HANDOVER_FAILED},
@@ -215,14 +216,14 @@ static void a_hand_over_ends_when_the_nodes_are_others(void **slot)
         stage->node_names = rows[at].before;
         apply(stage, 0, "");
         stage->core.world.routers[0]->handover =
-            (struct handover){.phase = HANDOVER_PREPARES, .ends_here = true, .begun = {7}};
+            (struct handover){.phase = HANDOVER_PREPARING, .stop_local = true, .started_at = {7}};
         stage->node_names = rows[at].after;
         apply(stage, 1, "");
         assert_int_equal(stage->core.world.routers[0]->handover.phase, rows[at].is);
-        assert_int_equal(stage->core.world.routers[0]->handover.ends_here,
+        assert_int_equal(stage->core.world.routers[0]->handover.stop_local,
                          rows[at].is != HANDOVER_FAILED); /* or what serves would never come back */
         /* Who waits for it is told why, and finds it by when it began. */
-        assert_int_equal(stage->core.world.routers[0]->handover.begun.ns, 7);
+        assert_int_equal(stage->core.world.routers[0]->handover.started_at.ns, 7);
     }
 }
 

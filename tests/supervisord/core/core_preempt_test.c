@@ -34,7 +34,7 @@ int __wrap_core_handover_choose(const struct core *core, const struct world_rout
     (void)core;
     (void)router;
     (void)now;
-    assert_int_equal(asked, HANDOVER_ANYBODY);
+    assert_int_equal(asked, HANDOVER_ANY_NODE);
     return taker;
 }
 
@@ -46,7 +46,7 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)err;
     assert_false(order->is_forced);
     router->handover =
-        (struct handover){.phase = HANDOVER_PREPARES, .asked = order->node, .since = now};
+        (struct handover){.phase = HANDOVER_PREPARING, .target = order->node, .since = now};
     return 0;
 }
 
@@ -86,7 +86,7 @@ static bool gives(struct stage *stage, int64_t after_ns)
     const struct handover *handover = &stage->fixture.routers[0].handover;
 
     core_preempt_evaluate(&stage->core, &stage->fixture.routers[0], now);
-    return handover_is_under_way(handover) && handover->asked == 0;
+    return handover_is_in_progress(handover) && handover->target == 0;
 }
 
 static void it_is_given_after_the_delay(void **slot)

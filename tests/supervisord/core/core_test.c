@@ -88,9 +88,9 @@ static void test_pause_and_clock(void **unused)
     core_operator_tick(&core, wall_ns - 23 * hour_ns, (struct monotime){3 * NS_PER_S});
     assert_true(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns - 5 * NS_PER_S));
     assert_false(operator_is_paused(state, wall_ns - 23 * hour_ns + hour_ns));
-    state->paused_until_wall_ns = OPERATOR_FOR_EVER;
+    state->paused_until_wall_ns = OPERATOR_FOREVER;
     core_operator_tick(&core, wall_ns, (struct monotime){4 * NS_PER_S});
-    assert_int_equal(state->paused_until_wall_ns, OPERATOR_FOR_EVER);
+    assert_int_equal(state->paused_until_wall_ns, OPERATOR_FOREVER);
 }
 
 static void test_refused(void **unused)

@@ -98,15 +98,15 @@ static void test_mended(void **unused)
     struct core core = {.world = fixture.world};
     struct probe_state *ready = &fixture.probes.states[3];
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.service_count, 1);
-    assert_true(got.evidence.services[0].is_well);
+    assert_int_equal(got.evidence.registry_count, 1);
+    assert_true(got.evidence.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -4 * NS_PER_S);
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.services[0].is_well);
+    assert_false(got.evidence.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
     ready->failure_started = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.services[0].is_well);
+    assert_false(got.evidence.registries[0].is_healthy);
 }
 
 /* A registry with a new configuration is not restarted just before it has the former one back. */
@@ -120,10 +120,10 @@ static void test_trial(void **unused)
     struct core core = {.world = fixture.world};
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.services[0].start_timeout_ns, usual_ns);
+    assert_int_equal(got.evidence.registries[0].start_timeout_ns, usual_ns);
     fixture.registries[0].bundle.trial.state = BUNDLE_ORDER_TRIAL_NEW;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.services[0].start_timeout_ns > usual_ns);
+    assert_true(got.evidence.registries[0].start_timeout_ns > usual_ns);
 }
 
 static void test_buckets(void **unused)
@@ -172,12 +172,12 @@ static void test_groups(void **unused)
     fixture.registries[0].follows = &fixture.routers[1];
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.requirement_count, 1);
-    assert_int_equal(got.evidence.service_count, 0);
+    assert_int_equal(got.evidence.registry_count, 0);
     fixture.routers[1].lead = &fixture.routers[0];
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.requirement_count, 2);
     assert_string_equal(got.requirements[1], other->requires[1]);
-    assert_int_equal(got.evidence.service_count, 1);
+    assert_int_equal(got.evidence.registry_count, 1);
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
 }
 
@@ -195,20 +195,20 @@ static void test_words(void **unused)
 
     word->write = OPERATOR_WRITE_READONLY;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.services[0].is_told_to_stop);
+    assert_false(got.evidence.registries[0].is_stopped_by_operator);
     word->run = OPERATOR_RUN_STOP;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.services[0].is_told_to_stop);
+    assert_true(got.evidence.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
     fixture.peers[0].news_at = fixture.now;
     fixture.peers[0].news.registry_count = 1;
     fixture.peers[0].news.registries[0] = (struct peer_status_registry){
         .name_hash = peer_status_hash(word->name), .failed_age_ns = PEER_STATUS_NEVER};
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.peers[0].stopped, 0);
+    assert_int_equal(got.evidence.peers[0].stopped_mask, 0);
     fixture.peers[0].news.registries[0].flags = PEER_STATUS_STOPPED;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.peers[0].stopped, 1);
+    assert_int_equal(got.evidence.peers[0].stopped_mask, 1);
 }
 
 /* Where reghad is away and no frame comes the adverts tell who holds the address. */
@@ -228,11 +228,11 @@ static void test_holder(void **unused)
     status->state = VRRP_BACKUP;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.peers[0].is_active);
-    assert_true(got.evidence.peers[0].is_out);
+    assert_true(got.evidence.peers[0].is_out_of_service);
     status->active = other->settings.address;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.peers[0].is_active);
-    assert_false(got.evidence.peers[0].is_out);
+    assert_false(got.evidence.peers[0].is_out_of_service);
     assert_false(got.evidence.peers[0].is_reachable);
     assert_false(got.evidence.peers[1].is_active);
 }

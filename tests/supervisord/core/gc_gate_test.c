@@ -161,7 +161,7 @@ static void each_doubt_refuses(void **state)
     REFUSES(world->nodes[2]->reachable, false, "n3 is not heard");
     REFUSES(world->nodes[2]->settings.witness, true, "list of nodes");
     REFUSES(world->processes[WORLD_LAUNCHER].connected, false, "is away");
-    REFUSES(world->routers[0]->handover.phase, HANDOVER_GIVES, "handed over");
+    REFUSES(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
     REFUSES(order.bundle[0], 'x', "bundle");
     REFUSES(order.registry[0], 'x', "not known");
     REFUSES(registry->settings.drains, false, "draintimeout");

@@ -73,8 +73,10 @@ static void both_families_wait(void **state)
     static const struct {
         enum handover_phase phase;
         size_t count;
-    } rows[] = {
-        {HANDOVER_PREPARES, 0}, {HANDOVER_EMPTIES, 2}, {HANDOVER_GIVES, 2}, {HANDOVER_VERIFIES, 0}};
+    } rows[] = {{HANDOVER_PREPARING, 0},
+                {HANDOVER_QUIESCING, 2},
+                {HANDOVER_RELEASING, 2},
+                {HANDOVER_VERIFYING, 0}};
     struct kernel_hold_goal goal;
     struct stage stage;
 
@@ -85,7 +87,7 @@ static void both_families_wait(void **state)
         holds_collect(&stage.world, &goal);
         assert_int_equal(goal.endpoint_count, rows[at].count);
     }
-    begin(&stage, 0, HANDOVER_EMPTIES);
+    begin(&stage, 0, HANDOVER_QUIESCING);
     holds_collect(&stage.world, &goal);
     assert_int_equal(goal.endpoints[0].address.family, AF_INET);
     assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
@@ -101,11 +103,11 @@ static void one_after_another_is_another_goal(void **state)
     (void)state;
     lay_out(&stage);
     stage.world.routers[1]->settings.params.address_count = 0;
-    begin(&stage, 0, HANDOVER_GIVES);
+    begin(&stage, 0, HANDOVER_RELEASING);
     holds_collect(&stage.world, &one);
     assert_true(holds_is_same(&one, &one));
-    begin(&stage, 0, HANDOVER_VERIFIES);
-    begin(&stage, 2, HANDOVER_EMPTIES);
+    begin(&stage, 0, HANDOVER_VERIFYING);
+    begin(&stage, 2, HANDOVER_QUIESCING);
     holds_collect(&stage.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
     assert_false(holds_is_same(&one, &other));

@@ -52,7 +52,7 @@ static struct operator_state full(void)
         .mode = OPERATOR_MAINTENANCE,
         .mode_wall_ns = 1732280000000000000,
         .mode_uid = 4294967294,
-        .paused_until_wall_ns = OPERATOR_FOR_EVER,
+        .paused_until_wall_ns = OPERATOR_FOREVER,
         .paused_wall_ns = 1732280000000000001,
         .paused_uid = 7,
     };
@@ -192,7 +192,7 @@ static void a_pause_ends_by_itself(void **unused)
     (void)unused;
     assert_true(operator_is_paused(&state, 99));
     assert_false(operator_is_paused(&state, 100));
-    state.paused_until_wall_ns = OPERATOR_FOR_EVER;
+    state.paused_until_wall_ns = OPERATOR_FOREVER;
     assert_true(operator_is_paused(&state, INT64_MAX - 1));
 }
 
@@ -203,10 +203,10 @@ static void what_says_nothing_any_more_makes_room(void **unused)
     (void)unused;
     assert_null(operator_add_registry(&state, "one-more"));
     state.registries[3].run = OPERATOR_RUN_AUTO;
-    operator_tidy(&state);
+    operator_prune(&state);
     assert_non_null(operator_registry(&state, "registry-of-a-rather-long-named"));
     state.registries[3].write = OPERATOR_WRITE_AUTO;
-    operator_tidy(&state);
+    operator_prune(&state);
     assert_null(operator_registry(&state, "registry-of-a-rather-long-named"));
     assert_non_null(operator_registry(&state, "registry-of-a-rather-long-namee"));
     assert_non_null(operator_add_registry(&state, "one-more"));

@@ -318,13 +318,13 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
     exchange(n2, n1, true);
     for (size_t at = 0; at < n1->core.world.router_count; at++)
         assert_int_equal(
-            core_handover_choose(&n1->core, n1->core.world.routers[at], HANDOVER_ANYBODY, now), 1);
+            core_handover_choose(&n1->core, n1->core.world.routers[at], HANDOVER_ANY_NODE, now), 1);
     for (size_t at = 0; at < SETTINGS_REGISTRIES_MAX; at++)
         assert_int_equal(
             peer_status_registry(news, one->registries[at].settings.params.name)->flags,
             PEER_STATUS_READY);
     for (size_t at = 0; at < n1->core.world.router_count; at += 2)
-        one->routers[at].handover = (struct handover){.phase = HANDOVER_GIVES, .successor = 1};
+        one->routers[at].handover = (struct handover){.phase = HANDOVER_RELEASING, .successor = 1};
     exchange(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
         assert_int_equal(n2->nodes[0].news.routers[vrid].successor_hash, peer_status_hash("n2"));

@@ -439,7 +439,7 @@ static void who_steps_aside_for_others_is_eligible(void **slot)
     stage->registry.facts_known = stage->registry.known = true;
     stage->core.world.processes[WORLD_LAUNCHER].connected = true;
     reconcile_run(&stage->core, now);
-    assert_int_equal(stage->router.verdict.cause, ROLE_STEPS_ASIDE);
+    assert_int_equal(stage->router.verdict.cause, ROLE_STEPPING_ASIDE);
     assert_true(stage->router.eligible);
     stage->core.world.node_count = 0;
 }

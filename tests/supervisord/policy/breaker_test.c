@@ -21,7 +21,7 @@
 
 static const struct breaker_params params = {
     .interval_ns = 1000 * MS,
-    .doubt_interval_ns = 100 * MS,
+    .suspect_interval_ns = 100 * MS,
     .connect_timeout_ns = 150 * MS,
     .answer_timeout_ns = 1500 * MS,
     .silence_ns = 500 * MS,
@@ -52,13 +52,13 @@ struct row {
 };
 
 #define WELL                                                                                       \
-    .host = BREAKER_HOST_HEARD, .answered = 400 * MS, .others_answered = 30 * MS, .max_open = 1
+    .host = BREAKER_HOST_REACHABLE, .answered = 400 * MS, .others_answered = 30 * MS, .max_open = 1
 #define DARK                                                                                       \
     .host = BREAKER_HOST_SILENT, .missed = 515 * MS, .asked = 490 * MS, .two = 415 * MS,           \
     .begun = 6 * MS, .count = 5, .answered = 900 * MS, .others_answered = 30 * MS, .max_open = 1
 #define FROZEN DARK, .connected = 489 * MS
 #define HUNG                                                                                       \
-    .host = BREAKER_HOST_HEARD, .asked = 1510 * MS, .two = 1430 * MS, .connected = 1509 * MS,      \
+    .host = BREAKER_HOST_REACHABLE, .asked = 1510 * MS, .two = 1430 * MS, .connected = 1509 * MS,  \
     .count = 5, .answered = 2200 * MS, .others_answered = 30 * MS, .max_open = 1
 #define CUT DARK, .state = BREAKER_OPEN, .since = 400 * MS
 
@@ -75,7 +75,7 @@ static const struct row rows[] = {
      .calm = true},
 
     {"fast: host silent and no SYN-ACK", DARK, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"fast: the host is heard: wait for the slow path", DARK, .host = BREAKER_HOST_HEARD,
+    {"fast: the host is heard: wait for the slow path", DARK, .host = BREAKER_HOST_REACHABLE,
      .reason = BREAKER_REASON_EARLY},
     {"fast: nobody listens for the host: wait for the slow path", DARK,
      .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_EARLY},
@@ -217,10 +217,10 @@ static struct monotime ago(int64_t span_ns)
 static struct breaker_evidence evidence_of(const struct row *row)
 {
     const struct breaker_peer other = {
-        .host = BREAKER_HOST_HEARD,
-        .answered = ago(row->others_answered),
-        .answered_begun = ago(row->others_answered + 2 * MS),
-        .slow_ns = row->others_slow,
+        .host = BREAKER_HOST_REACHABLE,
+        .answered_at = ago(row->others_answered),
+        .answered_probe_start = ago(row->others_answered + 2 * MS),
+        .slowest_ns = row->others_slow,
     };
     struct breaker_evidence evidence = {.params = params,
                                         .is_off = row->is_off,
@@ -235,27 +235,27 @@ static struct breaker_evidence evidence_of(const struct row *row)
     evidence.peers[0] = (struct breaker_peer){
         .is_excluded = row->is_excluded,
         .host = row->host,
-        .missed = ago(row->missed),
-        .asked = ago(row->asked),
-        .asked_count = (unsigned)row->count,
-        .asked_two = ago(row->two),
-        .begun = ago(row->begun),
-        .connected = ago(row->connected),
-        .answered = ago(row->answered),
-        .answered_begun = ago(row->answered ? row->answered + 2 * MS : 0),
-        .refused = ago(row->refused),
-        .refused_begun = ago(row->refused ? row->refused + MS : 0),
-        .slow_ns = row->slow,
+        .missed_at = ago(row->missed),
+        .unanswered_since = ago(row->asked),
+        .attempt_count = (unsigned)row->count,
+        .second_attempt_at = ago(row->two),
+        .last_attempt_at = ago(row->begun),
+        .connected_at = ago(row->connected),
+        .answered_at = ago(row->answered),
+        .answered_probe_start = ago(row->answered ? row->answered + 2 * MS : 0),
+        .refused_at = ago(row->refused),
+        .refused_probe_start = ago(row->refused ? row->refused + MS : 0),
+        .slowest_ns = row->slow,
     };
     if (row->third_asked || row->third_refused)
         evidence.peers[2] = (struct breaker_peer){
-            .host = BREAKER_HOST_HEARD,
-            .answered = ago(5000 * MS),
-            .answered_begun = ago(5001 * MS),
-            .asked = ago(row->third_asked),
-            .connected = ago(row->third_connected),
-            .refused = ago(row->third_refused),
-            .refused_begun = ago(row->third_refused ? row->third_refused + MS : 0),
+            .host = BREAKER_HOST_REACHABLE,
+            .answered_at = ago(5000 * MS),
+            .answered_probe_start = ago(5001 * MS),
+            .unanswered_since = ago(row->third_asked),
+            .connected_at = ago(row->third_connected),
+            .refused_at = ago(row->third_refused),
+            .refused_probe_start = ago(row->third_refused ? row->third_refused + MS : 0),
         };
     return evidence;
 }
@@ -268,21 +268,21 @@ static void test_each_rule(void **unused)
         const struct breaker_evidence evidence = evidence_of(row);
         struct breaker breaker = {.peers[0] = {.state = row->state,
                                                .since = ago(row->since),
-                                               .streak = row->state != BREAKER_CLOSED,
-                                               .renewed = ago(row->renewed)}};
+                                               .open_streak = row->state != BREAKER_CLOSED,
+                                               .reset_at = ago(row->renewed)}};
 
         if (row->barred_for)
-            breaker.peers[0].barred.ns = NOW + row->barred_for;
-        breaker.judged = ago(row->judged);
-        breaker.blind = ago(row->blind);
-        breaker.again = ago(row->late);
+            breaker.peers[0].backoff_until.ns = NOW + row->barred_for;
+        breaker.evaluated_at = ago(row->judged);
+        breaker.last_isolated = ago(row->blind);
+        breaker.next_check = ago(row->late);
         const struct breaker_verdict verdict =
-            breaker_judge(&breaker, &evidence, (struct monotime){NOW});
+            breaker_evaluate(&breaker, &evidence, (struct monotime){NOW});
         const struct breaker_peer_verdict *peer = &verdict.peers[0];
         if (peer->state != row->then || peer->reason != row->reason ||
-            peer->is_doubted == row->calm || peer->has_changed != (row->state != row->then))
+            peer->is_suspect == row->calm || peer->has_changed != (row->state != row->then))
             fail_msg("%s: %s, %s, %s, %s", row->rule, breaker_state_name(peer->state),
-                     breaker_reason_name(peer->reason), peer->is_doubted ? "doubted" : "calm",
+                     breaker_reason_name(peer->reason), peer->is_suspect ? "doubted" : "calm",
                      peer->has_changed ? "changed" : "as before");
         assert_int_equal(verdict.open_count, row->then == BREAKER_OPEN);
     }
@@ -304,56 +304,56 @@ static void test_backs_off(void **unused)
         struct breaker_verdict verdict;
 
         for (size_t peer = 0; peer < 3; peer++) {
-            evidence.peers[peer].asked.ns = peer == 0 ? now.ns - 490 * MS : 0;
-            evidence.peers[peer].asked_two.ns = now.ns - 400 * MS;
-            evidence.peers[peer].begun.ns = now.ns - 11 * MS;
-            evidence.peers[peer].missed.ns = peer == 0 ? now.ns - 550 * MS : 0;
-            evidence.peers[peer].answered.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
-            evidence.peers[peer].answered_begun.ns = evidence.peers[peer].answered.ns - MS;
+            evidence.peers[peer].unanswered_since.ns = peer == 0 ? now.ns - 490 * MS : 0;
+            evidence.peers[peer].second_attempt_at.ns = now.ns - 400 * MS;
+            evidence.peers[peer].last_attempt_at.ns = now.ns - 11 * MS;
+            evidence.peers[peer].missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
+            evidence.peers[peer].answered_at.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
+            evidence.peers[peer].answered_probe_start.ns = evidence.peers[peer].answered_at.ns - MS;
         }
-        breaker.judged.ns = 0;
-        verdict = breaker_judge(&breaker, &evidence, now);
+        breaker.evaluated_at.ns = 0;
+        verdict = breaker_evaluate(&breaker, &evidence, now);
         assert_int_equal(verdict.peers[0].state, BREAKER_OPEN);
-        evidence.peers[0].answered.ns = evidence.peers[0].answered_begun.ns = now.ns + MS;
-        evidence.peers[0].asked.ns = 0;
-        verdict = breaker_judge(&breaker, &evidence, monotime_add(now, MS));
+        evidence.peers[0].answered_at.ns = evidence.peers[0].answered_probe_start.ns = now.ns + MS;
+        evidence.peers[0].unanswered_since.ns = 0;
+        verdict = breaker_evaluate(&breaker, &evidence, monotime_add(now, MS));
         assert_int_equal(verdict.peers[0].state, BREAKER_HALF_OPEN);
-        open_again = breaker.peers[0].barred;
+        open_again = breaker.peers[0].backoff_until;
         assert_int_equal(monotime_since(now, open_again), MS + waits_s[at] * NS_PER_S);
         shift += MS + waits_s[at] * NS_PER_S;
     }
-    assert_int_equal(breaker.peers[0].opened[BREAKER_REASON_HOST], 8);
+    assert_int_equal(breaker.peers[0].open_counts[BREAKER_REASON_HOST], 8);
 }
 
 static void test_moves_with_its_peer(void **unused)
 {
-    struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .streak = 3},
-                              .peers[0] = {.streak = 9}};
+    struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .open_streak = 3},
+                              .peers[0] = {.open_streak = 9}};
     const size_t former[] = {BREAKER_PEERS, 2};
 
     (void)unused;
-    breaker_move(&breaker, former, 2);
-    assert_int_equal(breaker.peers[0].streak, 0);
-    assert_int_equal(breaker.peers[1].streak, 3);
+    breaker_remap(&breaker, former, 2);
+    assert_int_equal(breaker.peers[0].open_streak, 0);
+    assert_int_equal(breaker.peers[1].open_streak, 3);
     assert_int_equal(breaker.peers[1].state, BREAKER_OPEN);
     assert_int_equal(breaker.peers[2].state, BREAKER_CLOSED);
 }
 
 static void test_forgets_what_was_slow(void **unused)
 {
-    struct breaker_patience patience = {0};
+    struct breaker_timeout patience = {0};
     struct monotime now = {NOW};
 
     (void)unused;
-    breaker_patience_note(&patience, 700 * MS, now);
-    breaker_patience_note(&patience, 3 * MS, now);
-    assert_int_equal(breaker_patience_slow_ns(&patience), 700 * MS);
-    breaker_patience_note(&patience, 2 * MS, monotime_add(now, 10000 * MS));
-    assert_int_equal(breaker_patience_slow_ns(&patience), 700 * MS);
-    breaker_patience_note(&patience, 4 * MS, monotime_add(now, 20000 * MS));
-    assert_int_equal(breaker_patience_slow_ns(&patience), 4 * MS);
-    breaker_patience_note(&patience, 0, monotime_add(now, 60000 * MS));
-    assert_int_equal(breaker_patience_slow_ns(&patience), 0);
+    breaker_timeout_record(&patience, 700 * MS, now);
+    breaker_timeout_record(&patience, 3 * MS, now);
+    assert_int_equal(breaker_timeout_slowest_ns(&patience), 700 * MS);
+    breaker_timeout_record(&patience, 2 * MS, monotime_add(now, 10000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&patience), 700 * MS);
+    breaker_timeout_record(&patience, 4 * MS, monotime_add(now, 20000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&patience), 4 * MS);
+    breaker_timeout_record(&patience, 0, monotime_add(now, 60000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&patience), 0);
 }
 
 /*
@@ -440,8 +440,8 @@ static void hear_host(struct store *store, size_t at)
         node->heard = store->now;
     if (node->fault == REGHA_LEAVES)
         node->heard = store->now;
-    peer->missed.ns = store->now - node->heard > 120 * MS ? node->heard + 100 * MS : 0;
-    peer->host = store->now - node->heard > 330 * MS ? BREAKER_HOST_SILENT : BREAKER_HOST_HEARD;
+    peer->missed_at.ns = store->now - node->heard > 120 * MS ? node->heard + 100 * MS : 0;
+    peer->host = store->now - node->heard > 330 * MS ? BREAKER_HOST_SILENT : BREAKER_HOST_REACHABLE;
 }
 
 static void ask(struct store *store, size_t at)
@@ -461,13 +461,13 @@ static void ask(struct store *store, size_t at)
     }
     if (node->begun != 0 && !is_dark(store, node)) {
         const bool is_mute = node->fault == HOST_FROZEN || node->fault == MINIO_FROZEN;
-        struct monotime *begun = &peer->answered_begun, *ended = &peer->answered;
+        struct monotime *begun = &peer->answered_probe_start, *ended = &peer->answered_at;
 
         if (is_mute)
             node->connected = store->now;
         if (node->fault == MINIO_RESTARTS) {
-            begun = &peer->refused_begun;
-            ended = &peer->refused;
+            begun = &peer->refused_probe_start;
+            ended = &peer->refused_at;
         }
         if (!is_mute) {
             begun->ns = node->begun;
@@ -476,11 +476,11 @@ static void ask(struct store *store, size_t at)
             node->count = 0;
         }
     }
-    peer->asked.ns = node->begun;
-    peer->asked_two.ns = node->two;
-    peer->begun.ns = node->last;
-    peer->asked_count = node->count;
-    peer->connected.ns = node->connected;
+    peer->unanswered_since.ns = node->begun;
+    peer->second_attempt_at.ns = node->two;
+    peer->last_attempt_at.ns = node->last;
+    peer->attempt_count = node->count;
+    peer->connected_at.ns = node->connected;
 }
 
 static bool may_be_opened(const struct node *node)
@@ -495,7 +495,7 @@ static void check_readable(const struct store *store, const struct breaker_verdi
 
     for (size_t at = 1; at < NODES; at++)
         gone += verdict->peers[at].state == BREAKER_OPEN ||
-                store->evidence.peers[at].refused.ns > store->evidence.peers[at].answered.ns;
+                store->evidence.peers[at].refused_at.ns > store->evidence.peers[at].answered_at.ns;
     if (verdict->open_count > 0 && gone > verdict->limit)
         fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", store->seed,
                  (long long)(store->now / MS), verdict->open_count, gone, verdict->limit);
@@ -510,18 +510,18 @@ static void ask_all(struct store *store)
 static void judge(struct store *store)
 {
     const struct breaker_verdict verdict =
-        breaker_judge(&store->breaker, &store->evidence, (struct monotime){store->now});
+        breaker_evaluate(&store->breaker, &store->evidence, (struct monotime){store->now});
 
-    store->again = verdict.again;
-    if (verdict.is_doubted && !store->is_doubted)
+    store->again = verdict.next_check;
+    if (verdict.is_suspect && !store->is_doubted)
         ask_all(store);
-    store->is_doubted = verdict.is_doubted;
-    store->doubted += verdict.is_doubted;
-    if (verdict.has_stood_still)
+    store->is_doubted = verdict.is_suspect;
+    store->doubted += verdict.is_suspect;
+    if (verdict.has_stalled)
         ask_all(store);
     check_readable(store, &verdict);
     for (size_t at = 1; at < NODES; at++) {
-        if (verdict.peers[at].ask_now)
+        if (verdict.peers[at].probe_now)
             store->nodes[at].next = store->now;
         if (!verdict.peers[at].has_changed || verdict.peers[at].state != BREAKER_OPEN)
             continue;

@@ -54,15 +54,15 @@ static struct bundle_order order_of(const struct node *nodes, size_t count)
     for (size_t at = 0; at < count; at++) {
         struct bundle_order_report *report = &order.reports[at];
 
-        report->is_heard = nodes[at].said != '-';
-        report->is_blank = nodes[at].said == 'b';
+        report->is_reachable = nodes[at].said != '-';
+        report->lacks_vote_record = nodes[at].said == 'b';
         report->has_files = nodes[at].said != 'w';
-        report->knows_us = nodes[at].said == 'm';
-        report->known = nodes[at].known;
-        report->floor = nodes[at].floor;
+        report->knows_our_store_id = nodes[at].said == 'm';
+        report->highest_seen = nodes[at].known;
+        report->vote_floor = nodes[at].floor;
         set(&report->acknowledged, nodes[at].acknowledged, nodes[at].acknowledged_digest);
         set(&report->current, nodes[at].current, nodes[at].current_digest);
-        snprintf(report->files, sizeof(report->files), "%s",
+        snprintf(report->files_digest, sizeof(report->files_digest), "%s",
                  nodes[at].files ? nodes[at].files : "");
     }
     return order;
@@ -76,26 +76,31 @@ static void test_judge(void **state)
         struct node nodes[4];
         uint64_t generation;
         const char *digest;
-        enum bundle_order_answer answer;
+        enum bundle_order_vote answer;
     } rows[] = {
         {"the first one", 1, {{.said = 'h'}}, 1, A, BUNDLE_ORDER_YES},
         {"a newer generation", 1, {NODE('h', 4, A, 4, A, A)}, 5, B, BUNDLE_ORDER_YES},
-        {"the same again", 1, {NODE('h', 4, A, 3, A, A)}, 4, A, BUNDLE_ORDER_AGAIN},
-        {"one digest per generation", 1, {NODE('h', 4, A, 3, A, A)}, 4, B, BUNDLE_ORDER_OTHER},
-        {"never back", 1, {NODE('h', 4, A, 3, A, A)}, 3, A, BUNDLE_ORDER_OLDER},
+        {"the same again", 1, {NODE('h', 4, A, 3, A, A)}, 4, A, BUNDLE_ORDER_DUPLICATE},
+        {"one digest per generation", 1, {NODE('h', 4, A, 3, A, A)}, 4, B, BUNDLE_ORDER_CONFLICT},
+        {"never back", 1, {NODE('h', 4, A, 3, A, A)}, 3, A, BUNDLE_ORDER_TOO_OLD},
         {"blank: nothing, whatever is heard",
          3,
          {{.said = 'b'}, NODE('m', 4, A, 3, A, A), NODE('m', 4, A, 3, A, A)},
          5,
          B,
-         BUNDLE_ORDER_BLANK},
+         BUNDLE_ORDER_NO_VOTE_RECORD},
         {"blank: what is newer than all that is heard",
          3,
          {{.said = 'b'}, NODE('m', 4, A, 3, A, A), {.said = '-'}},
          5,
          B,
-         BUNDLE_ORDER_BLANK},
-        {"learnt: not what others knew", 1, {{.said = 'h', .floor = 5}}, 5, A, BUNDLE_ORDER_OLDER},
+         BUNDLE_ORDER_NO_VOTE_RECORD},
+        {"learnt: not what others knew",
+         1,
+         {{.said = 'h', .floor = 5}},
+         5,
+         A,
+         BUNDLE_ORDER_TOO_OLD},
         {"learnt: what is newer", 1, {{.said = 'h', .floor = 5}}, 6, A, BUNDLE_ORDER_YES},
         {"learnt: not between what it has and what it might have",
          1,
@@ -108,7 +113,7 @@ static void test_judge(void **state)
            .floor = 5}},
          4,
          B,
-         BUNDLE_ORDER_OLDER},
+         BUNDLE_ORDER_TOO_OLD},
     };
 
     (void)state;
@@ -117,9 +122,9 @@ static void test_judge(void **state)
         struct bundle_order_version offered;
 
         set(&offered, rows[at].generation, rows[at].digest);
-        if (bundle_order_judge(&order, &offered) != rows[at].answer)
+        if (bundle_order_check_offer(&order, &offered) != rows[at].answer)
             fail_msg("%s: %s", rows[at].rule,
-                     bundle_order_answer_text(bundle_order_judge(&order, &offered)));
+                     bundle_order_vote_text(bundle_order_check_offer(&order, &offered)));
     }
 }
 
@@ -198,9 +203,9 @@ static void test_learn(void **state)
         const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
 
         if (bundle_order_may_rejoin(&order) != rows[at].may ||
-            bundle_order_known(&order) != rows[at].known)
+            bundle_order_highest_seen(&order) != rows[at].known)
             fail_msg("%s: %d, %llu is known", rows[at].rule, bundle_order_may_rejoin(&order),
-                     (unsigned long long)bundle_order_known(&order));
+                     (unsigned long long)bundle_order_highest_seen(&order));
     }
 }
 
@@ -336,12 +341,12 @@ static void test_start(void **state)
         if (bundle_order_start(&order, rows[at].waited) != rows[at].start ||
             bundle_order_current(&order).generation != rows[at].current ||
             bundle_order_undecided(&order).generation != rows[at].undecided ||
-            bundle_order_next(&order) != rows[at].next)
+            bundle_order_next_generation(&order) != rows[at].next)
             fail_msg("%s: start %d current %llu undecided %llu next %llu", rows[at].rule,
                      (int)bundle_order_start(&order, rows[at].waited),
                      (unsigned long long)bundle_order_current(&order).generation,
                      (unsigned long long)bundle_order_undecided(&order).generation,
-                     (unsigned long long)bundle_order_next(&order));
+                     (unsigned long long)bundle_order_next_generation(&order));
     }
 }
 
@@ -370,7 +375,7 @@ static void test_settling(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, 4);
-        const struct bundle_order_version version = bundle_order_settling(&order);
+        const struct bundle_order_version version = bundle_order_version_to_settle(&order);
 
         if (version.generation != rows[at].generation || strcmp(version.digest, A) != 0)
             fail_msg("%s: %llu %s", rows[at].rule, (unsigned long long)version.generation,
@@ -463,7 +468,7 @@ static void test_calm(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct bundle_order order = order_of(rows[at].nodes, 3);
 
-        if (bundle_order_is_calm(&order) != rows[at].is_calm)
+        if (bundle_order_is_idle(&order) != rows[at].is_calm)
             fail_msg("%s", rows[at].rule);
     }
 }
@@ -474,20 +479,20 @@ static void test_ballot(void **state)
     struct bundle_order_ballot ballot;
 
     (void)state;
-    assert_int_equal(bundle_order_survives(2), 0);
-    assert_int_equal(bundle_order_survives(4), 1);
-    assert_int_equal(bundle_order_survives(5), 2);
-    bundle_order_begin(&ballot, 4, &version);
-    bundle_order_count(&ballot, 0, true);
-    bundle_order_count(&ballot, 1, true);
-    bundle_order_count(&ballot, 1, false); /* it stays acknowledged: it is on its disk */
+    assert_int_equal(bundle_order_tolerated_failures(2), 0);
+    assert_int_equal(bundle_order_tolerated_failures(4), 1);
+    assert_int_equal(bundle_order_tolerated_failures(5), 2);
+    bundle_order_begin_ballot(&ballot, 4, &version);
+    bundle_order_record_vote(&ballot, 0, true);
+    bundle_order_record_vote(&ballot, 1, true);
+    bundle_order_record_vote(&ballot, 1, false); /* it stays acknowledged: it is on its disk */
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
-    bundle_order_count(&ballot, 2, false);
+    bundle_order_record_vote(&ballot, 2, false);
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
     struct bundle_order_ballot lost = ballot;
-    bundle_order_count(&lost, 3, false);
+    bundle_order_record_vote(&lost, 3, false);
     assert_int_equal(bundle_order_outcome(&lost), BUNDLE_ORDER_LOST);
-    bundle_order_count(&ballot, 3, true);
+    bundle_order_record_vote(&ballot, 3, true);
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_WON);
 }
 
@@ -589,28 +594,29 @@ static void note_vote(struct simulation *simulation, size_t node,
 }
 
 /* What was wrong once, to see that this would be seen. */
-static enum bundle_order_answer judge(const struct simulation *simulation, size_t node,
-                                      const struct bundle_order_version *version)
+static enum bundle_order_vote judge(const struct simulation *simulation, size_t node,
+                                    const struct bundle_order_version *version)
 {
     struct bundle_order order = simulation->machines[node].order;
 
-    if (simulation->rule != RULE_MAJORITY || !order.reports[node].is_blank)
-        return bundle_order_judge(&order, version);
-    if (bundle_order_heard(&order) < bundle_order_majority(order.count))
-        return BUNDLE_ORDER_BLANK;
-    return version->generation < bundle_order_next(&order) ? BUNDLE_ORDER_OLDER : BUNDLE_ORDER_YES;
+    if (simulation->rule != RULE_MAJORITY || !order.reports[node].lacks_vote_record)
+        return bundle_order_check_offer(&order, version);
+    if (bundle_order_count_reachable(&order) < bundle_order_majority(order.count))
+        return BUNDLE_ORDER_NO_VOTE_RECORD;
+    return version->generation < bundle_order_next_generation(&order) ? BUNDLE_ORDER_TOO_OLD
+                                                                      : BUNDLE_ORDER_YES;
 }
 
 static bool acknowledge(struct simulation *simulation, size_t node,
                         const struct bundle_order_version *version)
 {
     struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
-    const enum bundle_order_answer answer = judge(simulation, node, version);
+    const enum bundle_order_vote answer = judge(simulation, node, version);
 
-    if (answer != BUNDLE_ORDER_YES && answer != BUNDLE_ORDER_AGAIN)
+    if (answer != BUNDLE_ORDER_YES && answer != BUNDLE_ORDER_DUPLICATE)
         return false;
     self->acknowledged = *version;
-    self->is_blank = false;
+    self->lacks_vote_record = false;
     note_vote(simulation, node, version);
     return true;
 }
@@ -620,11 +626,11 @@ static void learn(struct simulation *simulation, size_t node)
     struct bundle_order order = simulation->machines[node].order;
 
     for (size_t at = 0; at < order.count; at++)
-        order.reports[at].knows_us |= simulation->rule == RULE_UNMET;
+        order.reports[at].knows_our_store_id |= simulation->rule == RULE_UNMET;
     if (!bundle_order_may_rejoin(&order))
         return;
-    simulation->machines[node].order.reports[node].floor = bundle_order_known(&order);
-    simulation->machines[node].order.reports[node].is_blank = false;
+    simulation->machines[node].order.reports[node].vote_floor = bundle_order_highest_seen(&order);
+    simulation->machines[node].order.reports[node].lacks_vote_record = false;
     simulation->learnt++;
 }
 
@@ -645,26 +651,26 @@ static void commit(struct simulation *simulation, size_t node,
         note_vote(simulation, node, version);
     }
     if (simulation->rule == RULE_COMMIT || simulation->rule == RULE_MAJORITY)
-        self->is_blank = false;
+        self->lacks_vote_record = false;
 }
 
 static void propose(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
-    struct bundle_order_version version = bundle_order_settling(&machine->order);
+    struct bundle_order_version version = bundle_order_version_to_settle(&machine->order);
 
     if (!bundle_order_has_majority(&machine->order) || machine->is_trying)
         return;
     simulation->undecided += version.generation > 0;
     if (version.generation == 0) {
-        version.generation = bundle_order_next(&machine->order);
+        version.generation = bundle_order_next_generation(&machine->order);
         version.digest[0] = (char)('a' + draw(simulation, NODES * 2));
     }
-    bundle_order_begin(&machine->ballot, simulation->count, &version);
+    bundle_order_begin_ballot(&machine->ballot, simulation->count, &version);
     if (!acknowledge(simulation, node, &version))
         return;
     machine->is_trying = true;
-    bundle_order_count(&machine->ballot, node, true);
+    bundle_order_record_vote(&machine->ballot, node, true);
     for (size_t to = 0; to < simulation->count; to++) {
         const struct message offer = {.kind = OFFER, .from = node, .to = to, .version = version};
         if (to != node)
@@ -678,7 +684,7 @@ static void take_answer(struct simulation *simulation, const struct message *mes
 
     if (!machine->is_trying || !bundle_order_is_same(&machine->ballot.version, &message->version))
         return;
-    bundle_order_count(&machine->ballot, message->from, message->kind == ACKNOWLEDGEMENT);
+    bundle_order_record_vote(&machine->ballot, message->from, message->kind == ACKNOWLEDGEMENT);
     if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_PENDING)
         return;
     machine->is_trying = false;
@@ -705,7 +711,7 @@ static void hear(struct simulation *simulation, const struct message *message)
     machine->numbers[message->from] = message->number;
     machine->memories[message->from] = message->memory;
     machine->order.reports[message->from] = message->report;
-    machine->order.reports[message->from].knows_us = message->met == machine->memory;
+    machine->order.reports[message->from].knows_our_store_id = message->met == machine->memory;
     learn(simulation, message->to);
 }
 
@@ -759,7 +765,7 @@ static void tell(struct simulation *simulation, size_t node)
     const struct machine *machine = &simulation->machines[node];
     struct message state = {.kind = STATE, .from = node, .report = machine->order.reports[node]};
 
-    state.report.known = bundle_order_known(&machine->order);
+    state.report.highest_seen = bundle_order_highest_seen(&machine->order);
     for (state.to = 0; state.to < simulation->count; state.to++) {
         state.met = machine->memories[state.to];
         if (state.to != node)
@@ -776,7 +782,7 @@ static void restart(struct simulation *simulation, size_t node)
     machine->order.count = simulation->count;
     machine->order.self = node;
     machine->order.reports[node] = former.order.reports[node];
-    machine->order.reports[node].is_heard = true;
+    machine->order.reports[node].is_reachable = true;
     machine->process = former.process + 1;
     machine->memory = former.memory;
     learn(simulation, node);
@@ -788,15 +794,15 @@ static bool may_wipe(const struct simulation *simulation, size_t node)
     size_t blank = 1;
 
     for (size_t at = 0; at < simulation->count; at++)
-        blank += at != node && simulation->machines[at].order.reports[at].is_blank;
-    return blank <= bundle_order_survives(simulation->count);
+        blank += at != node && simulation->machines[at].order.reports[at].lacks_vote_record;
+    return blank <= bundle_order_tolerated_failures(simulation->count);
 }
 
 static void wipe(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
 
-    machine->order.reports[node] = (struct bundle_order_report){.is_blank = true};
+    machine->order.reports[node] = (struct bundle_order_report){.lacks_vote_record = true};
     machine->memory++;
     for (size_t generation = 0; generation < GENERATIONS; generation++)
         for (size_t at = 0; at < NODES * 2; at++)
@@ -847,7 +853,7 @@ static void run(struct simulation *simulation, enum rule rule, unsigned seed)
     simulation->random = seed * UINT64_C(0x9e3779b97f4a7c15);
     simulation->count = 2 + seed % (NODES - 1);
     for (size_t node = 0; node < simulation->count; node++) {
-        simulation->machines[node].order.reports[node].is_blank = true;
+        simulation->machines[node].order.reports[node].lacks_vote_record = true;
         simulation->machines[node].memory = 1;
         restart(simulation, node);
     }

@@ -182,11 +182,11 @@ static void exchange(struct model *model)
         for (size_t other = 0; other < NODES; other++) {
             if (other == at)
                 continue;
-            node->state.order.reports[other].is_heard = hears(model, other, at);
-            if (!node->state.order.reports[other].is_heard)
+            node->state.order.reports[other].is_reachable = hears(model, other, at);
+            if (!node->state.order.reports[other].is_reachable)
                 continue;
             node->state.order.reports[other] = said[other];
-            node->state.order.reports[other].is_heard = true;
+            node->state.order.reports[other].is_reachable = true;
             heard |= 1u << other;
         }
         node->steady = heard == node->heard ? node->steady + 1 : 0;
@@ -197,32 +197,32 @@ static void exchange(struct model *model)
 /* All of it is written at once. */
 static void save(struct model *model, size_t at)
 {
-    *disk(model, at) = model->nodes[at].state.wanted;
+    *disk(model, at) = model->nodes[at].state.own_report;
 }
 
 static void commit(struct model *model, size_t at, const struct bundle_order_version *version)
 {
     struct bundle_step_state *state = &model->nodes[at].state;
 
-    if (version->generation <= state->wanted.current.generation)
+    if (version->generation <= state->own_report.current.generation)
         return;
-    state->wanted.current = *version;
-    state->wanted.trial = bundle_order_is_same(&state->ballot.version, version)
-                              ? state->begun
-                              : bundle_trial_guess(&state->wanted, version);
-    if (version->generation > state->wanted.acknowledged.generation)
-        state->wanted.acknowledged = *version;
+    state->own_report.current = *version;
+    state->own_report.trial = bundle_order_is_same(&state->ballot.version, version)
+                                  ? state->proposed_trial
+                                  : bundle_trial_guess(&state->own_report, version);
+    if (version->generation > state->own_report.acknowledged.generation)
+        state->own_report.acknowledged = *version;
 }
 
 static bool vote(struct model *model, size_t at, const struct bundle_order_version *version)
 {
     struct bundle_step_state *state = &model->nodes[at].state;
-    const enum bundle_order_answer answer = bundle_step_judge(state, version);
+    const enum bundle_order_vote answer = bundle_step_check_offer(state, version);
 
     if (answer == BUNDLE_ORDER_YES)
-        state->wanted.acknowledged = *version;
+        state->own_report.acknowledged = *version;
     save(model, at);
-    return answer == BUNDLE_ORDER_YES || answer == BUNDLE_ORDER_AGAIN;
+    return answer == BUNDLE_ORDER_YES || answer == BUNDLE_ORDER_DUPLICATE;
 }
 
 /* An offer or its answer may be lost; what is on a disk by then stays there. */
@@ -231,35 +231,35 @@ static void offer(struct model *model, size_t at)
     struct bundle_step_state *state = &model->nodes[at].state;
 
     state->is_offered = true;
-    bundle_order_count(&state->ballot, at, true);
+    bundle_order_record_vote(&state->ballot, at, true);
     for (size_t to = 0; to < NODES; to++) {
         if (to == at || !hears(model, at, to))
             continue;
         const bool acknowledged = vote(model, to, &state->ballot.version);
         if (hears(model, to, at))
-            bundle_order_count(&state->ballot, to, acknowledged);
+            bundle_order_record_vote(&state->ballot, to, acknowledged);
     }
     if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON)
         find_truth(model); /* at once: the next offer may come within the same tick */
 }
 
 static void begin(struct model *model, size_t at, const struct bundle_order_version *version,
-                  enum bundle_trial_by by)
+                  enum bundle_trial_cause by)
 {
     struct bundle_step_state *state = &model->nodes[at].state;
 
     if (version->generation >= VERSIONS)
         return;
-    state->begun = bundle_trial_begin(&state->wanted, version, by);
-    model->rows[ROW_BACK] += state->begun.state == BUNDLE_ORDER_TRIAL_BACK;
-    model->rows[ROW_NEITHER] += state->begun.state == BUNDLE_ORDER_TRIAL_NEITHER;
+    state->proposed_trial = bundle_trial_begin(&state->own_report, version, by);
+    model->rows[ROW_BACK] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    model->rows[ROW_NEITHER] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_BOTH_FAILED;
     model->rows[ROW_UNDECIDED] += bundle_order_undecided(&state->order).generation > 0;
-    bundle_order_begin(&state->ballot, NODES, version);
-    state->is_trying = true;
+    bundle_order_begin_ballot(&state->ballot, NODES, version);
+    state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now_of(model), NS_PER_S);
-    if (bundle_step_judge(state, version) == BUNDLE_ORDER_YES)
-        state->wanted.acknowledged = *version;
+    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_YES)
+        state->own_report.acknowledged = *version;
 }
 
 /* A person asks for it, as bundle_publish allows. */
@@ -267,9 +267,9 @@ static void publish(struct model *model, size_t at)
 {
     struct node *node = &model->nodes[at];
     const struct bundle_order *order = &node->state.order;
-    struct bundle_order_version version = {bundle_order_next(order), ""};
+    struct bundle_order_version version = {bundle_order_next_generation(order), ""};
 
-    if (!node->wants || node->state.is_trying || !bundle_order_has_majority(order) ||
+    if (!node->wants || node->state.is_proposing || !bundle_order_has_majority(order) ||
         bundle_order_undecided(order).generation > 0)
         return;
     node->wants = false;
@@ -297,11 +297,11 @@ static struct bundle_step_evidence gather(const struct model *model, size_t at)
     const bool fails = is_broken(model, node->running);
 
     return (struct bundle_step_evidence){
-        .has_waited = node->since >= WAIT,
-        .has_vote = true,
-        .publishes = true,
-        .is_wanted = is_active(model, at),
-        .running = node->running,
+        .wait_expired = node->since >= WAIT,
+        .has_voted_bundle = true,
+        .auto_publish = true,
+        .should_run = is_active(model, at),
+        .running_digest = node->running,
         .trial = {.is_known = true,
                   .serves = node->running[0] != '\0' && !fails,
                   .has_errors = fails,
@@ -318,7 +318,7 @@ static void run(struct model *model, size_t at)
     if (!is_active(model, at))
         memset(node->running, 0, sizeof(node->running));
     else if (node->running[0] == '\0' && node->state.is_ready)
-        memcpy(node->running, node->state.in_force.digest, sizeof(node->running));
+        memcpy(node->running, node->state.active.digest, sizeof(node->running));
 }
 
 static void end(struct model *model, size_t at, bool has_won)
@@ -328,8 +328,8 @@ static void end(struct model *model, size_t at, bool has_won)
     model->rows[has_won ? ROW_WON : ROW_LOST]++;
     if (has_won)
         commit(model, at, &state->ballot.version);
-    state->is_trying = false;
-    state->retry = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_NS);
+    state->is_proposing = false;
+    state->retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_NS);
 }
 
 static void act(struct model *model, size_t at, enum bundle_step step)
@@ -345,24 +345,24 @@ static void act(struct model *model, size_t at, enum bundle_step step)
     case BUNDLE_STEP_OFFER:
         offer(model, at);
         break;
-    case BUNDLE_STEP_WIN:
-    case BUNDLE_STEP_LOSE:
-        end(model, at, step == BUNDLE_STEP_WIN);
+    case BUNDLE_STEP_COMMIT:
+    case BUNDLE_STEP_ABORT:
+        end(model, at, step == BUNDLE_STEP_COMMIT);
         break;
     case BUNDLE_STEP_FOLLOW:
         model->rows[ROW_FOLLOWED]++;
         commit(model, at, &current);
         break;
-    case BUNDLE_STEP_BEGIN:
-        model->returns += bundle_step_returns(&node->state);
-        begin(model, at, &version, BUNDLE_TRIAL_BY_ITSELF);
+    case BUNDLE_STEP_PROPOSE:
+        model->returns += bundle_step_needs_rollback(&node->state);
+        begin(model, at, &version, BUNDLE_TRIAL_AUTOMATIC);
         break;
     case BUNDLE_STEP_RESTART:
         model->rows[ROW_RESTARTED]++;
-        node->state.restarted = node->state.in_force;
-        memcpy(node->running, node->state.in_force.digest, sizeof(node->running));
+        node->state.restarted_version = node->state.active;
+        memcpy(node->running, node->state.active.digest, sizeof(node->running));
         break;
-    case BUNDLE_STEP_ANSWER: /* a vote is given and written at once */
+    case BUNDLE_STEP_REPLY:  /* a vote is given and written at once */
     case BUNDLE_STEP_REJOIN: /* no disk is lost here: see bundle_order_test */
     case BUNDLE_STEP_NONE:
         break;
@@ -389,11 +389,12 @@ static void judge(struct model *model, size_t at)
         done |= step == BUNDLE_STEP_SAVE ? 0 : 1u << step; /* it is judged again after each */
     }
     run(model, at);
-    model->rows[!state->is_ready                  ? ROW_WAITS
-                : state->in_force.generation == 0 ? ROW_OWN_FILES
-                : state->is_confirmed             ? ROW_CONFIRMED
-                                                  : ROW_UNCONFIRMED]++;
-    model->rows[ROW_RETURNED] += bundle_trial_state(&state->wanted) == BUNDLE_ORDER_TRIAL_RETURNED;
+    model->rows[!state->is_ready                ? ROW_WAITS
+                : state->active.generation == 0 ? ROW_OWN_FILES
+                : state->is_confirmed           ? ROW_CONFIRMED
+                                                : ROW_UNCONFIRMED]++;
+    model->rows[ROW_RETURNED] +=
+        bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
 }
 
 static void check(struct model *model, size_t at)
@@ -405,14 +406,15 @@ static void check(struct model *model, size_t at)
     if (!node->is_up || !state->is_ready)
         return;
     if (state->is_confirmed && has_majority && node->steady > 1 && !model->loses)
-        promise(model, state->in_force.generation >= model->former.generation,
+        promise(model, state->active.generation >= model->former.generation,
                 "P5: what a majority confirms is what is current");
     if (has_majority && node->steady >= FOLLOWS && model->truth_age >= FOLLOWS && !model->loses)
-        promise(model, bundle_order_is_same(&state->in_force, &model->truth),
+        promise(model, bundle_order_is_same(&state->active, &model->truth),
                 "P5: with a majority a registry runs with the current bundle");
     if (has_majority && node->steady >= FOLLOWS && model->truth_age >= FOLLOWS + TRIAL &&
         model->undisturbed >= FOLLOWS + TRIAL && is_active(model, at) && !model->loses)
-        promise(model, !is_broken(model, node->running) || !bundle_trial_is_open(&state->wanted),
+        promise(model,
+                !is_broken(model, node->running) || !bundle_trial_is_open(&state->own_report),
                 "P9: a bundle on trial that does not serve gives way");
 }
 
@@ -444,13 +446,13 @@ static void start(struct model *model, size_t at)
 
     if (node->is_up)
         return;
-    own.is_heard = own.has_files = true;
+    own.is_reachable = own.has_files = true;
     memset(&node->state, 0, sizeof(node->state));
     node->state.order.count = NODES;
     node->state.order.self = at;
     for (size_t other = 0; other < NODES; other++)
         node->state.order.reports[other].has_files = true;
-    node->state.order.reports[at] = node->state.wanted = own;
+    node->state.order.reports[at] = node->state.own_report = own;
     memset(node->running, 0, sizeof(node->running));
     node->is_up = true;
     node->wants = false;
@@ -462,8 +464,8 @@ static void take_files(struct model *model, size_t at, unsigned value)
     struct node *node = &model->nodes[at];
 
     node->files[0] = (char)('a' + value % 4);
-    memcpy(node->state.wanted.files, node->files, sizeof(node->files));
-    memcpy(disk(model, at)->files, node->files, sizeof(node->files));
+    memcpy(node->state.own_report.files_digest, node->files, sizeof(node->files));
+    memcpy(disk(model, at)->files_digest, node->files, sizeof(node->files));
 }
 
 /* One in sixteen is long enough for what alternates to do so. */

@@ -23,18 +23,19 @@ struct stage {
 
 static struct stage make_stage(void)
 {
-    struct stage stage = {.evidence = {.has_vote = true, .publishes = true, .is_wanted = true}};
+    struct stage stage = {
+        .evidence = {.has_voted_bundle = true, .auto_publish = true, .should_run = true}};
     struct bundle_order *order = &stage.state.order;
 
     order->count = 3;
     for (size_t at = 0; at < 3; at++)
-        order->reports[at] = (struct bundle_order_report){.is_heard = true,
+        order->reports[at] = (struct bundle_order_report){.is_reachable = true,
                                                           .has_files = true,
                                                           .acknowledged = {1, "a"},
                                                           .current = {1, "a"},
-                                                          .files = "a"};
-    stage.state.wanted = order->reports[0];
-    stage.evidence.running = "a";
+                                                          .files_digest = "a"};
+    stage.state.own_report = order->reports[0];
+    stage.evidence.running_digest = "a";
     return stage;
 }
 
@@ -45,7 +46,7 @@ static void be_calm(struct stage *stage)
 
 static void vote(struct stage *stage)
 {
-    stage->state.wanted.acknowledged = (struct bundle_order_version){2, "b"};
+    stage->state.own_report.acknowledged = (struct bundle_order_version){2, "b"};
 }
 
 static void vote_while_saving(struct stage *stage)
@@ -57,13 +58,13 @@ static void vote_while_saving(struct stage *stage)
 static void fail_on_disk(struct stage *stage)
 {
     stage->state.is_disk_broken = true;
-    stage->state.retry = monotime_add(now, 1);
+    stage->state.retry_at = monotime_add(now, 1);
 }
 
 static void fail_before(struct stage *stage)
 {
     stage->state.is_disk_broken = true;
-    stage->state.retry = now;
+    stage->state.retry_at = now;
 }
 
 static void have_offer(struct stage *stage)
@@ -74,7 +75,7 @@ static void have_offer(struct stage *stage)
 static void have_offer_while_saving(struct stage *stage)
 {
     vote_while_saving(stage);
-    stage->state.offer = stage->state.wanted.acknowledged;
+    stage->state.offer = stage->state.own_report.acknowledged;
 }
 
 static void lose_offer(struct stage *stage)
@@ -87,30 +88,30 @@ static void try_version(struct stage *stage)
     struct bundle_step_state *state = &stage->state;
     const struct bundle_order_version version = {2, "b"};
 
-    state->wanted.acknowledged = stage->own->acknowledged = version;
-    state->is_trying = true;
+    state->own_report.acknowledged = stage->own->acknowledged = version;
+    state->is_proposing = true;
     state->deadline = monotime_add(now, 1);
-    bundle_order_begin(&state->ballot, 3, &version);
+    bundle_order_begin_ballot(&state->ballot, 3, &version);
 }
 
 static void try_offered(struct stage *stage)
 {
     try_version(stage);
     stage->state.is_offered = true;
-    bundle_order_count(&stage->state.ballot, 0, true);
+    bundle_order_record_vote(&stage->state.ballot, 0, true);
 }
 
 static void win(struct stage *stage)
 {
     try_offered(stage);
-    bundle_order_count(&stage->state.ballot, 2, true);
+    bundle_order_record_vote(&stage->state.ballot, 2, true);
 }
 
 static void lose(struct stage *stage)
 {
     try_offered(stage);
-    bundle_order_count(&stage->state.ballot, 1, false);
-    bundle_order_count(&stage->state.ballot, 2, false);
+    bundle_order_record_vote(&stage->state.ballot, 1, false);
+    bundle_order_record_vote(&stage->state.ballot, 2, false);
 }
 
 static void be_late(struct stage *stage)
@@ -122,7 +123,7 @@ static void be_late(struct stage *stage)
 static void lose_vote(struct stage *stage)
 {
     try_version(stage);
-    stage->state.wanted.acknowledged = stage->own->acknowledged =
+    stage->state.own_report.acknowledged = stage->own->acknowledged =
         (struct bundle_order_version){1, "a"};
 }
 
@@ -139,33 +140,33 @@ static void hear_newer_again(struct stage *stage)
 
 static void lose_state(struct stage *stage)
 {
-    stage->own->is_blank = stage->state.wanted.is_blank = true;
-    stage->second->knows_us = stage->third->knows_us = true;
+    stage->own->lacks_vote_record = stage->state.own_report.lacks_vote_record = true;
+    stage->second->knows_our_store_id = stage->third->knows_our_store_id = true;
 }
 
 static void lose_state_unknown(struct stage *stage)
 {
     lose_state(stage);
-    stage->third->knows_us = false;
+    stage->third->knows_our_store_id = false;
 }
 
 static void miss_one(struct stage *stage)
 {
-    stage->own->acknowledged = stage->state.wanted.acknowledged =
+    stage->own->acknowledged = stage->state.own_report.acknowledged =
         (struct bundle_order_version){2, "b"};
-    stage->third->is_heard = false;
+    stage->third->is_reachable = false;
 }
 
 static void miss_one_and_bytes(struct stage *stage)
 {
     miss_one(stage);
-    stage->evidence.has_vote = false;
+    stage->evidence.has_voted_bundle = false;
 }
 
 static void roll_out(struct stage *stage)
 {
     for (size_t at = 0; at < 3; at++)
-        memcpy(stage->state.order.reports[at].files, "b", 2);
+        memcpy(stage->state.order.reports[at].files_digest, "b", 2);
 }
 
 static void roll_out_just_now(struct stage *stage)
@@ -183,20 +184,20 @@ static void roll_out_elsewhere(struct stage *stage)
 static void roll_out_unwanted(struct stage *stage)
 {
     roll_out(stage);
-    stage->evidence.publishes = false;
+    stage->evidence.auto_publish = false;
 }
 
 static void roll_out_replaced(struct stage *stage)
 {
     roll_out(stage);
-    memcpy(stage->state.wanted.replaced_files, "b", 2);
+    memcpy(stage->state.own_report.replaced_files, "b", 2);
     memcpy(stage->own->replaced_files, "b", 2);
 }
 
 static void roll_out_mistake(struct stage *stage)
 {
     roll_out(stage);
-    stage->evidence.has_mistake = true;
+    stage->evidence.has_error = true;
 }
 
 static void roll_out_in_pause(struct stage *stage)
@@ -207,7 +208,7 @@ static void roll_out_in_pause(struct stage *stage)
 
 static void run_other(struct stage *stage)
 {
-    stage->evidence.running = "0";
+    stage->evidence.running_digest = "0";
 }
 
 static void run_other_in_pause(struct stage *stage)
@@ -219,20 +220,20 @@ static void run_other_in_pause(struct stage *stage)
 static void run_other_before_turn(struct stage *stage)
 {
     run_other(stage);
-    stage->evidence.turn_ns = 1;
+    stage->evidence.restart_delay_ns = 1;
 }
 
 static void run_other_again(struct stage *stage)
 {
     run_other(stage);
-    stage->state.restarted = (struct bundle_order_version){1, "a"};
+    stage->state.restarted_version = (struct bundle_order_version){1, "a"};
 }
 
 static void run_other_unconfirmed(struct stage *stage)
 {
     run_other(stage);
-    stage->second->is_heard = stage->third->is_heard = false;
-    stage->evidence.has_waited = true;
+    stage->second->is_reachable = stage->third->is_reachable = false;
+    stage->evidence.wait_expired = true;
 }
 
 /* Generation 2, "b", runs and is on trial; "a" comes back. */
@@ -245,10 +246,10 @@ static void try_new(struct stage *stage)
 
         report->acknowledged = report->current = (struct bundle_order_version){2, "b"};
         report->trial = trial;
-        memcpy(report->files, "b", 2);
+        memcpy(report->files_digest, "b", 2);
     }
-    stage->state.wanted = *stage->own;
-    stage->evidence.running = "b";
+    stage->state.own_report = *stage->own;
+    stage->evidence.running_digest = "b";
     stage->evidence.trial.is_known = true;
     stage->evidence.trial.start_timeout_ns = NS_PER_S;
 }
@@ -276,14 +277,14 @@ static void try_new_in_pause(struct stage *stage)
 static void try_new_alone(struct stage *stage)
 {
     try_new_in_vain(stage);
-    stage->evidence.has_waited = true;
-    stage->second->is_heard = stage->third->is_heard = false;
+    stage->evidence.wait_expired = true;
+    stage->second->is_reachable = stage->third->is_reachable = false;
 }
 
 static void try_new_elsewhere(struct stage *stage)
 {
     try_new_in_vain(stage);
-    stage->evidence.is_wanted = false;
+    stage->evidence.should_run = false;
 }
 
 static void try_new_without_launcher(struct stage *stage)
@@ -295,7 +296,7 @@ static void try_new_without_launcher(struct stage *stage)
 static void keep_new(struct stage *stage)
 {
     try_new_in_vain(stage);
-    stage->third->trial.state = BUNDLE_ORDER_TRIAL_STAYS;
+    stage->third->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
     stage->done = 1u << BUNDLE_STEP_SAVE;
 }
 
@@ -303,19 +304,19 @@ static void keep_new(struct stage *stage)
 static void try_new_before_turn(struct stage *stage)
 {
     try_new(stage);
-    stage->evidence.running = "a";
-    stage->evidence.turn_ns = 1;
-    stage->state.due = (struct bundle_order_version){2, "b"};
-    stage->state.due_since = monotime_add(now, -1);
+    stage->evidence.running_digest = "a";
+    stage->evidence.restart_delay_ns = 1;
+    stage->state.restart_version = (struct bundle_order_version){2, "b"};
+    stage->state.restart_due_since = monotime_add(now, -1);
 }
 
 /* All have files that did not serve, and "a" is back. */
 static void roll_out_what_failed(struct stage *stage)
 {
-    const struct bundle_order_trial trial = {1, BUNDLE_ORDER_TRIAL_RETURNED, {9, "b"}, ""};
+    const struct bundle_order_trial trial = {1, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {9, "b"}, ""};
 
     roll_out(stage);
-    stage->own->trial = stage->state.wanted.trial = trial;
+    stage->own->trial = stage->state.own_report.trial = trial;
 }
 
 static void test_steps(void **slot)
@@ -330,22 +331,22 @@ static void test_steps(void **slot)
         {vote_while_saving, BUNDLE_STEP_NONE, NULL},
         {fail_on_disk, BUNDLE_STEP_NONE, NULL},
         {fail_before, BUNDLE_STEP_SAVE, NULL},
-        {have_offer, BUNDLE_STEP_ANSWER, NULL},
+        {have_offer, BUNDLE_STEP_REPLY, NULL},
         {have_offer_while_saving, BUNDLE_STEP_NONE, NULL},
-        {lose_offer, BUNDLE_STEP_ANSWER, NULL},
+        {lose_offer, BUNDLE_STEP_REPLY, NULL},
         {try_version, BUNDLE_STEP_OFFER, NULL},
         {try_offered, BUNDLE_STEP_NONE, NULL},
-        {win, BUNDLE_STEP_WIN, NULL},
-        {lose, BUNDLE_STEP_LOSE, NULL},
-        {be_late, BUNDLE_STEP_LOSE, NULL},
-        {lose_vote, BUNDLE_STEP_LOSE, NULL},
+        {win, BUNDLE_STEP_COMMIT, NULL},
+        {lose, BUNDLE_STEP_ABORT, NULL},
+        {be_late, BUNDLE_STEP_ABORT, NULL},
+        {lose_vote, BUNDLE_STEP_ABORT, NULL},
         {hear_newer, BUNDLE_STEP_FOLLOW, NULL},
         {hear_newer_again, BUNDLE_STEP_NONE, NULL},
         {lose_state, BUNDLE_STEP_REJOIN, NULL},
         {lose_state_unknown, BUNDLE_STEP_NONE, NULL},
-        {miss_one, BUNDLE_STEP_BEGIN, NULL},
+        {miss_one, BUNDLE_STEP_PROPOSE, NULL},
         {miss_one_and_bytes, BUNDLE_STEP_NONE, NULL},
-        {roll_out, BUNDLE_STEP_BEGIN, NULL},
+        {roll_out, BUNDLE_STEP_PROPOSE, NULL},
         {roll_out_just_now, BUNDLE_STEP_NONE, "once they have stayed the same"},
         {roll_out_elsewhere, BUNDLE_STEP_NONE, NULL},
         {roll_out_unwanted, BUNDLE_STEP_NONE, NULL},
@@ -358,7 +359,7 @@ static void test_steps(void **slot)
         {run_other_again, BUNDLE_STEP_NONE, NULL},
         {run_other_unconfirmed, BUNDLE_STEP_NONE, NULL},
         {try_new, BUNDLE_STEP_NONE, NULL},
-        {try_new_in_vain, BUNDLE_STEP_BEGIN, NULL},
+        {try_new_in_vain, BUNDLE_STEP_PROPOSE, NULL},
         {try_new_well, BUNDLE_STEP_SAVE, NULL},
         {try_new_in_pause, BUNDLE_STEP_NONE, "comes back after the pause"},
         {try_new_alone, BUNDLE_STEP_NONE, "once a majority agrees"},
@@ -380,7 +381,7 @@ static void test_steps(void **slot)
         rows[at].change(&stage);
         const enum bundle_step step =
             bundle_step_next(&stage.state, &stage.evidence, stage.done, now);
-        const char *hold = bundle_step_hold(&stage.state, &stage.evidence, now);
+        const char *hold = bundle_step_delay_reason(&stage.state, &stage.evidence, now);
         if (step != rows[at].step)
             fail_msg("row %zu: step %d instead of %d", at, (int)step, (int)rows[at].step);
         if (step == BUNDLE_STEP_NONE &&
@@ -396,14 +397,14 @@ static void test_in_force(void **slot)
     struct bundle_order_report *reports = stage.state.order.reports;
 
     (void)slot;
-    reports[1].is_heard = reports[2].is_heard = false;
+    reports[1].is_reachable = reports[2].is_reachable = false;
     (void)bundle_step_next(&stage.state, &stage.evidence, 0, now);
     assert_false(stage.state.is_ready);
-    stage.evidence.has_waited = true;
+    stage.evidence.wait_expired = true;
     (void)bundle_step_next(&stage.state, &stage.evidence, 0, now);
     assert_true(stage.state.is_ready && !stage.state.is_confirmed);
-    assert_int_equal(stage.state.in_force.generation, 1);
-    reports[1].is_heard = true;
+    assert_int_equal(stage.state.active.generation, 1);
+    reports[1].is_reachable = true;
     (void)bundle_step_next(&stage.state, &stage.evidence, 0, now);
     assert_true(stage.state.is_confirmed);
 }
@@ -417,11 +418,11 @@ static void test_nothing_to_come_back_to(void **slot)
 
         stage.own = &stage.state.order.reports[0];
         try_new(&stage);
-        stage.evidence.running = "a";
+        stage.evidence.running_digest = "a";
         stage.evidence.trial.is_down = is_down != 0;
         (void)bundle_step_next(&stage.state, &stage.evidence, 0, now);
-        assert_int_equal(stage.state.wanted.trial.state,
-                         is_down ? BUNDLE_ORDER_TRIAL_STAYS : BUNDLE_ORDER_TRIAL_NEW);
+        assert_int_equal(stage.state.own_report.trial.state,
+                         is_down ? BUNDLE_ORDER_TRIAL_ACCEPTED : BUNDLE_ORDER_TRIAL_NEW);
     }
 }
 
@@ -433,7 +434,7 @@ static void test_returns_with_former(void **slot)
     (void)slot;
     stage.own = &stage.state.order.reports[0];
     try_new_in_vain(&stage);
-    assert_int_equal(bundle_step_next(&stage.state, &stage.evidence, 0, now), BUNDLE_STEP_BEGIN);
+    assert_int_equal(bundle_step_next(&stage.state, &stage.evidence, 0, now), BUNDLE_STEP_PROPOSE);
     const struct bundle_order_version version = bundle_step_version(&stage.state);
     assert_int_equal(version.generation, 3);
     assert_string_equal(version.digest, "a");

@@ -14,11 +14,11 @@
 
 #define NONE      BUNDLE_ORDER_TRIAL_NONE
 #define NEW       BUNDLE_ORDER_TRIAL_NEW
-#define BACK      BUNDLE_ORDER_TRIAL_BACK
-#define RETURNED  BUNDLE_ORDER_TRIAL_RETURNED
-#define NEITHER   BUNDLE_ORDER_TRIAL_NEITHER
-#define STAYS     BUNDLE_ORDER_TRIAL_STAYS
-#define ITSELF    BUNDLE_TRIAL_BY_ITSELF
+#define BACK      BUNDLE_ORDER_TRIAL_ROLLBACK
+#define RETURNED  BUNDLE_ORDER_TRIAL_ROLLED_BACK
+#define NEITHER   BUNDLE_ORDER_TRIAL_BOTH_FAILED
+#define STAYS     BUNDLE_ORDER_TRIAL_ACCEPTED
+#define ITSELF    BUNDLE_TRIAL_AUTOMATIC
 #define PUBLISHED BUNDLE_TRIAL_BY_PUBLISH
 #define ROLLED    BUNDLE_TRIAL_BY_ROLLBACK
 
@@ -26,7 +26,7 @@
 static struct bundle_order_report make_report(enum bundle_order_trial_state state)
 {
     return (struct bundle_order_report){
-        .is_heard = true,
+        .is_reachable = true,
         .current = {5, "b"},
         .trial = {.generation = 5, .state = (uint8_t)state, .other = {4, "a"}, .reason = "why"}};
 }
@@ -35,7 +35,7 @@ static void test_begin(void **slot)
 {
     static const struct {
         enum bundle_order_trial_state former;
-        enum bundle_trial_by by;
+        enum bundle_trial_cause by;
         const char *next;
         enum bundle_order_trial_state state;
         const char *other; /* that comes if it does not serve; "": none does */
@@ -181,23 +181,23 @@ static void test_learn(void **slot)
         order.reports[at] = make_report(NEW);
     order.reports[0].trial.state = STAYS; /* our own on the disk is no news */
     order.reports[1].trial.state = STAYS;
-    order.reports[1].is_heard = false;
+    order.reports[1].is_reachable = false;
     order.reports[2].trial.state = STAYS;
     order.reports[2].current.digest[0] = 'x';
     memset(&order.reports[3].trial, 0, sizeof(order.reports[3].trial)); /* it knows no trials */
-    bundle_trial_learn(&order, &own);
+    bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.state, NEW);
-    order.reports[1].is_heard = true;
+    order.reports[1].is_reachable = true;
     order.reports[1].trial.state = NEW;
     order.reports[1].trial.other.generation = 3; /* it was away when 4 was current */
-    bundle_trial_learn(&order, &own);
+    bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.other.generation, 4);
     own.trial.other.generation = 3;
     order.reports[1].trial.other.generation = 4;
-    bundle_trial_learn(&order, &own);
+    bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.other.generation, 4);
     order.reports[1].trial.state = STAYS;
-    bundle_trial_learn(&order, &own);
+    bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.state, STAYS);
 }
 

@@ -137,7 +137,7 @@ struct probe {
 };
 
 struct node {
-    struct role_past past;
+    struct role_recovery past;
     struct role_memory memory;
     struct role_verdict verdict;
     enum vrrp_state state;
@@ -318,8 +318,8 @@ static struct role_store store_of(const struct model *model, size_t self, enum r
                                {.health = probe->health,
                                 .changed = probe->changed,
                                 .failure_started = probe->failure_started,
-                                .failed = probe->failed,
-                                .proved = proved_elsewhere(node, use),
+                                .failed_attempt_start = probe->failed,
+                                .contradicted_since = proved_elsewhere(node, use),
                                 .interval_ns = INTERVAL,
                                 .timeout_ns = TIMEOUT,
                                 .is_refused = model->stream->seed % 2 == 0}};
@@ -340,9 +340,10 @@ static void add_others(const struct model *model, size_t self, struct role_evide
         evidence->peers[evidence->peer_count++] = (struct role_peer){
             .is_reachable = !node->is_silent && !model->nodes[self].is_silent,
             .is_active = node->state == VRRP_ACTIVE,
-            .stopped = node->is_told,
-            .is_out = is_out(node),
-            .failed = node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
+            .stopped_mask = node->is_told,
+            .is_out_of_service = is_out(node),
+            .failed_mask =
+                node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
         };
     }
 }
@@ -350,31 +351,31 @@ static void add_others(const struct model *model, size_t self, struct role_evide
 static struct role_evidence evidence_of(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_store_behind behind = {node->read.health, node->read.changed,
-                                             node->read.success_started, node->store_failed};
+    const struct role_store_backend behind = {node->read.health, node->read.changed,
+                                              node->read.success_started, node->store_failed};
     struct role_evidence evidence = {
         .requirement_count = 4,
-        .requirements = {{.health = node->other.health, .service = ROLE_NO_SERVICE},
+        .requirements = {{.health = node->other.health, .registry = ROLE_NO_REGISTRY},
                          {.health = node->service.health,
                           .reads_storage = true,
                           .storage_in_doubt = role_store_in_doubt(
                               &behind, node->service.failure_started, RECOVER, model->now),
-                          .service = 0},
+                          .registry = 0},
                          {.health = node->disk.health,
                           .is_storage = true,
-                          .service = ROLE_NO_SERVICE},
+                          .registry = ROLE_NO_REGISTRY},
                          {.health = node->read.health,
                           .scope = PROBE_SCOPE_SHARED,
-                          .service = ROLE_NO_SERVICE,
+                          .registry = ROLE_NO_REGISTRY,
                           .shared = store_of(model, self, ROLE_STORE_READ).shared}},
-        .service_count = 1,
-        .services = {{.past = &node->past,
-                      .known = !node->is_away,
-                      .is_unreadable = node->is_unreadable,
-                      .state = node->registry,
-                      .started = node->started,
-                      .start_timeout_ns = START,
-                      .is_told_to_stop = node->is_told}},
+        .registry_count = 1,
+        .registries = {{.recovery = &node->past,
+                        .is_known = !node->is_away,
+                        .is_unreadable = node->is_unreadable,
+                        .state = node->registry,
+                        .started = node->started,
+                        .start_timeout_ns = START,
+                        .is_stopped_by_operator = node->is_told}},
         .store_count = 2,
         .stores = {store_of(model, self, ROLE_STORE_READ), store_of(model, self, ROLE_STORE_WRITE)},
         .store_unsettled = model->stalls,
@@ -382,13 +383,13 @@ static struct role_evidence evidence_of(struct model *model, size_t self)
         .gateway = node->gateway,
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * self),
-        .betters = self,
+        .higher_priority_nodes = self,
         .mode = node->mode,
         .is_forced = node->is_forced,
         .is_paused = node->is_paused,
         .handover = node->handover,
-        .is_imposed = node->is_imposed,
-        .asked = {BEGIN},
+        .is_pinned = node->is_imposed,
+        .probing_since = {BEGIN},
         .policy = model->stream->policy,
     };
 
@@ -406,7 +407,7 @@ static bool is_degraded(const struct role_verdict *verdict)
 static bool may_refuse(enum role_cause cause)
 {
     return cause == ROLE_STARTING || cause == ROLE_ISOLATED || cause == ROLE_DRAINED ||
-           cause == ROLE_MAINTENANCE || cause == ROLE_HANDS_OVER;
+           cause == ROLE_MAINTENANCE || cause == ROLE_HANDING_OVER;
 }
 
 static void check_yield(struct model *model, struct node *node)
@@ -445,7 +446,7 @@ static void check_readonly(struct model *model, struct node *node)
     /* It is not forgotten: a second later than promised at most, for that is how often we look. */
     const bool waits = model->stalls && node->registry == REGISTRY_RUNNING &&
                        node->service.health == PROBE_DOWN; /* a restart would cut who waits */
-    if (!node->is_paused && node->memory.hold_is_over && !waits &&
+    if (!node->is_paused && node->memory.startup_hold_over && !waits &&
         model->stream->policy.on_store_readonly == ROLE_ON_STORE_READONLY &&
         node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
         promise(model, is || monotime_since(since, model->now) < READONLY + TICK,
@@ -485,7 +486,7 @@ static void check_verdict(struct model *model, size_t self)
             "a service runs where its router is Active, or is about to be");
     promise(model, !(verdict->run && verdict->store_stop), "what is stopped does not run");
     if (node->is_paused)
-        promise(model, verdict->restart == 0 && verdict->retry == 0,
+        promise(model, verdict->restart_mask == 0 && verdict->retry_mask == 0,
                 "while paused nothing is restarted");
     if (node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE &&
         verdict->cause != ROLE_STARTING && node->handover != ROLE_HANDOVER_RETURN)
@@ -507,22 +508,22 @@ static void count_rows(struct model *model, const struct node *node,
     uint64_t *rows = model->rows;
 
     rows[verdict->cause]++;
-    rows[ROW_RESTART] += verdict->restart != 0;
-    rows[ROW_RETRY] += verdict->retry != 0;
+    rows[ROW_RESTART] += verdict->restart_mask != 0;
+    rows[ROW_RETRY] += verdict->retry_mask != 0;
     rows[ROW_DOUBT] += read_fails && evidence->requirements[1].storage_in_doubt;
     rows[ROW_UNSETTLED] += read_fails && evidence->store_unsettled;
     const int lost = role_store_find_lost(evidence, model->now, &again);
-    rows[ROW_NO_SECOND] += active && lost >= 0 && verdict->cause == ROLE_WELL;
+    rows[ROW_NO_SECOND] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
     rows[ROW_NOT_YET] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
     rows[ROW_STORE_STOP] += verdict->store_stop && !node->before.store_stop;
     rows[ROW_STORE_RUN] += !verdict->store_stop && node->before.store_stop;
-    rows[ROW_PAUSED] += node->is_paused && node->memory.has_last;
+    rows[ROW_PAUSED] += node->is_paused && node->memory.has_last_verdict;
     rows[ROW_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
     rows[ROW_JUST_BEGUN] +=
         read_fails && node->is_broken && monotime_since(node->started, model->now) < START;
     rows[ROW_ALONE_HOLDS] += active && evidence->is_alone && verdict->candidate;
     rows[ROW_SUCCESSOR] += verdict->successor;
-    rows[ROW_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_WELL &&
+    rows[ROW_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
                          verdict->candidate && !is_degraded(verdict);
     rows[ROW_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
 }
@@ -531,7 +532,7 @@ static void count_rows(struct model *model, const struct node *node,
 static void follow(struct model *model, struct node *node)
 {
     const bool was = runs(node);
-    const bool anew = (node->verdict.restart | node->verdict.retry) != 0;
+    const bool anew = (node->verdict.restart_mask | node->verdict.retry_mask) != 0;
 
     if (!node->verdict.run || node->is_away || node->is_told)
         node->registry = node->is_away ? node->registry : REGISTRY_STOPPED;
@@ -541,7 +542,7 @@ static void follow(struct model *model, struct node *node)
         node->registry = REGISTRY_RUNNING;
     if (runs(node) && (!was || anew))
         node->started = model->now;
-    if (node->verdict.failed != 0)
+    if (node->verdict.failed_mask != 0)
         node->failed = model->now;
 }
 
@@ -551,7 +552,7 @@ static void judge(struct model *model, size_t self)
     const struct role_evidence evidence = evidence_of(model, self);
 
     node->before = node->verdict;
-    node->verdict = role_judge(&evidence, &node->memory, model->now);
+    node->verdict = role_evaluate(&evidence, &node->memory, model->now);
     check_verdict(model, self);
     count_rows(model, node, &evidence);
     follow(model, node);
@@ -812,25 +813,26 @@ struct cutter {
 
 static void answer(struct breaker_peer *peer, struct monotime now)
 {
-    peer->asked = peer->asked_two = peer->connected = peer->missed = (struct monotime){0};
-    peer->asked_count = 0;
-    peer->host = BREAKER_HOST_HEARD;
-    peer->answered_begun = monotime_add(now, -5 * NS_PER_MS);
-    peer->answered = now;
+    peer->unanswered_since = peer->second_attempt_at = peer->connected_at = peer->missed_at =
+        (struct monotime){0};
+    peer->attempt_count = 0;
+    peer->host = BREAKER_HOST_REACHABLE;
+    peer->answered_probe_start = monotime_add(now, -5 * NS_PER_MS);
+    peer->answered_at = now;
 }
 
 static void stay_silent(struct breaker_peer *peer, enum manner manner, struct monotime now)
 {
-    peer->host = manner == HANGS ? BREAKER_HOST_HEARD : BREAKER_HOST_SILENT;
-    if (manner != HANGS && peer->missed.ns == 0)
-        peer->missed = now;
-    if (peer->asked.ns == 0)
-        peer->asked = now;
-    peer->begun = peer->asked_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
-    if (++peer->asked_count == 2)
-        peer->asked_two = now;
-    if (manner != DEAD && peer->connected.ns == 0)
-        peer->connected = now;
+    peer->host = manner == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
+    if (manner != HANGS && peer->missed_at.ns == 0)
+        peer->missed_at = now;
+    if (peer->unanswered_since.ns == 0)
+        peer->unanswered_since = now;
+    peer->last_attempt_at = peer->attempt_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
+    if (++peer->attempt_count == 2)
+        peer->second_attempt_at = now;
+    if (manner != DEAD && peer->connected_at.ns == 0)
+        peer->connected_at = now;
 }
 
 /* What each of them does, and now and then something else. */
@@ -853,8 +855,8 @@ static void go_on(struct cutter *cutter)
 static bool is_vouched(const struct breaker_evidence *evidence, size_t opened)
 {
     for (size_t at = 0; at < PEERS; at++)
-        if (at != opened &&
-            evidence->peers[at].answered_begun.ns >= evidence->peers[opened].asked.ns)
+        if (at != opened && evidence->peers[at].answered_probe_start.ns >=
+                                evidence->peers[opened].unanswered_since.ns)
             return true;
     return false;
 }
@@ -880,9 +882,9 @@ static void check_cuts(struct cutter *cutter, const struct breaker_verdict *verd
         open += judged->state == BREAKER_OPEN;
         if (judged->state != BREAKER_OPEN || !judged->has_changed)
             continue;
-        if (peer->is_excluded || evidence->is_off || peer->asked.ns == 0)
+        if (peer->is_excluded || evidence->is_off || peer->unanswered_since.ns == 0)
             cutter->broken = "P8: nothing is cut off that answers, is here, or while it is off";
-        if (verdict->has_stood_still)
+        if (verdict->has_stalled)
             cutter->broken = "P8: nothing is cut off because we stood still";
         if (!is_vouched(evidence, at))
             cutter->broken = "P8: nothing is cut off when nobody answers";
@@ -935,7 +937,7 @@ static const char *run_breaker(uint64_t number, uint64_t *rows)
 
     cutter.evidence.params = (struct breaker_params){
         .interval_ns = NS_PER_S,
-        .doubt_interval_ns = 100 * NS_PER_MS,
+        .suspect_interval_ns = 100 * NS_PER_MS,
         .connect_timeout_ns = 150 * NS_PER_MS,
         .answer_timeout_ns = 1500 * NS_PER_MS,
         .silence_ns = 200 * NS_PER_MS,
@@ -950,7 +952,7 @@ static const char *run_breaker(uint64_t number, uint64_t *rows)
         cutter.now = monotime_add(cutter.now, (stands_still ? 2000 : 50) * NS_PER_MS);
         go_on(&cutter);
         const struct breaker_verdict verdict =
-            breaker_judge(&cutter.breaker, &cutter.evidence, cutter.now);
+            breaker_evaluate(&cutter.breaker, &cutter.evidence, cutter.now);
         check_cuts(&cutter, &verdict);
         count_cuts(&verdict, rows);
     }
@@ -1007,8 +1009,8 @@ static int check_reached(const uint64_t *rows)
     for (size_t row = 0; row < ROWS; row++) {
         row_name(row, name);
         printf("  %10llu %s\n", (unsigned long long)rows[row], name);
-        if (rows[row] == 0 && row != ROLE_WITNESS && row != ROLE_RIVAL && row != ROLE_ASTRAY &&
-            row != ROLE_READS_FAIL) {
+        if (rows[row] == 0 && row != ROLE_WITNESS && row != ROLE_VRID_IN_USE &&
+            row != ROLE_WRONG_NETWORK && row != ROLE_READS_FAIL) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;
         }

@@ -126,9 +126,9 @@ static const struct row rows[] = {
     {"the process from before the restart is not judged", ACTIVE_WELL, .read = PROBE_DOWN,
      .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
     {"it fails again: resigns, ranks last", ACTIVE_WELL, .read = PROBE_DOWN, .age_ns = START,
-     .restarted_ns = START + 1, .priority = FAILED, .cause = ROLE_SERVICE_FAILED},
+     .restarted_ns = START + 1, .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
     {"ranks last for as long as that is remembered", BACKUP_WELL, .failed_ns = 1,
-     .priority = FAILED, .cause = ROLE_SERVICE_FAILED},
+     .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
     {"a restart long ago is forgotten", ACTIVE_WELL, .read = PROBE_DOWN, .age_ns = FORGET,
      .restarted_ns = FORGET, .restart = 1},
 
@@ -141,49 +141,49 @@ static const struct row rows[] = {
      .in_doubt = true, .fault = PROBE_FAULT_SERVER, .restart = 1},
     {"it answers, its reads fail though the store is read: no restart, another node tries",
      ACTIVE_WELL, .read = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS, .priority = FAILED,
-     .cause = ROLE_SERVICE_FAILED},
+     .cause = ROLE_REGISTRY_FAILED},
     {"a read hangs though the store is read: restarted", ACTIVE_WELL, .read = PROBE_DOWN,
      .fault = PROBE_FAULT_READ_HANGS, .restart = 1},
     {"reads failed on another node, too: the address stays", ACTIVE_WELL, .read = PROBE_DOWN,
      .fault = PROBE_FAULT_READ_FAILS, .peers = "wfw", .cause = ROLE_READS_FAIL},
 
     {"crash loop: resigns", ACTIVE_WELL, .service = REGISTRY_FAILED, .priority = FAILED,
-     .cause = ROLE_SERVICE_FAILED},
+     .cause = ROLE_REGISTRY_FAILED},
     {"a death that is being repaired changes nothing", ACTIVE_WELL, .service = REGISTRY_BACKOFF,
      .read = PROBE_DOWN},
 
     {"the launcher is away on a Backup: it could start nothing", BACKUP_WELL, .launcher_away = true,
-     .priority = WORKS, .cause = ROLE_SERVICE_UNKNOWN},
+     .priority = WORKS, .cause = ROLE_REGISTRY_UNKNOWN},
     {"the launcher is away on the Active: the registry goes on", ACTIVE_WELL,
      .launcher_away = true},
     {"but not where the registry is gone, too: nobody starts it here", ACTIVE_WELL,
      .launcher_away = true, .service = REGISTRY_STOPPED, .lost = true, .priority = WORKS,
-     .cause = ROLE_SERVICE_UNKNOWN},
+     .cause = ROLE_REGISTRY_UNKNOWN},
     {"a configuration that cannot be read here: it could not start", BACKUP_WELL,
-     .unreadable = true, .priority = FAILED, .cause = ROLE_SERVICE_UNREADABLE},
+     .unreadable = true, .priority = FAILED, .cause = ROLE_REGISTRY_UNREADABLE},
     {"one that became unreadable under a running registry: it runs on", ACTIVE_WELL,
      .unreadable = true},
 
     {"stopped by people on a Backup: it would not serve, so it ranks last", BACKUP_WELL,
-     .told_to_stop = true, .priority = FAILED, .cause = ROLE_SERVICE_STOPPED},
+     .told_to_stop = true, .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
     {"stopped by people on the Active: says so, for somebody else to take over", ACTIVE_WELL,
      .service = REGISTRY_STOPPED, .told_to_stop = true, .peers = "tw", .priority = FAILED,
-     .cause = ROLE_SERVICE_STOPPED},
+     .cause = ROLE_REGISTRY_STOPPED},
     {"or for a silent one: its registry may serve while its word is lost", BACKUP_WELL,
-     .told_to_stop = true, .peers = "so", .priority = FAILED, .cause = ROLE_SERVICE_STOPPED},
+     .told_to_stop = true, .peers = "so", .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
     {"not for a silent one while another one is heard", ACTIVE_WELL, .service = REGISTRY_STOPPED,
      .told_to_stop = true, .peers = "ts"},
     {"but for one that holds the address, though its reghad is away", BACKUP_WELL,
-     .told_to_stop = true, .peers = "at", .priority = FAILED, .cause = ROLE_SERVICE_STOPPED},
+     .told_to_stop = true, .peers = "at", .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
     {"stopped by people wherever it could run: no reason to move", ACTIVE_WELL,
      .service = REGISTRY_STOPPED, .told_to_stop = true, .peers = "totg"},
     {"the same on a Backup", BACKUP_WELL, .told_to_stop = true, .peers = "tt"},
     {"the same on the only node", ACTIVE_WELL, .service = REGISTRY_STOPPED, .told_to_stop = true,
      .peers = ""},
     {"stopped by people, and the address was forced there: stays", ACTIVE_WELL, .imposed = true,
-     .service = REGISTRY_STOPPED, .told_to_stop = true, .cause = ROLE_SERVICE_STOPPED},
+     .service = REGISTRY_STOPPED, .told_to_stop = true, .cause = ROLE_REGISTRY_STOPPED},
     {"stopped by people: no successor", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE,
-     .told_to_stop = true, .priority = FAILED, .cause = ROLE_SERVICE_STOPPED},
+     .told_to_stop = true, .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
     {"stopped by people, and isolated: what takes the candidacy is told", ACTIVE_WELL,
      .told_to_stop = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
      .cause = ROLE_ISOLATED},
@@ -274,11 +274,11 @@ static const struct row rows[] = {
     {"those who are silent or out do not count for that", ACTIVE_WELL, .service = REGISTRY_FAILED,
      .peers = "fso", .cause = ROLE_FAILED_EVERYWHERE},
     {"one that has not failed may try", ACTIVE_WELL, .service = REGISTRY_FAILED, .peers = "ffw",
-     .priority = FAILED, .cause = ROLE_SERVICE_FAILED},
+     .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
     {"nobody else is there: says so, and stays all the same", ACTIVE_WELL,
-     .service = REGISTRY_FAILED, .peers = "sso", .priority = FAILED, .cause = ROLE_SERVICE_FAILED},
+     .service = REGISTRY_FAILED, .peers = "sso", .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
     {"a Backup that failed ranks last, whoever else failed", BACKUP_WELL,
-     .service = REGISTRY_FAILED, .peers = "fff", .priority = FAILED, .cause = ROLE_SERVICE_FAILED},
+     .service = REGISTRY_FAILED, .peers = "fff", .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
 
     {"isolated, no gateway: hold", ACTIVE_WELL, .alone = true},
     {"isolated, the gateway answers: hold", ACTIVE_WELL, .alone = true, .gateway = PROBE_UP},
@@ -299,7 +299,7 @@ static const struct row rows[] = {
      .cause = ROLE_MAINTENANCE},
     {"to be drained: holds until another one is ready", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED},
     {"and then hands over", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED, .handover = ROLE_HANDOVER_GIVE,
-     .candidate = false, .cause = ROLE_HANDS_OVER},
+     .candidate = false, .cause = ROLE_HANDING_OVER},
     {"forced: resigns, whoever is there", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED, .forced = true,
      .candidate = false, .cause = ROLE_DRAINED},
     {"the successor gets ready", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE, .run = true},
@@ -316,21 +316,21 @@ static const struct row rows[] = {
     {"even if it was to be drained", BACKUP_WELL, .handover = ROLE_HANDOVER_RETURN,
      .mode = ROLE_MODE_DRAINED, .run = true},
     {"the others step aside meanwhile", BACKUP_WELL, .handover = ROLE_HANDOVER_ELSEWHERE,
-     .priority = WORKS, .cause = ROLE_STEPS_ASIDE},
+     .priority = WORKS, .cause = ROLE_STEPPING_ASIDE},
 };
 #pragma GCC diagnostic pop
 
-static struct role_shared shared_of(const struct row *row, enum probe_health health)
+static struct role_shared_probe shared_of(const struct row *row, enum probe_health health)
 {
     const struct monotime since = {NOW - row->store_ns};
 
-    return (struct role_shared){
+    return (struct role_shared_probe){
         .health = health,
         .changed = since,
         .failure_started = health == PROBE_DOWN ? since : (struct monotime){0},
-        .failed = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
+        .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
         .is_up_elsewhere = row->proved_ns > 0,
-        .proved = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
+        .contradicted_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
         .interval_ns = INTERVAL,
         .timeout_ns = TIMEOUT,
         .is_refused = row->refused,
@@ -344,20 +344,20 @@ static void add_peers(struct role_evidence *evidence, const char *letters)
         evidence->peers[evidence->peer_count++] = (struct role_peer){
             .is_reachable = *letters != 's' && *letters != 'g' && *letters != 'a',
             .is_active = *letters == 'a',
-            .is_out = *letters == 'o',
-            .failed = *letters == 'f',
-            .stopped = *letters == 't' || *letters == 'g',
+            .is_out_of_service = *letters == 'o',
+            .failed_mask = *letters == 'f',
+            .stopped_mask = *letters == 't' || *letters == 'g',
         };
 }
 
 /* The service's, of the row that is judged. */
-static struct role_past past;
+static struct role_recovery past;
 
 /* The memory of a node that has just begun. */
 static struct role_memory fresh(void)
 {
-    past = (struct role_past){.retried = {0}};
-    return (struct role_memory){.hold_is_over = false};
+    past = (struct role_recovery){.retried_at = {0}};
+    return (struct role_memory){.startup_hold_over = false};
 }
 
 static struct role_evidence evidence_of(const struct row *row)
@@ -367,22 +367,22 @@ static struct role_evidence evidence_of(const struct row *row)
         .requirement_count = 4,
         .requirements =
             {
-                {.health = row->other, .scope = PROBE_SCOPE_LOCAL, .service = ROLE_NO_SERVICE},
-                {.health = row->storage, .is_storage = true, .service = ROLE_NO_SERVICE},
+                {.health = row->other, .scope = PROBE_SCOPE_LOCAL, .registry = ROLE_NO_REGISTRY},
+                {.health = row->storage, .is_storage = true, .registry = ROLE_NO_REGISTRY},
                 {.health = row->shared,
                  .scope = PROBE_SCOPE_SHARED,
                  .is_storage = true,
-                 .service = ROLE_NO_SERVICE,
+                 .registry = ROLE_NO_REGISTRY,
                  .shared = shared_of(row, row->shared)},
                 {.health = row->read,
                  .reads_storage = true,
                  .storage_in_doubt = row->in_doubt,
                  .fault = row->fault,
-                 .service = 0},
+                 .registry = 0},
             },
-        .service_count = 1,
-        .services = {{&past, !row->launcher_away, row->lost, row->unreadable, row->service, started,
-                      START, row->told_to_stop}},
+        .registry_count = 1,
+        .registries = {{&past, !row->launcher_away, row->lost, row->unreadable, row->service,
+                        started, START, row->told_to_stop}},
         .store_count = 2,
         .stores = {{ROLE_STORE_WRITE, shared_of(row, row->write)},
                    {ROLE_STORE_READ, shared_of(row, row->reads)}},
@@ -391,12 +391,12 @@ static struct role_evidence evidence_of(const struct row *row)
         .gateway = row->gateway,
         .state = row->state,
         .priority = PRIORITY,
-        .betters = 1,
+        .higher_priority_nodes = 1,
         .mode = row->mode,
         .is_forced = row->forced,
         .handover = row->handover,
-        .is_imposed = row->imposed,
-        .asked = {NOW - row->asked_ns},
+        .is_pinned = row->imposed,
+        .probing_since = {NOW - row->asked_ns},
         .policy = {HOLD, FORGET, READONLY_HOLD, row->on_readonly, row->on_down, row->on_isolated},
     };
 
@@ -411,12 +411,13 @@ static struct role_memory memory_of(const struct row *row)
 {
     struct role_memory memory = {.readonly = row->was_readonly, .store_stop = row->was_stopped};
 
-    past = (struct role_past){.restarted.ns = row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
-    memory.failed = &past;
+    past = (struct role_recovery){.restarted_at.ns =
+                                      row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
+    memory.failed_registry = &past;
     if (row->failed_ns > 0)
         memory.failed_until.ns = NOW + row->failed_ns;
     if (row->yielded_ns > 0)
-        memory.yielded.ns = NOW - row->yielded_ns;
+        memory.yielded_at.ns = NOW - row->yielded_ns;
     return memory;
 }
 
@@ -425,18 +426,19 @@ static void check_row(const struct row *row)
     const struct role_evidence evidence = evidence_of(row);
     struct role_memory memory = memory_of(row);
 
-    const struct role_verdict got = role_judge(&evidence, &memory, (struct monotime){NOW});
+    const struct role_verdict got = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     if (got.candidate != row->candidate || got.priority != row->priority ||
-        got.cause != row->cause || got.restart != row->restart || got.retry != row->retry ||
-        got.run != row->run || got.yield != (row->cause == ROLE_HANDS_OVER) ||
+        got.cause != row->cause || got.restart_mask != row->restart ||
+        got.retry_mask != row->retry || got.run != row->run ||
+        got.yield != (row->cause == ROLE_HANDING_OVER) ||
         got.successor !=
             ((row->handover == ROLE_HANDOVER_TAKE || row->handover == ROLE_HANDOVER_RETURN) &&
-             (row->cause == ROLE_WELL || row->imposed)) ||
+             (row->cause == ROLE_HEALTHY || row->imposed)) ||
         got.readonly != row->readonly || got.store_stop != row->store_stop)
         fail_msg("%s: candidate %d priority %u cause \"%s\" restart %u retry %u run %d readonly %d "
                  "stop %d",
-                 row->rule, got.candidate, got.priority, role_cause_text(got.cause), got.restart,
-                 got.retry, got.run, got.readonly, got.store_stop);
+                 row->rule, got.candidate, got.priority, role_cause_text(got.cause),
+                 got.restart_mask, got.retry_mask, got.run, got.readonly, got.store_stop);
 }
 
 static void every_row_of_the_model(void **unused)
@@ -459,22 +461,22 @@ static void a_failure_is_remembered_then_tried_again(void **unused)
     assert_non_null(crash_loop);
     const struct role_evidence evidence = evidence_of(crash_loop);
 
-    struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.priority, FAILED);
-    assert_int_equal(verdict.again.ns, NOW + FORGET);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + FORGET - 1});
+    assert_int_equal(verdict.next_check.ns, NOW + FORGET);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET - 1});
     assert_int_equal(verdict.priority, FAILED);
-    assert_int_equal(verdict.retry, 0);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + FORGET});
+    assert_int_equal(verdict.retry_mask, 0);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET});
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.retry, 1);
+    assert_int_equal(verdict.retry_mask, 1);
     /* The launcher has not answered yet: its old report is no new failure. */
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + FORGET + 1});
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET + 1});
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.retry, 0);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + FORGET + START});
+    assert_int_equal(verdict.retry_mask, 0);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET + START});
     assert_int_equal(verdict.priority, FAILED);
-    assert_int_equal(verdict.again.ns, NOW + FORGET + START + FORGET);
+    assert_int_equal(verdict.next_check.ns, NOW + FORGET + START + FORGET);
 }
 
 /* It is as if it had never failed, and what the launcher still reports is no new failure. */
@@ -482,19 +484,21 @@ static void people_may_forgive_a_failure(void **unused)
 {
     struct row row = rows[1];
     struct role_memory memory = fresh();
-    struct role_past another = {.retried = {0}};
+    struct role_recovery another = {.retried_at = {0}};
 
     (void)unused;
     row.service = REGISTRY_FAILED;
     const struct role_evidence evidence = evidence_of(&row);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).priority, FAILED);
-    role_forgive(&memory, &another, (struct monotime){NOW + 1}); /* another one */
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 1}).priority, FAILED);
-    role_forgive(&memory, &past, (struct monotime){NOW + 1});
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 2}).priority, PRIORITY);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + START}).priority,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority, FAILED);
+    role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* another one */
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).priority,
+                     FAILED);
+    role_clear_failure(&memory, &past, (struct monotime){NOW + 1});
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).priority,
                      PRIORITY);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 1 + START}).priority,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + START}).priority,
+                     PRIORITY);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1 + START}).priority,
                      FAILED);
 }
 
@@ -505,14 +509,14 @@ static void the_one_that_failed_is_named(void **unused)
     struct role_memory memory = fresh();
 
     (void)unused;
-    evidence.service_count = 2;
-    struct role_past second = {.retried = {0}};
-    evidence.services[1] = evidence.services[0];
-    evidence.services[1].past = &second;
-    evidence.services[1].state = REGISTRY_FAILED;
-    const struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_SERVICE_FAILED);
-    assert_int_equal(verdict.which, 1);
+    evidence.registry_count = 2;
+    struct role_recovery second = {.retried_at = {0}};
+    evidence.registries[1] = evidence.registries[0];
+    evidence.registries[1].recovery = &second;
+    evidence.registries[1].state = REGISTRY_FAILED;
+    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
+    assert_int_equal(verdict.cause_index, 1);
 }
 
 /* Whoever failed while a storage peer was silent has its time to be seen to work again. */
@@ -525,20 +529,22 @@ static void what_was_unsettled_settles(void **unused)
     row.unsettled = true;
     row.read = PROBE_DOWN;
     struct role_evidence evidence = evidence_of(&row);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).restart, 0);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).restart_mask, 0);
     evidence.store_unsettled = false;
-    const struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW + 1});
-    assert_int_equal(verdict.restart, 0);
-    assert_int_equal(verdict.again.ns, NOW + ROLE_SETTLED_NS);
+    const struct role_verdict verdict =
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
+    assert_int_equal(verdict.restart_mask, 0);
+    assert_int_equal(verdict.next_check.ns, NOW + ROLE_SETTLED_NS);
     assert_int_equal(
-        role_judge(&evidence, &memory, (struct monotime){NOW + ROLE_SETTLED_NS}).restart, 1);
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + ROLE_SETTLED_NS}).restart_mask,
+        1);
 }
 
 static void the_store_is_to_blame_unless_it_was_seen_to_work(void **unused)
 {
     static const struct {
         const char *rule;
-        struct role_store_behind behind;
+        struct role_store_backend behind;
         bool doubt;
     } doubts[] = {
         {"down", {PROBE_DOWN, {1}, {1}, {0}}, true},
@@ -571,8 +577,9 @@ static void the_band_keeps_the_order(void **unused)
     for (size_t betters = 0; betters < SETTINGS_NODES; betters++) {
         struct role_evidence evidence = evidence_of(&row);
         struct role_memory memory = fresh();
-        evidence.betters = betters;
-        const struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
+        evidence.higher_priority_nodes = betters;
+        const struct role_verdict verdict =
+            role_evaluate(&evidence, &memory, (struct monotime){NOW});
         assert_true(betters < 3 ? verdict.priority < last : verdict.priority <= last);
         assert_in_range(verdict.priority, VRRP_PRIORITY_ORPHANED + 1, VRRP_PRIORITY_DEGRADED_MAX);
         last = verdict.priority;
@@ -586,7 +593,7 @@ static void a_witness_is_never_a_candidate(void **unused)
 
     (void)unused;
     evidence.is_witness = true;
-    const struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
+    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_false(verdict.candidate);
     assert_int_equal(verdict.cause, ROLE_WITNESS);
 }
@@ -598,14 +605,14 @@ static void who_has_a_rival_is_no_candidate_and_runs_nothing(void **unused)
 
     (void)unused;
     evidence.state = VRRP_ACTIVE;
-    evidence.has_rival = true;
-    struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
+    evidence.vrid_in_use = true;
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_false(verdict.candidate);
     assert_false(verdict.run);
-    assert_int_equal(verdict.cause, ROLE_RIVAL);
+    assert_int_equal(verdict.cause, ROLE_VRID_IN_USE);
     /* Once it has gone all is as before. */
-    evidence.has_rival = false;
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
+    evidence.vrid_in_use = false;
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_true(verdict.candidate);
 }
 
@@ -617,9 +624,9 @@ static void a_first_success_turns_nothing_read_only(void **unused)
 
     (void)unused;
     evidence.stores[0].shared =
-        (struct role_shared){.health = PROBE_DOWN, .changed = {NOW - READONLY_HOLD + 1}};
-    assert_false(role_judge(&evidence, &memory, (struct monotime){NOW}).readonly);
-    assert_true(role_judge(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
+        (struct role_shared_probe){.health = PROBE_DOWN, .changed = {NOW - READONLY_HOLD + 1}};
+    assert_false(role_evaluate(&evidence, &memory, (struct monotime){NOW}).readonly);
+    assert_true(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
 }
 
 /* No network of this host holds the addresses: another holder, in that network, would not be heard. */
@@ -630,25 +637,26 @@ static void a_guessed_interface_makes_no_second_holder(void **unused)
 
     (void)unused;
     evidence.state = VRRP_BACKUP;
-    evidence.asked.ns = NOW - 1;
-    evidence.is_guessed = true;
+    evidence.probing_since.ns = NOW - 1;
+    evidence.interface_guessed = true;
     evidence.peer_count = 1;
     evidence.peers[0] = (struct role_peer){.is_reachable = false};
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_STARTING);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
+                     ROLE_STARTING);
     evidence.peers[0].is_reachable = true;
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_WELL);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
     evidence.peers[0].is_active = true;
-    const struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_ASTRAY);
+    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, ROLE_WRONG_NETWORK);
     assert_false(verdict.candidate);
-    evidence.hears_active = true; /* its adverts come here: the guess was right */
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_WELL);
-    evidence.hears_active = false;
+    evidence.receives_adverts = true; /* its adverts come here: the guess was right */
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    evidence.receives_adverts = false;
     evidence.state = VRRP_ACTIVE; /* adverts do not pass: not both are to give it up */
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_WELL);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
     evidence.state = VRRP_BACKUP;
-    evidence.is_guessed = false;
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_WELL);
+    evidence.interface_guessed = false;
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
 }
 
 /* Nothing changes by itself; but where it runs is the election's to say, and people's word counts. */
@@ -659,31 +667,32 @@ static void a_pause_keeps_what_was_judged(void **unused)
     struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_WELL);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
     evidence.is_paused = true;
     evidence.requirements[0].health = PROBE_DOWN;
-    evidence.services[0].state = REGISTRY_FAILED;
-    evidence.stores[0].shared = (struct role_shared){.health = PROBE_DOWN, .failure_started = {1}};
+    evidence.registries[0].state = REGISTRY_FAILED;
+    evidence.stores[0].shared =
+        (struct role_shared_probe){.health = PROBE_DOWN, .failure_started = {1}};
     evidence.is_alone = true;
     evidence.gateway = PROBE_DOWN;
-    struct role_verdict verdict = role_judge(&evidence, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_WELL);
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, now);
+    assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_true(verdict.candidate);
     assert_false(verdict.readonly);
-    assert_int_equal(verdict.restart | verdict.retry, 0);
+    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
     evidence.state = VRRP_BACKUP;
-    assert_false(role_judge(&evidence, &memory, now).run);
+    assert_false(role_evaluate(&evidence, &memory, now).run);
     evidence.mode = ROLE_MODE_MAINTENANCE;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_MAINTENANCE);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_MAINTENANCE);
     evidence.mode = ROLE_MODE_READY;
-    assert_true(role_judge(&evidence, &memory, now).candidate);
-    evidence.services[0].is_told_to_stop = true;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_SERVICE_STOPPED);
-    evidence.services[0].is_told_to_stop = false;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_WELL);
+    assert_true(role_evaluate(&evidence, &memory, now).candidate);
+    evidence.registries[0].is_stopped_by_operator = true;
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REGISTRY_STOPPED);
+    evidence.registries[0].is_stopped_by_operator = false;
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
     evidence.is_paused = false;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_ISOLATED);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_ISOLATED);
 }
 
 /* What is down in the first seconds after a boot must not last as long as the pause does. */
@@ -697,19 +706,20 @@ static void a_pause_that_was_there_first_waits_until_all_is_well(void **unused)
     evidence.is_paused = true;
     evidence.requirements[0].health = PROBE_DOWN;
     evidence.requirements[3].health = PROBE_DOWN;
-    struct role_verdict verdict = role_judge(&evidence, &memory, now);
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, now);
     assert_int_equal(verdict.cause, ROLE_REQUIREMENT_DOWN);
-    assert_int_equal(verdict.restart | verdict.retry, 0);
+    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
     evidence.requirements[0].health = PROBE_UP;
-    verdict = role_judge(&evidence, &memory, now);
-    assert_int_equal(verdict.cause, ROLE_WELL);
+    verdict = role_evaluate(&evidence, &memory, now);
+    assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_int_equal(verdict.restart | verdict.retry, 0);
+    assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
     evidence.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_WELL);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
     evidence.requirements[0].health = PROBE_UP;
     evidence.is_paused = false;
-    assert_int_equal(role_judge(&evidence, &memory, now).restart, 1); /* it was not tried yet */
+    assert_int_equal(role_evaluate(&evidence, &memory, now).restart_mask,
+                     1); /* it was not tried yet */
 }
 
 /* What was down when people paused stays as it was: nothing moves because it heals. */
@@ -721,10 +731,10 @@ static void a_pause_keeps_what_was_bad_before(void **unused)
 
     (void)unused;
     evidence.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
     evidence.is_paused = true;
     evidence.requirements[0].health = PROBE_UP;
-    assert_int_equal(role_judge(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
 }
 
 /* It stays until it has worked; what it tried once is not tried again while it is away. */
@@ -737,15 +747,16 @@ static void a_yield_lasts_while_its_reason_does(void **unused)
     row.reads = PROBE_DOWN;
     row.proved_ns = 60 * NS_PER_S;
     struct role_evidence evidence = evidence_of(&row);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).cause,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
                      ROLE_STORAGE_LOST);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 1}).cause,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).cause,
                      ROLE_STORAGE_LOST);
     evidence.state = VRRP_BACKUP;
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 2}).cause,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).cause,
                      ROLE_STORAGE_LOST);
     evidence.state = VRRP_ACTIVE; /* the others were worse */
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 3}).cause, ROLE_WELL);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 3}).cause,
+                     ROLE_HEALTHY);
 }
 
 /* It is looked at again when a wait is over, though nothing happens then. */
@@ -758,12 +769,12 @@ static void waits_end_by_themselves(void **unused)
     row.write = PROBE_DOWN;
     row.store_ns = NS_PER_S;
     struct role_evidence evidence = evidence_of(&row);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).again.ns,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
                      NOW - NS_PER_S + READONLY_HOLD);
     row.proved_ns = NS_PER_S;
     row.store_ns = READONLY_HOLD;
     evidence = evidence_of(&row);
-    assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).again.ns,
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
                      NOW - row.proved_ns + INTERVAL + TIMEOUT);
 }
 
@@ -774,8 +785,8 @@ static void only_what_began_later_contradicts(void **unused)
 
     (void)unused;
     assert_false(role_store_contradicts((struct monotime){NOW - 1}, failed));
-    assert_false(role_store_contradicts((struct monotime){NOW + ROLE_HEARSAY_NS}, failed));
-    assert_true(role_store_contradicts((struct monotime){NOW + ROLE_HEARSAY_NS + 1}, failed));
+    assert_false(role_store_contradicts((struct monotime){NOW + ROLE_STATUS_DELAY_NS}, failed));
+    assert_true(role_store_contradicts((struct monotime){NOW + ROLE_STATUS_DELAY_NS + 1}, failed));
     assert_false(role_store_contradicts((struct monotime){NOW}, (struct monotime){0}));
 }
 
@@ -789,14 +800,14 @@ static void what_fails_everywhere_is_tried_again(void **unused)
     row.service = REGISTRY_FAILED;
     row.peers = "fff";
     const struct role_evidence evidence = evidence_of(&row);
-    struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.failed, 1);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + 1});
-    assert_int_equal(verdict.retry, 1);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + 2});
-    assert_int_equal(verdict.retry, 0);
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW + 31 * NS_PER_S});
-    assert_int_equal(verdict.retry, 1);
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.failed_mask, 1);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
+    assert_int_equal(verdict.retry_mask, 1);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 2});
+    assert_int_equal(verdict.retry_mask, 0);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 31 * NS_PER_S});
+    assert_int_equal(verdict.retry_mask, 1);
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
@@ -809,11 +820,11 @@ static void what_was_mended_has_not_failed(void **unused)
     row.failed_ns = FORGET;
     struct role_memory memory = memory_of(&row);
     struct role_evidence evidence = evidence_of(&row);
-    struct role_verdict verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_SERVICE_FAILED);
-    evidence.services[0].is_well = true;
-    verdict = role_judge(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.cause, ROLE_WELL);
+    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
+    evidence.registries[0].is_healthy = true;
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
@@ -830,9 +841,11 @@ static void the_last_node_tries_again(void **unused)
         row.service = REGISTRY_FAILED;
         row.peers = others[at];
         const struct role_evidence evidence = evidence_of(&row);
-        assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW}).failed, 1);
-        assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 1}).retry, 1);
-        assert_int_equal(role_judge(&evidence, &memory, (struct monotime){NOW + 2}).retry, 0);
+        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).failed_mask, 1);
+        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).retry_mask,
+                         1);
+        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).retry_mask,
+                         0);
     }
 }
 

@@ -52,7 +52,7 @@ static const struct row rows[] = {
 
 struct node {
     struct role_memory memory;
-    struct role_past past, second;
+    struct role_recovery past, second;
     struct role_verdict verdict;
     enum vrrp_state state;
     enum registry_state registry;
@@ -117,8 +117,9 @@ static void add_peers(const struct model *model, size_t self, struct role_eviden
             evidence->peers[evidence->peer_count++] = (struct role_peer){
                 .is_reachable = !node->is_dead,
                 .is_active = node->state == VRRP_ACTIVE,
-                .failed = node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
-                .ready = node->registry == REGISTRY_RUNNING && node->was_ready,
+                .failed_mask =
+                    node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
+                .ready_mask = node->registry == REGISTRY_RUNNING && node->was_ready,
             };
     }
 }
@@ -133,31 +134,31 @@ static void judge(struct model *model, size_t at)
                           .reads_storage = model->row->has_store,
                           .fault = model->row->fault,
                           .shared.failure_started = node->since}},
-        .service_count = model->row->has_second ? 2 : 1,
-        .services = {{.past = &node->past,
-                      .known = true,
-                      .state = node->registry,
-                      .started = node->started,
-                      .start_timeout_ns = START,
-                      .is_well = node->health == PROBE_UP &&
-                                 monotime_since(node->since, model->now) >= 5 * S,
-                      .is_cache = model->row->is_cache},
-                     {.past = &node->second,
-                      .known = true,
-                      .state = runs ? REGISTRY_RUNNING : REGISTRY_STOPPED}},
+        .registry_count = model->row->has_second ? 2 : 1,
+        .registries = {{.recovery = &node->past,
+                        .is_known = true,
+                        .state = node->registry,
+                        .started = node->started,
+                        .start_timeout_ns = START,
+                        .is_healthy = node->health == PROBE_UP &&
+                                      monotime_since(node->since, model->now) >= 5 * S,
+                        .is_cache = model->row->is_cache},
+                       {.recovery = &node->second,
+                        .is_known = true,
+                        .state = runs ? REGISTRY_RUNNING : REGISTRY_STOPPED}},
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * at),
-        .betters = at,
-        .asked = {BEGIN - 60 * S},
+        .higher_priority_nodes = at,
+        .probing_since = {BEGIN - 60 * S},
         .policy = {.forget_ns = FORGET},
     };
 
     add_peers(model, at, &evidence);
-    node->verdict = role_judge(&evidence, &node->memory, model->now);
-    model->restarts += node->verdict.restart != 0;
-    if (node->verdict.mended != 0)
+    node->verdict = role_evaluate(&evidence, &node->memory, model->now);
+    model->restarts += node->verdict.restart_mask != 0;
+    if (node->verdict.recovered_mask != 0)
         node->failed = (struct monotime){0};
-    if (node->verdict.failed != 0)
+    if (node->verdict.failed_mask != 0)
         node->failed = model->now;
 }
 
@@ -188,7 +189,7 @@ static void check_cure(const struct model *model)
     if (model->now.ns < CURE + 40 * S)
         return;
     for (size_t at = 0; at < NODES; at++)
-        if (!model->nodes[at].is_dead && model->nodes[at].verdict.cause != ROLE_WELL)
+        if (!model->nodes[at].is_dead && model->nodes[at].verdict.cause != ROLE_HEALTHY)
             fail_msg("%s: %d s after the cure node %zu says \"%s\"", model->row->rule,
                      (int)((model->now.ns - CURE) / S), at + 1,
                      role_cause_text(model->nodes[at].verdict.cause));

@@ -26,19 +26,23 @@ static const struct {
      RUN_BY_ROLE,
      false},
     {"the role went a moment ago",
-     {.mode = STANDBY, .is_decided = true, .wanted = true, .lingers = true},
-     RUN_LINGERS,
+     {.mode = STANDBY, .is_decided = true, .wanted = true, .is_lingering = true},
+     RUN_LINGERING,
      true},
     {"its configuration is awaited",
-     {.mode = STANDBY, .is_decided = true, .run = true, .facts_awaited = true},
+     {.mode = STANDBY, .is_decided = true, .run = true, .facts_pending = true},
      RUN_AWAITS_FACTS,
      false},
     {"awaited, but it runs already",
-     {.mode = STANDBY, .is_decided = true, .run = true, .facts_awaited = true, .is_found = true},
+     {.mode = STANDBY,
+      .is_decided = true,
+      .run = true,
+      .facts_pending = true,
+      .found_running = true},
      RUN_BY_ROLE,
      true},
     {"awaited, runs already, and shall not",
-     {.mode = STANDBY, .is_decided = true, .facts_awaited = true, .is_found = true},
+     {.mode = STANDBY, .is_decided = true, .facts_pending = true, .found_running = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: on a Backup, too",
@@ -54,56 +58,64 @@ static const struct {
      RUN_BY_ROLE,
      false},
     {"everywhere: a drained node finishes its connections",
-     {.mode = BOTH, .is_decided = true, .finishes = true, .wanted = true},
-     RUN_FINISHES,
+     {.mode = BOTH, .is_decided = true, .is_finishing = true, .wanted = true},
+     RUN_FINISHING,
      true},
     {"but starts no registry for that",
-     {.mode = BOTH, .is_decided = true, .finishes = true},
+     {.mode = BOTH, .is_decided = true, .is_finishing = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: first results are awaited",
-     {.mode = BOTH, .is_decided = true, .is_held = true, .is_found = true},
+     {.mode = BOTH, .is_decided = true, .in_startup_hold = true, .found_running = true},
      RUN_AS_FOUND,
      true},
     {"Active-standby does not ask for first results here",
-     {.mode = STANDBY, .is_decided = true, .is_held = true},
+     {.mode = STANDBY, .is_decided = true, .in_startup_hold = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: a cold cluster elects who purges first",
-     {.mode = BOTH, .is_decided = true, .candidate = true, .is_election = true},
+     {.mode = BOTH, .is_decided = true, .candidate = true, .is_electing = true},
      RUN_AWAITS_ELECTION,
      false},
     {"its bundle is awaited",
-     {.mode = STANDBY, .is_decided = true, .run = true, .bundle_awaited = true},
+     {.mode = STANDBY, .is_decided = true, .run = true, .bundle_pending = true},
      RUN_AWAITS_BUNDLE,
      false},
     {"its bundle is awaited, and it runs already",
-     {.mode = STANDBY, .is_decided = true, .run = true, .bundle_awaited = true, .is_found = true},
+     {.mode = STANDBY,
+      .is_decided = true,
+      .run = true,
+      .bundle_pending = true,
+      .found_running = true},
      RUN_BY_ROLE,
      true},
     {"people stopped it",
-     {.mode = STANDBY, .is_decided = true, .run = true, .wanted = true, .is_told_to_stop = true},
-     RUN_TOLD_TO_STOP,
+     {.mode = STANDBY,
+      .is_decided = true,
+      .run = true,
+      .wanted = true,
+      .is_stopped_by_operator = true},
+     RUN_STOPPED_BY_OPERATOR,
      false},
     {"people stopped it, whatever was found",
-     {.mode = STANDBY, .is_found = true, .is_told_to_stop = true},
-     RUN_TOLD_TO_STOP,
+     {.mode = STANDBY, .found_running = true, .is_stopped_by_operator = true},
+     RUN_STOPPED_BY_OPERATOR,
      false},
     {"closed for gc, whatever else would keep it",
      {.mode = RUN_MODE_ACTIVE_ACTIVE,
       .run = true,
       .wanted = true,
-      .is_found = true,
-      .finishes = true,
-      .is_closed = true},
-     RUN_CLOSED,
+      .found_running = true,
+      .is_finishing = true,
+      .is_gc_paused = true},
+     RUN_GC_PAUSED,
      false},
     {"it ends before the addresses go",
-     {.mode = STANDBY, .is_decided = true, .run = true, .wanted = true, .ends_for_handover = true},
+     {.mode = STANDBY, .is_decided = true, .run = true, .wanted = true, .stops_for_handover = true},
      RUN_HANDED_OVER,
      false},
     {"everywhere: one that runs is not stopped for an election",
-     {.mode = BOTH, .is_decided = true, .candidate = true, .is_election = true, .wanted = true},
+     {.mode = BOTH, .is_decided = true, .candidate = true, .is_electing = true, .wanted = true},
      RUN_BY_ROLE,
      true},
 };
@@ -113,7 +125,7 @@ static void it_runs_or_not(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         print_message("%s\n", rows[at].rule);
-        const struct run_decision decision = run_policy_judge(&rows[at].evidence);
+        const struct run_decision decision = run_policy_evaluate(&rows[at].evidence);
         assert_int_equal(decision.reason, rows[at].reason);
         assert_int_equal(decision.wanted, rows[at].wanted);
     }
@@ -123,7 +135,7 @@ static void it_runs_or_not(void **state)
     {                                                                                              \
         100 * NS_PER_S                                                                             \
     }
-#define MOVING .mode = BOTH, .is_running = true, .hands_over = true, .since = SINCE
+#define MOVING .mode = BOTH, .is_running = true, .restarts_gracefully = true, .since = SINCE
 
 static const struct {
     const char *rule;
@@ -156,12 +168,16 @@ static const struct {
      false,
      false},
     {"does not run",
-     {.mode = BOTH, .hands_over = true, .is_active = true, .no_purging = true, .since = SINCE},
+     {.mode = BOTH,
+      .restarts_gracefully = true,
+      .is_active = true,
+      .no_purging = true,
+      .since = SINCE},
      RUN_POLICY_SETTLED_NS,
      false,
      false},
     {"runs on one node only: it always purges",
-     {.mode = STANDBY, .is_running = true, .hands_over = true, .since = SINCE},
+     {.mode = STANDBY, .is_running = true, .restarts_gracefully = true, .since = SINCE},
      RUN_POLICY_SETTLED_NS,
      false,
      false},
@@ -175,7 +191,7 @@ static void purging_moves(void **state)
         struct monotime again;
 
         print_message("%s\n", purgings[at].rule);
-        assert_int_equal(run_policy_moves_purging(&purgings[at].purging, now, &again),
+        assert_int_equal(run_policy_needs_purging_restart(&purgings[at].purging, now, &again),
                          purgings[at].moves);
         assert_int_equal(again.ns, purgings[at].asks_again ? 100 * NS_PER_S + RUN_POLICY_SETTLED_NS
                                                            : MONOTIME_NEVER.ns);
@@ -189,17 +205,17 @@ static void purging_waits_for_a_quiet_port(void **state)
     struct monotime again;
 
     (void)state;
-    assert_false(run_policy_moves_purging(&busy, now, &again));
+    assert_false(run_policy_needs_purging_restart(&busy, now, &again));
     assert_int_equal(again.ns, now.ns + NS_PER_S);
 }
 
 static void one_node_purges(void **state)
 {
     (void)state;
-    assert_false(run_policy_leaves_purging(STANDBY, false));
-    assert_false(run_policy_leaves_purging(STANDBY, true));
-    assert_false(run_policy_leaves_purging(BOTH, true));
-    assert_true(run_policy_leaves_purging(BOTH, false));
+    assert_false(run_policy_disables_purging(STANDBY, false));
+    assert_false(run_policy_disables_purging(STANDBY, true));
+    assert_false(run_policy_disables_purging(BOTH, true));
+    assert_true(run_policy_disables_purging(BOTH, false));
 }
 
 int main(void)

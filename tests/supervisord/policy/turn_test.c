@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/turn.h"
+#include "supervisord/policy/hook_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,13 +30,13 @@ static const struct step steps[] = {
 
 static void follows_a_life(void **state)
 {
-    struct turn turn = {0};
+    struct hook_state turn = {0};
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(steps); at++) {
-        turn_take(&turn, steps[at].state, (int64_t)at + 1, steps[at].is_decided);
+        hook_state_update_router(&turn, steps[at].state, (int64_t)at + 1, steps[at].is_decided);
         assert_int_equal(turn.state, steps[at].told);
-        assert_int_equal(turn.former, steps[at].former);
+        assert_int_equal(turn.previous, steps[at].former);
         assert_int_equal(turn.since_ns, steps[at].since_ns);
     }
 }
@@ -63,18 +63,18 @@ static const struct registry_step registry_steps[] = {
 
 static void follows_a_registry(void **state)
 {
-    struct turn turn = {0};
+    struct hook_state turn = {0};
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(registry_steps); at++) {
         const struct registry_step *step = &registry_steps[at];
         const unsigned before = turn.state;
 
-        turn_take_registry(&turn, step->state, step->started_ns);
+        hook_state_update_registry(&turn, step->state, step->started_ns);
         assert_int_equal(turn.state, REGISTRY_HOOK_REGISTRY + step->told);
         assert_int_equal(turn.since_ns, step->since_ns);
         if (step->changes)
-            assert_int_equal(turn.former, before);
+            assert_int_equal(turn.previous, before);
     }
 }
 

@@ -5,8 +5,8 @@
  * Pure. A regha-vrrp that is away, or back and not decided yet, is no change; one that resumes what
  * it was is none either.
  */
-#ifndef SUPERVISORD_TURN_H
-#define SUPERVISORD_TURN_H
+#ifndef SUPERVISORD_POLICY_HOOK_STATE_H
+#define SUPERVISORD_POLICY_HOOK_STATE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,19 +15,21 @@
 #include "vrrp/message.h"
 
 /* All zero: nothing is known yet. */
-struct turn {
+struct hook_state {
     uint8_t state; /* enum registry_hook_state */
-    uint8_t former;
+    uint8_t previous;
     int64_t since_ns; /* with the state what names the change */
 };
 
 /* Take in how the router stands. `is_decided`: its state counts. */
-void turn_take(struct turn *turn, enum vrrp_state state, int64_t since_ns, bool is_decided);
+void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
+                              int64_t since_ns, bool is_decided);
 
 /*
  * The same of a registry, whose process was started at `started_ns` (0: a launcher that is new
  * started none yet). Another process in the same state is a change.
  */
-void turn_take_registry(struct turn *turn, enum registry_state state, int64_t started_ns);
+void hook_state_update_registry(struct hook_state *hook_state, enum registry_state state,
+                                int64_t started_ns);
 
 #endif

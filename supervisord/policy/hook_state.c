@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/policy/hook_state.h"
+
+static enum registry_hook_state from_vrrp_state(enum vrrp_state state)
+{
+    switch (state) {
+    case VRRP_ACTIVE:
+        return REGISTRY_HOOK_MASTER;
+    case VRRP_BACKUP:
+        return REGISTRY_HOOK_BACKUP;
+    case VRRP_INITIALIZE: /* it has been more: no link, no address */
+    case VRRP_STATES:
+        return REGISTRY_HOOK_FAULT;
+    }
+    return REGISTRY_HOOK_FAULT;
+}
+
+static void set_state(struct hook_state *hook_state, unsigned new_state, int64_t since_ns)
+{
+    hook_state->previous = hook_state->state;
+    hook_state->state = (uint8_t)new_state;
+    hook_state->since_ns = since_ns;
+}
+
+void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
+                              int64_t since_ns, bool is_decided)
+{
+    const enum registry_hook_state new_state = from_vrrp_state(state);
+
+    if (is_decided && new_state != hook_state->state)
+        set_state(hook_state, new_state, since_ns);
+}
+
+void hook_state_update_registry(struct hook_state *hook_state, enum registry_state state,
+                                int64_t started_ns)
+{
+    const unsigned new_state = REGISTRY_HOOK_REGISTRY + (unsigned)state;
+    const bool is_new_process = started_ns != 0 && started_ns != hook_state->since_ns;
+
+    if (new_state != hook_state->state || is_new_process)
+        set_state(hook_state, new_state, started_ns);
+}
