@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # reghad: a library for each floor, from the ground up. Each links only what is below it.
 regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_trial
-  cluster/peer_status cluster/request_frame commands/line settings/place_rule settings/registry_key
-  settings/registry_place settings/router_family settings/yaml_value policy/breaker policy/handover
-  policy/run_policy policy/role policy/role_store policy/operator policy/share policy/hook_state
-  settings/settings_check settings/settings_check_environment settings/settings_check_probe
-  import/token setup/setup_answers setup/setup_config gc/key gc/manifest gc/plan)
+  cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
+  distribution/registry_key distribution/registry_endpoint settings/model/router_family
+  distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/role
+  policy/role_store policy/operator policy/share policy/hook_state settings/check/check
+  settings/check/environment settings/check/probe import/token setup/setup_answers
+  setup/setup_config gc/key gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.

@@ -457,9 +457,9 @@ static bool update_facts(const struct agreement *agreement, const char *running)
                                                         : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running) &&
-           facts_run(agreement->bundles->facts, registry->settings.params.config,
-                     state->active.digest, differs ? blob->bytes : NULL,
-                     differs ? blob->length_bytes : 0);
+           facts_set_running(agreement->bundles->facts, registry->settings.params.config,
+                             state->active.digest, differs ? blob->bytes : NULL,
+                             differs ? blob->length_bytes : 0);
 }
 
 /* Whether a start uses another bundle than was shown last, or a majority confirms it only now. */

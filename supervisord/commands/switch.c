@@ -5,7 +5,7 @@
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/world_lead.h"
 #include "supervisord/world/world_taker.h"
 

@@ -74,14 +74,14 @@ static void warn_of_store(const struct settings *settings, const struct settings
     struct url url;
 
     if (host->find_facts(host->owner, &registry->params, &facts) < 0 ||
-        url_parse(facts->endpoint, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
+        url_parse(facts->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_address(host->owner, &address, interface) < 0)
         return;
     if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)
         warn_of_bucket(settings, registry, err);
     else
         fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
-                facts->endpoint, registry->params.config);
+                facts->s3_url, registry->params.config);
 }
 
 void configtest_store_warn(const struct settings *settings, const struct settings_host *host,

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/core/handover/vip_probe.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/world_lead.h"
 
 /* Free the objects of `world` that `kept` has not. A registry's environment may hold its secret. */
@@ -95,14 +95,14 @@ static bool collect_objects(const struct world *world, const struct settings *se
     struct settings_router configured;
     bool found;
 
-    next->routers = pointers_new(ROUTER_FAMILIES * settings->router_count);
+    next->routers = pointers_new(ROUTER_FAMILY_COUNT * settings->router_count);
     next->registries = pointers_new(settings->registry_count);
     next->nodes = pointers_new(settings->node_count);
     found = next->routers && next->registries && next->nodes;
     for (size_t i = 0; found && i < settings->router_count; i++)
-        for (size_t family = 0; found && family < ROUTER_FAMILIES; family++)
-            if (router_family_take(settings, &settings->routers[i], router_families[family],
-                                   &configured))
+        for (size_t family = 0; found && family < ROUTER_FAMILY_COUNT; family++)
+            if (router_family_extract(settings, &settings->routers[i], router_families[family],
+                                      &configured))
                 found = add_router(world, &configured, next);
     for (size_t i = 0; found && i < settings->registry_count; i++)
         found = add_registry(world, &settings->registries[i], next);
@@ -189,9 +189,9 @@ static void set_routers(const struct settings *settings, struct world *next, boo
     size_t count = 0;
 
     for (size_t i = 0; i < settings->router_count; i++)
-        for (size_t family = 0; family < ROUTER_FAMILIES; family++)
-            if (router_family_take(settings, &settings->routers[i], router_families[family],
-                                   &configured))
+        for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
+            if (router_family_extract(settings, &settings->routers[i], router_families[family],
+                                      &configured))
                 next->routers[count++]->settings = configured;
     world_lead_find(next);
     assign_aliases(next);
@@ -213,7 +213,7 @@ static void set_registries(const struct facts *facts, const struct settings *set
         const struct facts_entry *entry = facts_find(facts, settings->registries[i].params.config);
 
         registry->settings = settings->registries[i];
-        registry->facts_known = entry && entry->known;
+        registry->facts_known = entry && entry->is_captured;
         memset(registry->facts_error, 0, sizeof(registry->facts_error));
         if (entry)
             memcpy(registry->facts_error, entry->error, sizeof(registry->facts_error));
@@ -280,7 +280,7 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
         release_routers(&next);
     free_unused_objects(world, &next);
     settings_free(world->settings);
-    facts_keep(&core->facts, settings);
+    facts_prune(&core->facts, settings);
     world->settings = settings;
     world->routers = next.routers;
     world->router_count = next.router_count;

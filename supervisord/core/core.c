@@ -22,7 +22,7 @@
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
 #include "supervisord/core/share/shares.h"
-#include "supervisord/settings/allowed.h"
+#include "supervisord/settings/allowlist.h"
 #include "supervisord/world/journal.h"
 
 #define TICK_NS       (1 * NS_PER_S)
@@ -134,7 +134,7 @@ int core_reload(struct core *core, struct monotime now, struct err *err)
     if (!start_collecting(&errors))
         return err_set(err, ENOMEM, "no memory to read the configuration");
     int r = read_settings(core, 0, errors.out, &settings);
-    if (r == 0 && !allowed_check(settings, core->policy_path, errors.out)) {
+    if (r == 0 && !allowlist_check(settings, core->policy_path, errors.out)) {
         settings_free(settings);
         r = -EPERM;
     }
@@ -157,7 +157,7 @@ int core_check(struct core *core, FILE *out)
     if (r < 0)
         return r;
     /* No mistake of the file: only root can allow it, and a reload is refused until then. */
-    (void)allowed_check(settings, core->policy_path, out);
+    (void)allowlist_check(settings, core->policy_path, out);
     settings_free(settings);
     return 0;
 }

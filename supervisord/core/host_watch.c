@@ -12,7 +12,7 @@ static bool has_changed(const struct settings *settings)
 
     if (networks_new(&networks, &err) < 0)
         return false; /* the next change, or the next second, leads here again */
-    const bool has_changed = networks_set_aside(networks, settings) == 0 &&
+    const bool has_changed = networks_exclude_vips(networks, settings) == 0 &&
                              networks_hash(networks) != settings->host_hash;
     networks_free(networks);
     return has_changed;

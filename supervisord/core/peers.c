@@ -23,7 +23,7 @@
     (3 * NS_PER_S) /* a node that starts knows its digest, and ours, a little later */
 
 _Static_assert(PEER_STATUS_REGISTRIES == SETTINGS_REGISTRIES_MAX, "each is told of");
-_Static_assert(PEER_STATUS_PROBES == SETTINGS_SHARED_MAX, "who has more is warned");
+_Static_assert(PEER_STATUS_PROBES == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
 _Static_assert(PEER_STATUS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
 /* The cluster's keys themselves, as long as subkeys are made of them. */

@@ -74,7 +74,7 @@ static void send_routers(struct core *core, bool all, struct monotime now)
         struct world_router *router = core->world.routers[i];
         const struct vrrp_goal goal = router_goal(core, router);
 
-        if (router->settings.is_homeless ||
+        if (router->settings.interface_missing ||
             (!all && router->is_sent && memcmp(&goal, &router->sent, sizeof(goal)) == 0))
             continue;
         if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
@@ -523,7 +523,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 
         /* A cluster that starts serves nobody yet. */
         probe_set_grace_period(
-            probes, registry->settings.clients,
+            probes, registry->settings.vip_probe,
             monotime_add(core->world.started, registry->settings.start_timeout_ns));
         if (registry->settings.ready[0] == '\0')
             continue;

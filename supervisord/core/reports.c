@@ -61,7 +61,8 @@ static void run_client_probes(struct core *core, const struct world_router *rout
 {
     for (size_t i = 0; i < core->world.registry_count; i++)
         if (core->world.registries[i]->follows == router)
-            probe_set_run_now(core->world.probes, core->world.registries[i]->settings.clients, now);
+            probe_set_run_now(core->world.probes, core->world.registries[i]->settings.vip_probe,
+                              now);
 }
 
 static void handle_router_status(struct core *core, const struct vrrp_status *status,
@@ -339,7 +340,7 @@ static void handle_capture(struct core *core, const struct registry_bundle *capt
 
     if (!registry || strcmp(capture->path, registry->settings.params.config) != 0)
         return;
-    const int changed = facts_take(&core->facts, capture->path, fd, capture->bundle_bytes, &err);
+    const int changed = facts_update(&core->facts, capture->path, fd, capture->bundle_bytes, &err);
     core->is_dirty = true; /* one that cannot be understood counts, too */
     if (changed < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, capture->name, "",

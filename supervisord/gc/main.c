@@ -18,11 +18,11 @@
 #include "base/file.h"
 #include "base/os/options.h"
 #include "base/registry_environment.h"
+#include "supervisord/distribution/registry_release.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/gc/bucket.h"
 #include "supervisord/gc/directory.h"
 #include "supervisord/gc/run.h"
-#include "supervisord/settings/registry_release.h"
-#include "supervisord/settings/registry_yaml.h"
 
 #define PROGRAM "regha-gc"
 

@@ -15,7 +15,7 @@
 #include "base/ipc/wire.h"
 #include "base/monotime.h"
 #include "registry-launcher/params.h"
-#include "supervisord/settings/settings_gc.h"
+#include "supervisord/settings/model/gc.h"
 
 #define GC_MESSAGE_NODE_BYTES  32
 #define GC_MESSAGE_SPAN_MAX_NS (2 * NS_PER_HOUR)

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 #include "base/cleanup.h"
-#include "supervisord/settings/registry_place.h"
+#include "supervisord/distribution/registry_endpoint.h"
 
 #define TIMEOUT_S  1
 #define LINE_BYTES 256
@@ -66,7 +66,7 @@ static int connect_to(const struct addrinfo *address, const struct gc_job *job, 
 
     (void)getnameinfo(address->ai_addr, address->ai_addrlen, host, sizeof(host), NULL, 0,
                       NI_NUMERICHOST);
-    if (job->has_peers && registry_place_is_loopback(host))
+    if (job->has_peers && registry_endpoint_is_loopback(host))
         return err_set(
             err, ENOTSUP,
             "each node has a Redis of its own, and those of the others cannot be cleared");
@@ -80,8 +80,8 @@ static int connect_to(const struct addrinfo *address, const struct gc_job *job, 
 static int open_redis(const char *address, const struct gc_job *job, struct err *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct registry_place place = {.port = 0};
-    const bool is_place = registry_place_parse(address, &place);
+    struct registry_endpoint place = {.port = 0};
+    const bool is_place = registry_endpoint_parse(address, &place);
     struct addrinfo *found = NULL;
     char port[8];
     int fd = -ENOENT;

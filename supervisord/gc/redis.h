@@ -9,8 +9,8 @@
 #ifndef SUPERVISORD_GC_REDIS_H
 #define SUPERVISORD_GC_REDIS_H
 
+#include "supervisord/distribution/registry_storage.h"
 #include "supervisord/gc/plan.h"
-#include "supervisord/settings/registry_storage.h"
 
 /*
  * Connects and authenticates even if `count` is 0. Does nothing if the registry has no such cache.

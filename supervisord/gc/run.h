@@ -24,9 +24,9 @@
 #ifndef SUPERVISORD_GC_RUN_H
 #define SUPERVISORD_GC_RUN_H
 
+#include "supervisord/distribution/registry_storage.h"
 #include "supervisord/gc/message.h"
 #include "supervisord/gc/store.h"
-#include "supervisord/settings/registry_storage.h"
 
 int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err);
 int gc_run_send_report(int socket, const struct gc_report *report, struct err *err);

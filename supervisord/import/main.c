@@ -31,7 +31,7 @@ static void find_errors(void *owner, const char *text, FILE *out)
         return;
     }
     const struct settings_host host_queries = host_settings(host);
-    settings_find_mistakes(text, &host_queries, out);
+    settings_validate_text(text, &host_queries, out);
     host_free(host);
 }
 

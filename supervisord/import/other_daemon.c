@@ -13,7 +13,7 @@
 #include "base/os/process.h"
 #include "supervisord/import/text.h"
 #include "supervisord/import/token.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 
 #define PROTOCOL_VRRP 112
 #define NO_UID        ((unsigned)-1)

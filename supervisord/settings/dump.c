@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "supervisord/settings/origin.h"
-#include "supervisord/settings/settings_keys.h"
+#include "supervisord/settings/keys.h"
+#include "supervisord/settings/syntax/origin.h"
 
 #define INDENT 4
 
@@ -21,7 +21,7 @@ static void indent(const struct dump *dump)
 
 static void write_origin(const struct dump *dump, const struct origin *origin)
 {
-    switch (origin->how) {
+    switch (origin->source) {
     case ORIGIN_FILE:
         fprintf(dump->out, " # %s:%u\n", origin->file, origin->line);
         break;
@@ -39,9 +39,9 @@ static void write_list(const struct dump *dump, const struct key *key, const voi
     const size_t count = key_count(key, base);
 
     fputs("(", dump->out);
-    for (size_t at = 0; at < count; at++) {
-        fputs(at > 0 ? ", " : " ", dump->out);
-        key_write_value(key, key_element(key, at, base), dump->out);
+    for (size_t i = 0; i < count; i++) {
+        fputs(i > 0 ? ", " : " ", dump->out);
+        key_write_value(key, key_element(key, i, base), dump->out);
     }
     fputs(count > 0 ? " )" : ")", dump->out);
 }
@@ -57,12 +57,12 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
     indent(dump);
     if (!origin) {
         fprintf(dump->out, "# %s is not set: %s\n", key->name,
-                key->rule ? key->rule : "unknown here");
+                key->default_rule ? key->default_rule : "unknown here");
         return;
     }
     /* A hidden value is a comment: read again, it would be a wrong one. */
     fprintf(dump->out, "%s%s = ", key->secret ? "# " : "", key->name);
-    if (key->many == KEY_MANY_ONE)
+    if (key->arity == KEY_ARITY_ONE)
         key_write_value(key, field, dump->out);
     else
         write_list(dump, key, base);
@@ -92,12 +92,12 @@ static void write_groups(struct dump *dump, const struct key *key, const void *b
 
     fprintf(dump->out, "%s = (\n", key->name);
     dump->depth++;
-    for (size_t at = 0; at < count; at++) {
-        const void *element = key_element(key, at, base);
+    for (size_t i = 0; i < count; i++) {
+        const void *element = key_element(key, i, base);
         const struct origin *origin = origin_find(dump->settings->origins, element, ORIGIN_GROUP);
         indent(dump);
         fputs("{", dump->out);
-        if (origin && origin->how == ORIGIN_DERIVED)
+        if (origin && origin->source == ORIGIN_DERIVED)
             write_origin(dump, origin);
         else
             fputs("\n", dump->out);
@@ -107,7 +107,7 @@ static void write_groups(struct dump *dump, const struct key *key, const void *b
             write_derived(dump, element);
         dump->depth--;
         indent(dump);
-        fputs(at + 1 < count ? "},\n" : "}\n", dump->out);
+        fputs(i + 1 < count ? "},\n" : "}\n", dump->out);
     }
     dump->depth--;
     indent(dump);
@@ -140,23 +140,23 @@ static void write_group(struct dump *dump, const struct key *keys, const void *b
         write_member(dump, key, base);
 }
 
-static void write_head(const struct settings *settings, FILE *out)
+static void write_header(const struct settings *settings, FILE *out)
 {
     if (settings->self == SETTINGS_NO_NODE)
         fputs("# The effective configuration; this host is none of its nodes.\n", out);
     else
         fprintf(out, "# The effective configuration on %s.\n",
                 settings->nodes[settings->self].name);
-    for (size_t at = 0; at < settings->registry_count; at++)
-        if (!settings->registries[at].facts_known)
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (!settings->registries[i].facts_known)
             fprintf(out, "# %s has not been read: what is derived from it is missing.\n",
-                    settings->registries[at].params.config);
+                    settings->registries[i].params.config);
 }
 
 void dump_write(const struct settings *settings, FILE *out)
 {
     struct dump dump = {.settings = settings, .out = out};
 
-    write_head(settings, out);
+    write_header(settings, out);
     write_group(&dump, settings_keys_root(), settings);
 }

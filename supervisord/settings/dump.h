@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "supervisord/settings/settings_model.h"
+#include "supervisord/settings/model/model.h"
 
 void dump_write(const struct settings *settings, FILE *out);
 

@@ -10,19 +10,19 @@
 #include "base/bundle.h"
 #include "base/ipc/sealed.h"
 #include "registry-launcher/message.h"
+#include "supervisord/distribution/registry_release.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/settings/registry_release.h"
 
 static struct facts_entry *find_entry(struct facts *facts, const char *path)
 {
-    for (size_t at = 0; at < FACTS_MAX; at++)
-        if (strcmp(facts->entries[at].path, path) == 0)
-            return &facts->entries[at];
+    for (size_t i = 0; i < FACTS_MAX; i++)
+        if (strcmp(facts->entries[i].path, path) == 0)
+            return &facts->entries[i];
     return NULL;
 }
 
 /* Finds or makes it. NULL: no room. */
-static struct facts_entry *entry_of(struct facts *facts, const char *path)
+static struct facts_entry *get_or_add_entry(struct facts *facts, const char *path)
 {
     struct facts_entry *entry = find_entry(facts, path);
 
@@ -35,38 +35,38 @@ static struct facts_entry *entry_of(struct facts *facts, const char *path)
  * If a registry's file cannot be read now, that is no mistake in regha.conf: the last facts count,
  * or those of the bundle in force.
  */
-static int answer_facts(void *owner, const struct registry_params *params,
-                        const struct registry_facts **ret_facts)
+static int find_cached_facts(void *owner, const struct registry_params *params,
+                             const struct registry_facts **ret_facts)
 {
     const struct facts_entry *entry = facts_find(host_owner(owner), params->config);
 
-    if (!entry || !(entry->known || entry->has_running))
+    if (!entry || !(entry->is_captured || entry->has_running))
         return -EAGAIN;
-    *ret_facts = entry->has_running ? &entry->both : &entry->facts;
+    *ret_facts = entry->has_running ? &entry->merged : &entry->facts;
     return 0;
 }
 
-int facts_read_settings(struct facts *facts, const char *path, FILE *mistakes, FILE *warnings,
+int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FILE *warnings,
                         struct settings **ret_settings)
 {
-    struct settings_host answers;
+    struct settings_host host_ops;
     struct host *host;
     struct err err;
-    int failed = host_new(&host, &err);
+    int r = host_new(&host, &err);
 
-    if (failed < 0) {
-        fprintf(mistakes, "%s\n", err.text);
-        return failed;
+    if (r < 0) {
+        fprintf(errors, "%s\n", err.text);
+        return r;
     }
     host_set_owner(host, facts);
-    answers = host_settings(host);
-    answers.find_facts = answer_facts;
-    answers.facts_error = NULL;
-    answers.look_at = NULL;    /* the launcher does, each ten seconds */
-    answers.has_driver = NULL; /* the registry says it at its start */
-    failed = settings_read(path, &answers, mistakes, warnings, ret_settings);
+    host_ops = host_settings(host);
+    host_ops.find_facts = find_cached_facts;
+    host_ops.facts_error = NULL;
+    host_ops.check_file_as_user = NULL; /* the launcher does, each ten seconds */
+    host_ops.has_driver = NULL;         /* the registry says it at its start */
+    r = settings_read(path, &host_ops, errors, warnings, ret_settings);
     host_free(host);
-    return failed;
+    return r;
 }
 
 /* The bytes of a configuration: all bytes count when it is compared. */
@@ -102,8 +102,8 @@ static bool describe_program(const struct bundle *bundle, struct arena *arena,
     return environment;
 }
 
-static int parse(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_parsed,
-                 struct err *err)
+static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_parsed,
+                        struct err *err)
 {
     struct bundle bundle;
 
@@ -123,7 +123,7 @@ static int parse(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_p
 /*
  * The launcher has sealed the file; its size is compared with the one that the message announces.
  */
-static int parse_file(int fd, size_t length_bytes, struct parsed *ret_parsed, struct err *err)
+static int parse_memfd(int fd, size_t length_bytes, struct parsed *ret_parsed, struct err *err)
 {
     struct stat status;
 
@@ -134,60 +134,61 @@ static int parse_file(int fd, size_t length_bytes, struct parsed *ret_parsed, st
     void *bytes = sealed_map(fd, length_bytes);
     if (!bytes)
         return err_errno(err, "cannot map the captured configuration");
-    const int failed = parse(bytes, length_bytes, ret_parsed, err);
+    const int r = parse_bundle(bytes, length_bytes, ret_parsed, err);
     (void)munmap(bytes, length_bytes);
-    return failed;
+    return r;
 }
 
-static void combine(struct facts_entry *entry)
+static void merge_facts(struct facts_entry *entry)
 {
-    entry->both = entry->running;
-    if (!entry->known)
+    entry->merged = entry->running;
+    if (!entry->is_captured)
         return;
-    entry->both.has_secret = entry->facts.has_secret;
-    entry->both.files_bytes = entry->facts.files_bytes;
-    memcpy(entry->both.files, entry->facts.files, sizeof(entry->both.files));
-    entry->both.redirect = entry->facts.redirect; /* which decides on the environment */
-    entry->both.redirect_written = entry->facts.redirect_written;
-    entry->both.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
+    entry->merged.has_secret = entry->facts.has_secret;
+    entry->merged.files_bytes = entry->facts.files_bytes;
+    memcpy(entry->merged.files, entry->facts.files, sizeof(entry->merged.files));
+    entry->merged.redirect = entry->facts.redirect; /* which decides on the environment */
+    entry->merged.redirect_is_explicit = entry->facts.redirect_is_explicit;
+    entry->merged.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
 }
 
-int facts_take(struct facts *facts, const char *path, int fd, size_t length_bytes, struct err *err)
+int facts_update(struct facts *facts, const char *path, int fd, size_t length_bytes,
+                 struct err *err)
 {
-    struct facts_entry *entry = entry_of(facts, path);
+    struct facts_entry *entry = get_or_add_entry(facts, path);
     struct parsed parsed;
 
     if (!entry)
         return err_set(err, ENOSPC, "more than %d configurations of registries", FACTS_MAX);
     memset(&parsed, 0, sizeof(parsed)); /* compared as a whole, padding too */
-    const int failed = parse_file(fd, length_bytes, &parsed, err);
-    if (failed < 0) {
+    const int r = parse_memfd(fd, length_bytes, &parsed, err);
+    if (r < 0) {
         snprintf(entry->error, sizeof(entry->error), "%.191s", err->text);
-        return failed;
+        return r;
     }
     entry->error[0] = '\0';
-    const bool is_same = entry->known &&
+    const bool is_same = entry->is_captured &&
                          memcmp(&entry->facts, &parsed.facts, sizeof(parsed.facts)) == 0 &&
                          memcmp(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3)) == 0;
     memcpy(&entry->facts, &parsed.facts, sizeof(parsed.facts));
     memcpy(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
     explicit_bzero(&parsed, sizeof(parsed));
-    entry->known = true;
-    combine(entry);
+    entry->is_captured = true;
+    merge_facts(entry);
     return !is_same;
 }
 
-bool facts_run(struct facts *facts, const char *path, const char *digest, const uint8_t *bytes,
-               size_t length_bytes)
+bool facts_set_running(struct facts *facts, const char *path, const char *digest,
+                       const uint8_t *bytes, size_t length_bytes)
 {
-    struct facts_entry *entry = entry_of(facts, path);
+    struct facts_entry *entry = get_or_add_entry(facts, path);
     struct parsed parsed;
     struct err err;
 
     if (!entry || (bytes && entry->has_running && strcmp(digest, entry->running_digest) == 0))
         return false;
     memset(&parsed, 0, sizeof(parsed));
-    const bool has_running = bytes && parse(bytes, length_bytes, &parsed, &err) == 0;
+    const bool has_running = bytes && parse_bundle(bytes, length_bytes, &parsed, &err) == 0;
     const bool changed =
         has_running != entry->has_running ||
         memcmp(&parsed.facts, &entry->running, sizeof(parsed.facts)) != 0 ||
@@ -197,7 +198,7 @@ bool facts_run(struct facts *facts, const char *path, const char *digest, const 
     memcpy(&entry->running, &parsed.facts, sizeof(parsed.facts));
     memcpy(&entry->running_s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
     explicit_bzero(&parsed, sizeof(parsed));
-    combine(entry);
+    merge_facts(entry);
     return changed;
 }
 
@@ -216,23 +217,23 @@ int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_
 
 static bool is_used(const struct settings *settings, const char *path)
 {
-    for (size_t at = 0; at < settings->registry_count; at++)
-        if (strcmp(settings->registries[at].params.config, path) == 0)
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.config, path) == 0)
             return true;
     return false;
 }
 
-void facts_keep(struct facts *facts, const struct settings *settings)
+void facts_prune(struct facts *facts, const struct settings *settings)
 {
-    for (size_t at = 0; at < FACTS_MAX; at++)
-        if (facts->entries[at].path[0] != '\0' && !is_used(settings, facts->entries[at].path))
-            memset(&facts->entries[at], 0, sizeof(facts->entries[at]));
+    for (size_t i = 0; i < FACTS_MAX; i++)
+        if (facts->entries[i].path[0] != '\0' && !is_used(settings, facts->entries[i].path))
+            memset(&facts->entries[i], 0, sizeof(facts->entries[i]));
 }
 
 const struct facts_entry *facts_find(const struct facts *facts, const char *path)
 {
-    for (size_t at = 0; at < FACTS_MAX; at++)
-        if (facts->entries[at].path[0] != '\0' && strcmp(facts->entries[at].path, path) == 0)
-            return &facts->entries[at];
+    for (size_t i = 0; i < FACTS_MAX; i++)
+        if (facts->entries[i].path[0] != '\0' && strcmp(facts->entries[i].path, path) == 0)
+            return &facts->entries[i];
     return NULL;
 }

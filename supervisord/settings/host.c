@@ -17,9 +17,9 @@
 #include "base/registry_environment_file.h"
 #include "base/texts.h"
 #include "probes/message.h"
-#include "supervisord/settings/host_look.h"
+#include "supervisord/distribution/registry_release.h"
+#include "supervisord/settings/host_file.h"
 #include "supervisord/settings/networks.h"
-#include "supervisord/settings/registry_release.h"
 
 #define KEY_FILE_BYTES_MAX 256
 
@@ -27,8 +27,8 @@
  * Mode bits with which a file is no secret. A credential of systemd may have an access list for the
  * service's user, and the list's mask then stands where the group's bits are.
  */
-#define OPEN_FILE       (S_IRWXG | S_IRWXO)
-#define OPEN_CREDENTIAL (S_IWGRP | S_IRWXO)
+#define FORBIDDEN_FILE_MODE       (S_IRWXG | S_IRWXO)
+#define FORBIDDEN_CREDENTIAL_MODE (S_IWGRP | S_IRWXO)
 
 struct host_facts {
     char path[REGISTRY_PATH_BYTES];
@@ -50,10 +50,10 @@ int host_new(struct host **ret_host, struct err *err)
 
     if (!host)
         return err_set(err, ENOMEM, "no memory");
-    const int failed = networks_new(&host->networks, err);
-    if (failed < 0) {
+    const int r = networks_new(&host->networks, err);
+    if (r < 0) {
         free(host);
-        return failed;
+        return r;
     }
     *ret_host = host;
     return 0;
@@ -94,24 +94,24 @@ static int find_prefix(void *owner, const struct address *address, char interfac
 static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ])
 {
     const struct host *host = owner;
-    char shown[IF_NAMESIZE];
+    char primary_name[IF_NAMESIZE];
 
     if (networks_has_interface(host->networks, name)) {
         snprintf(ret_name, IFNAMSIZ, "%s", name);
         return 0;
     }
     /* An alternative name, as ip-link(8) has them: the kernel finds it, and lists it nowhere. */
-    if (!if_indextoname(if_nametoindex(name), shown))
+    if (!if_indextoname(if_nametoindex(name), primary_name))
         return -ENODEV;
-    memcpy(ret_name, shown, IFNAMSIZ);
+    memcpy(ret_name, primary_name, IFNAMSIZ);
     return 0;
 }
 
-static uint32_t set_aside(void *owner, const struct settings *settings)
+static uint32_t exclude_vips(void *owner, const struct settings *settings)
 {
     const struct host *host = owner;
 
-    return networks_set_aside(host->networks, settings) < 0 ? 0 : networks_hash(host->networks);
+    return networks_exclude_vips(host->networks, settings) < 0 ? 0 : networks_hash(host->networks);
 }
 
 /* An unreadable environment file may supply what the configuration lacks, so that is no error. */
@@ -137,7 +137,7 @@ static int resolve_with_environment(const struct registry_params *params, const 
     const unsigned version = source.release == 2   ? REGISTRY_2
                              : source.release == 3 ? REGISTRY_3
                                                    : 0;
-    if (r < 0 || (facts && (facts->refused_by & version) != 0))
+    if (r < 0 || (facts && (facts->rejected_by & version) != 0))
         return err_set(err, EACCES, "depends on its environment_file (%.180s)", why.text);
     *err = why;
     return HOST_WITHOUT_ENVIRONMENT_FILE;
@@ -166,7 +166,7 @@ static int read_facts(struct host_facts *entry, const struct registry_params *pa
     if (r != HOST_WITHOUT_ENVIRONMENT_FILE)
         return r == -EAGAIN ? -EIO : r;
     snprintf(remark, sizeof(remark), "checked without its environment_file: %s", entry->err.text);
-    (void)texts_add(facts->remarks, &facts->remarks_bytes, sizeof(facts->remarks), remark);
+    (void)texts_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings), remark);
     return 0;
 }
 
@@ -212,14 +212,14 @@ static const char *facts_error(void *owner, const char *path)
     return entry && entry->result < 0 ? entry->err.text : NULL;
 }
 
-static int decode_key(const struct file *file, mode_t refused, uint8_t key[HOST_KEY_BYTES])
+static int decode_key(const struct file *file, mode_t forbidden_mode, uint8_t key[HOST_KEY_BYTES])
 {
     const char *end;
     size_t decoded_bytes;
 
     if (strcmp(file->bytes, "none") == 0) /* by SetCredential= of etc/systemd/regha-credentials */
         return -ENOENT;
-    if (file->stat.st_mode & refused)
+    if (file->stat.st_mode & forbidden_mode)
         return -EPERM;
     if (sodium_hex2bin(key, HOST_KEY_BYTES, file->bytes, file->length_bytes, NULL, &decoded_bytes,
                        &end) < 0 ||
@@ -228,7 +228,7 @@ static int decode_key(const struct file *file, mode_t refused, uint8_t key[HOST_
     return 0;
 }
 
-static int read_key_file(const char *path, mode_t refused, uint8_t key[HOST_KEY_BYTES])
+static int read_key_file(const char *path, mode_t forbidden_mode, uint8_t key[HOST_KEY_BYTES])
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
@@ -238,7 +238,7 @@ static int read_key_file(const char *path, mode_t refused, uint8_t key[HOST_KEY_
     if (result == -EFBIG || result == -EISDIR)
         return -EINVAL;
     if (result == 0) {
-        result = decode_key(&file, refused, key);
+        result = decode_key(&file, forbidden_mode, key);
         sodium_memzero(file.bytes, file.length_bytes);
     }
     return result;
@@ -248,14 +248,16 @@ int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES])
 {
     const char *credentials = getenv("CREDENTIALS_DIRECTORY");
     const char *name = strrchr(path, '/');
-    char handed_over[PATH_MAX];
+    char credential_path[PATH_MAX];
 
     if (credentials && name) {
-        const int length = snprintf(handed_over, sizeof(handed_over), "%s%s", credentials, name);
-        if (length > 0 && (size_t)length < sizeof(handed_over) && access(handed_over, F_OK) == 0)
-            return read_key_file(handed_over, OPEN_CREDENTIAL, key);
+        const int length =
+            snprintf(credential_path, sizeof(credential_path), "%s%s", credentials, name);
+        if (length > 0 && (size_t)length < sizeof(credential_path) &&
+            access(credential_path, F_OK) == 0)
+            return read_key_file(credential_path, FORBIDDEN_CREDENTIAL_MODE, key);
     }
-    return read_key_file(path, OPEN_FILE, key);
+    return read_key_file(path, FORBIDDEN_FILE_MODE, key);
 }
 
 static int read_key(void *owner, const char *path, uint8_t key[HOST_KEY_BYTES])
@@ -276,18 +278,19 @@ static int find_user(void *owner, const char *name)
 
 static int find_binary(void *owner, const char *path)
 {
-    struct stat stat_of_path;
+    struct stat status;
 
     (void)owner;
-    if (stat(path, &stat_of_path) < 0)
+    if (stat(path, &status) < 0)
         return -errno;
-    return S_ISREG(stat_of_path.st_mode) && access(path, X_OK) == 0 ? 0 : -EACCES;
+    return S_ISREG(status.st_mode) && access(path, X_OK) == 0 ? 0 : -EACCES;
 }
 
-static int look_at(void *owner, const char *user, const char *path, int64_t *ret_left_s)
+static int check_file_as_user(void *owner, const char *user, const char *path,
+                              int64_t *ret_remaining_s)
 {
     (void)owner;
-    return host_look_at(user, path, ret_left_s);
+    return host_file_check_as_user(user, path, ret_remaining_s);
 }
 
 static int find_release(void *owner, const char *path)
@@ -296,36 +299,36 @@ static int find_release(void *owner, const char *path)
     return registry_release_of(path);
 }
 
-static bool has_mode(const struct stat *status, const struct passwd *user, mode_t wanted)
+static bool has_permission(const struct stat *status, const struct passwd *user, mode_t permission)
 {
     gid_t groups[64];
     int count = ARRAY_SIZE(groups);
 
     if (status->st_uid == user->pw_uid)
-        return status->st_mode & wanted << 6;
+        return status->st_mode & permission << 6;
     if (getgrouplist(user->pw_name, user->pw_gid, groups, &count) < 0)
         count = 0; /* in more than 64: the mode for others counts */
-    for (int at = 0; at < count; at++)
-        if (groups[at] == status->st_gid)
-            return status->st_mode & wanted << 3;
-    return status->st_mode & wanted;
+    for (int i = 0; i < count; i++)
+        if (groups[i] == status->st_gid)
+            return status->st_mode & permission << 3;
+    return status->st_mode & permission;
 }
 
 static bool may_run(void *owner, const char *name, const char *path)
 {
     const struct passwd *user = getpwnam(name);
-    char part[PATH_MAX];
+    char dir[PATH_MAX];
     struct stat status;
 
     (void)owner;
-    if (!user || user->pw_uid == 0 || strlen(path) >= sizeof(part))
+    if (!user || user->pw_uid == 0 || strlen(path) >= sizeof(dir))
         return true; /* another sentence tells of such a user */
     for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
-        snprintf(part, sizeof(part), "%.*s", (int)(slash - path + 1), path);
-        if (stat(part, &status) < 0 || !has_mode(&status, user, S_IXOTH))
+        snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path + 1), path);
+        if (stat(dir, &status) < 0 || !has_permission(&status, user, S_IXOTH))
             return false;
     }
-    return stat(path, &status) == 0 && has_mode(&status, user, S_IXOTH);
+    return stat(path, &status) == 0 && has_permission(&status, user, S_IXOTH);
 }
 
 static bool has_driver(void *owner, const char *path, const char *driver)
@@ -365,8 +368,8 @@ static int find_file(void *owner, const char *path, struct err *err)
 /* Printable, so that it can be compared with what other configurations say. */
 static bool is_password(const char *text, size_t length)
 {
-    for (size_t at = 0; at < length; at++)
-        if (text[at] < ' ' || text[at] > '~')
+    for (size_t i = 0; i < length; i++)
+        if (text[i] < ' ' || text[i] > '~')
             return false;
     return length >= 1 && length <= VRRP_PARAMS_PASSWORD;
 }
@@ -378,17 +381,17 @@ static int read_password(void *owner, const char *path, char password[VRRP_PARAM
     struct file file = {.bytes = NULL};
 
     (void)owner;
-    const int failed = file_read(path, KEY_FILE_BYTES_MAX, &file, err);
-    if (failed < 0)
-        return failed;
+    const int r = file_read(path, KEY_FILE_BYTES_MAX, &file, err);
+    if (r < 0)
+        return r;
     const size_t length = strcspn(file.bytes, "\r\n");
-    const bool is_open = (file.stat.st_mode & OPEN_FILE) != 0;
-    const bool is_usable = !is_open && is_password(file.bytes, length);
+    const bool is_exposed = (file.stat.st_mode & FORBIDDEN_FILE_MODE) != 0;
+    const bool is_usable = !is_exposed && is_password(file.bytes, length);
     memset(password, 0, VRRP_PARAMS_PASSWORD + 1);
     if (is_usable)
         memcpy(password, file.bytes, length);
     sodium_memzero(file.bytes, file.length_bytes);
-    if (is_open)
+    if (is_exposed)
         return err_set(err, EPERM, "%s can be read by others than its owner, must have mode 0600",
                        path);
     return is_usable ? 0
@@ -401,7 +404,7 @@ struct settings_host host_settings(struct host *host)
                                   .find_address = find_address,
                                   .find_prefix = find_prefix,
                                   .find_interface = find_interface,
-                                  .set_aside = set_aside,
+                                  .exclude_vips = exclude_vips,
                                   .find_facts = find_facts,
                                   .facts_error = facts_error,
                                   .read_key = read_key,
@@ -413,6 +416,6 @@ struct settings_host host_settings(struct host *host)
                                   .may_run = may_run,
                                   .find_release = find_release,
                                   .has_driver = has_driver,
-                                  .look_at = look_at,
+                                  .check_file_as_user = check_file_as_user,
                                   .find_sysctl = find_sysctl};
 }

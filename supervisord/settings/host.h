@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_HOST_H
 #define SUPERVISORD_HOST_H
 
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/settings.h"
 
 #define HOST_KEY_BYTES 32

@@ -12,27 +12,28 @@
 
 #define BITS_PER_BYTE 8
 
-struct place {
+struct local_address {
     char interface[IFNAMSIZ];
     struct address address; /* with the length of its prefix */
-    bool is_ours;           /* regha put it there */
+    bool is_virtual;        /* regha put it there */
 };
 
 struct networks {
     struct ifaddrs *list;
-    size_t place_count;
-    struct place *places;
+    size_t address_count;
+    struct local_address *addresses;
 };
 
-static int compare(const void *a, const void *b)
+static int compare_addresses(const void *a, const void *b)
 {
     const struct address *left = a, *right = b;
-    const int families = (int)left->family - (int)right->family;
+    const int family_order = (int)left->family - (int)right->family;
 
-    return families != 0 ? families : memcmp(left->bytes, right->bytes, address_bytes(left));
+    return family_order != 0 ? family_order
+                             : memcmp(left->bytes, right->bytes, address_bytes(left));
 }
 
-static bool take_address(const struct sockaddr *from, struct address *ret_address)
+static bool address_from_sockaddr(const struct sockaddr *from, struct address *ret_address)
 {
     if (from && from->sa_family == AF_INET)
         *ret_address = address_from_bytes(
@@ -54,27 +55,27 @@ static bool is_our_device(const char *name)
 }
 
 /* "eth0:1" is a label of an address on eth0. */
-static void take_interface(const char *name, char interface[IFNAMSIZ])
+static void copy_interface_name(const char *name, char interface[IFNAMSIZ])
 {
     memset(interface, 0, IFNAMSIZ);
     snprintf(interface, IFNAMSIZ, "%.*s", (int)strcspn(name, ":"), name);
 }
 
-static void take_place(struct networks *networks, const struct ifaddrs *entry)
+static void add_local_address(struct networks *networks, const struct ifaddrs *entry)
 {
-    struct place place;
+    struct local_address local_address;
     struct address mask;
 
-    memset(&place, 0, sizeof(place)); /* it is hashed as bytes */
-    if (!take_address(entry->ifa_addr, &place.address))
+    memset(&local_address, 0, sizeof(local_address)); /* it is hashed as bytes */
+    if (!address_from_sockaddr(entry->ifa_addr, &local_address.address))
         return;
-    place.is_ours = is_our_device(entry->ifa_name);
-    place.address.prefix_bits = 0;
-    if (take_address(entry->ifa_netmask, &mask))
-        for (size_t at = 0; at < address_bytes(&mask); at++)
-            place.address.prefix_bits += (uint8_t)__builtin_popcount(mask.bytes[at]);
-    take_interface(entry->ifa_name, place.interface);
-    networks->places[networks->place_count++] = place;
+    local_address.is_virtual = is_our_device(entry->ifa_name);
+    local_address.address.prefix_bits = 0;
+    if (address_from_sockaddr(entry->ifa_netmask, &mask))
+        for (size_t i = 0; i < address_bytes(&mask); i++)
+            local_address.address.prefix_bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
+    copy_interface_name(entry->ifa_name, local_address.interface);
+    networks->addresses[networks->address_count++] = local_address;
 }
 
 int networks_new(struct networks **ret_networks, struct err *err)
@@ -85,19 +86,19 @@ int networks_new(struct networks **ret_networks, struct err *err)
     if (!networks)
         return err_set(err, ENOMEM, "no memory");
     if (getifaddrs(&networks->list) < 0) {
-        const int failed = err_errno(err, "cannot list this host's addresses");
+        const int r = err_errno(err, "cannot list this host's addresses");
         networks_free(networks);
-        return failed;
+        return r;
     }
     for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
         count++;
-    networks->places = calloc(count, sizeof(*networks->places));
-    if (!networks->places) {
+    networks->addresses = calloc(count, sizeof(*networks->addresses));
+    if (!networks->addresses) {
         networks_free(networks);
         return err_set(err, ENOMEM, "no memory");
     }
     for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
-        take_place(networks, entry);
+        add_local_address(networks, entry);
     *ret_networks = networks;
     return 0;
 }
@@ -107,38 +108,38 @@ void networks_free(struct networks *networks)
     if (!networks)
         return;
     freeifaddrs(networks->list);
-    free(networks->places);
+    free(networks->addresses);
     free(networks);
 }
 
-int networks_set_aside(struct networks *networks, const struct settings *settings)
+int networks_exclude_vips(struct networks *networks, const struct settings *settings)
 {
     size_t count = 0;
 
-    for (size_t at = 0; at < settings->router_count; at++)
-        count += settings->routers[at].params.address_count;
-    struct address *ours = calloc(count + 1, sizeof(*ours));
-    if (!ours)
+    for (size_t i = 0; i < settings->router_count; i++)
+        count += settings->routers[i].params.address_count;
+    struct address *vips = calloc(count + 1, sizeof(*vips));
+    if (!vips)
         return -ENOMEM;
     count = 0;
-    for (size_t at = 0; at < settings->router_count; at++)
-        for (size_t which = 0; which < settings->routers[at].params.address_count; which++)
-            ours[count++] = settings->routers[at].params.addresses[which];
-    qsort(ours, count, sizeof(*ours), compare);
-    for (size_t at = 0; at < networks->place_count; at++)
-        networks->places[at].is_ours |=
-            bsearch(&networks->places[at].address, ours, count, sizeof(*ours), compare) != NULL;
-    free(ours);
+    for (size_t i = 0; i < settings->router_count; i++)
+        for (size_t j = 0; j < settings->routers[i].params.address_count; j++)
+            vips[count++] = settings->routers[i].params.addresses[j];
+    qsort(vips, count, sizeof(*vips), compare_addresses);
+    for (size_t i = 0; i < networks->address_count; i++)
+        networks->addresses[i].is_virtual |= bsearch(&networks->addresses[i].address, vips, count,
+                                                     sizeof(*vips), compare_addresses) != NULL;
+    free(vips);
     return 0;
 }
 
 int networks_find_address(const struct networks *networks, const struct address *address,
                           char interface[IFNAMSIZ])
 {
-    for (size_t at = 0; at < networks->place_count; at++) {
-        if (!address_is_same(&networks->places[at].address, address))
+    for (size_t i = 0; i < networks->address_count; i++) {
+        if (!address_is_same(&networks->addresses[i].address, address))
             continue;
-        memcpy(interface, networks->places[at].interface, IFNAMSIZ);
+        memcpy(interface, networks->addresses[i].interface, IFNAMSIZ);
         return 0;
     }
     return -ENOENT;
@@ -147,20 +148,21 @@ int networks_find_address(const struct networks *networks, const struct address 
 int networks_find_prefix(const struct networks *networks, const struct address *address,
                          char interface[IFNAMSIZ])
 {
-    int best = -1;
+    int best_prefix_bits = -1;
 
-    for (size_t at = 0; at < networks->place_count; at++) {
-        const struct place *place = &networks->places[at];
+    for (size_t i = 0; i < networks->address_count; i++) {
+        const struct local_address *local_address = &networks->addresses[i];
         /* A /32 is no network. */
-        if (place->is_ours ||
-            place->address.prefix_bits == address_bytes(&place->address) * BITS_PER_BYTE ||
-            place->address.prefix_bits <= best ||
-            !address_network_contains(&place->address, address))
+        if (local_address->is_virtual ||
+            local_address->address.prefix_bits ==
+                address_bytes(&local_address->address) * BITS_PER_BYTE ||
+            local_address->address.prefix_bits <= best_prefix_bits ||
+            !address_network_contains(&local_address->address, address))
             continue;
-        best = place->address.prefix_bits;
-        memcpy(interface, place->interface, IFNAMSIZ);
+        best_prefix_bits = local_address->address.prefix_bits;
+        memcpy(interface, local_address->interface, IFNAMSIZ);
     }
-    return best < 0 ? -ENOENT : 0;
+    return best_prefix_bits < 0 ? -ENOENT : 0;
 }
 
 bool networks_has_interface(const struct networks *networks, const char *name)
@@ -177,11 +179,11 @@ uint32_t networks_hash(const struct networks *networks)
 {
     uint32_t sum = 1;
 
-    for (size_t at = 0; at < networks->place_count; at++) {
-        const struct place *place = &networks->places[at];
+    for (size_t i = 0; i < networks->address_count; i++) {
+        const struct local_address *local_address = &networks->addresses[i];
 
-        if (!place->is_ours && !address_is_link_local(&place->address))
-            sum += fnv32_add(FNV32_INIT, place, sizeof(*place));
+        if (!local_address->is_virtual && !address_is_link_local(&local_address->address))
+            sum += fnv32_add(FNV32_INIT, local_address, sizeof(*local_address));
     }
     return sum != 0 ? sum : 1;
 }

@@ -13,7 +13,7 @@
 
 #include "base/err.h"
 #include "base/net/address.h"
-#include "supervisord/settings/settings_model.h"
+#include "supervisord/settings/model/model.h"
 
 struct networks;
 
@@ -21,7 +21,7 @@ int networks_new(struct networks **ret_networks, struct err *err);
 void networks_free(struct networks *networks); /* NULL is fine */
 
 /* From now on no network is found by an address of these virtual routers. 0 or -ENOMEM. */
-int networks_set_aside(struct networks *networks, const struct settings *settings);
+int networks_exclude_vips(struct networks *networks, const struct settings *settings);
 
 /* On which interface it is; of several networks that hold it the smallest. 0 or -ENOENT. */
 int networks_find_address(const struct networks *networks, const struct address *address,

@@ -7,94 +7,95 @@
 #include <sys/mman.h>
 
 #include "probes/message.h"
-#include "supervisord/settings/derive.h"
+#include "supervisord/distribution/registry_endpoint.h"
+#include "supervisord/settings/derive/derive.h"
 #include "supervisord/settings/dump.h"
-#include "supervisord/settings/registry_place.h"
-#include "supervisord/settings/router_family.h"
-#include "supervisord/settings/settings_keys.h"
-#include "supervisord/settings/settings_parse.h"
+#include "supervisord/settings/keys.h"
+#include "supervisord/settings/model/router_family.h"
+#include "supervisord/settings/syntax/parse.h"
 
 /* One reading of one file. */
-struct reading {
+struct loader {
     const char *path;
     const struct settings_host *host;
     struct arena *arena;
     struct settings *settings;
-    struct mistakes mistakes;
-    struct mistakes warnings;
+    struct diagnostics errors;
+    struct diagnostics warnings;
 };
 
-static int complete(struct reading *reading)
+static int derive_and_validate(struct loader *loader)
 {
-    struct derive derive = {.settings = reading->settings,
-                            .host = reading->host,
-                            .judge = {.settings = reading->settings,
-                                      .main_path = reading->path,
-                                      .mistakes = &reading->mistakes,
-                                      .warnings = &reading->warnings}};
+    struct derive derive = {.settings = loader->settings,
+                            .host = loader->host,
+                            .reporter = {.settings = loader->settings,
+                                         .main_path = loader->path,
+                                         .errors = &loader->errors,
+                                         .warnings = &loader->warnings}};
 
     derive_all_complete(&derive);
-    if (settings_judge_all(&derive.judge) < 0 || origin_is_incomplete(reading->settings->origins))
+    if (settings_report_all(&derive.reporter) < 0 ||
+        origin_is_incomplete(loader->settings->origins))
         return -ENOMEM;
-    return reading->mistakes.count > 0 ? -EINVAL : 0;
+    return loader->errors.count > 0 ? -EINVAL : 0;
 }
 
-static int read_file(struct reading *reading)
+static int read_file(struct loader *loader)
 {
-    struct settings_parse parse = {.arena = reading->arena, .mistakes = &reading->mistakes};
+    struct settings_parse parse = {.arena = loader->arena, .errors = &loader->errors};
     struct settings_text text;
 
-    reading->settings = arena_allocate(reading->arena, 1, sizeof(*reading->settings));
-    parse.origins = origin_new(reading->arena);
-    if (!reading->settings || !parse.origins)
+    loader->settings = arena_allocate(loader->arena, 1, sizeof(*loader->settings));
+    parse.origins = origin_new(loader->arena);
+    if (!loader->settings || !parse.origins)
         return -ENOMEM;
-    reading->settings->arena = reading->arena;
-    reading->settings->origins = parse.origins;
-    int result = settings_text_read(reading->path, reading->arena, &reading->mistakes, &text);
+    loader->settings->arena = loader->arena;
+    loader->settings->origins = parse.origins;
+    int result = settings_text_read(loader->path, loader->arena, &loader->errors, &text);
     if (result < 0)
         return result;
-    reading->settings->text_hash = settings_text_hash(&text);
-    result = settings_parse_text(&parse, &text, settings_keys_root(), reading->settings);
-    return result < 0 ? result : complete(reading);
+    loader->settings->text_hash = settings_text_hash(&text);
+    result = settings_parse_text(&parse, &text, settings_keys_root(), loader->settings);
+    return result < 0 ? result : derive_and_validate(loader);
 }
 
-static int read_all(struct reading *reading, FILE *mistakes, FILE *warnings)
+static int read_all(struct loader *loader, FILE *errors, FILE *warnings)
 {
-    int result = mistake_init(&reading->mistakes);
+    int result = diagnostic_init(&loader->errors);
 
     if (result == 0)
-        result = mistake_init(&reading->warnings);
+        result = diagnostic_init(&loader->warnings);
     if (result == 0)
-        result = read_file(reading);
+        result = read_file(loader);
     if (result == -ENOMEM)
-        fprintf(mistakes, "%s: cannot be read: no memory\n", reading->path);
+        fprintf(errors, "%s: cannot be read: no memory\n", loader->path);
     else if (result < 0)
-        mistake_write(&reading->mistakes, mistakes);
+        diagnostic_write(&loader->errors, errors);
     if (result == 0 && warnings)
-        mistake_write(&reading->warnings, warnings);
+        diagnostic_write(&loader->warnings, warnings);
     return result;
 }
 
-int settings_read(const char *path, const struct settings_host *host, FILE *mistakes,
-                  FILE *warnings, struct settings **ret_settings)
+int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
+                  struct settings **ret_settings)
 {
-    struct reading reading = {.path = path, .host = host, .arena = arena_new()};
+    struct loader loader = {.path = path, .host = host, .arena = arena_new()};
     int result = -ENOMEM;
 
-    if (reading.arena)
-        result = read_all(&reading, mistakes, warnings);
-    mistake_fini(&reading.mistakes);
-    mistake_fini(&reading.warnings);
+    if (loader.arena)
+        result = read_all(&loader, errors, warnings);
+    diagnostic_fini(&loader.errors);
+    diagnostic_fini(&loader.warnings);
     if (result < 0) {
-        arena_free(reading.arena);
+        arena_free(loader.arena);
         return -EINVAL;
     }
-    *ret_settings = reading.settings;
+    *ret_settings = loader.settings;
     return 0;
 }
 
 /* "PATH:LINE: ..." as "line LINE: ...", for the path says nothing; "PATH: ..." is of no line. */
-static void write_mistakes(char *text, const char *path, FILE *out)
+static void write_errors(char *text, const char *path, FILE *out)
 {
     const size_t path_length = strlen(path);
 
@@ -108,12 +109,12 @@ static void write_mistakes(char *text, const char *path, FILE *out)
     }
 }
 
-void settings_find_mistakes(const char *text, const struct settings_host *host, FILE *out)
+void settings_validate_text(const char *text, const struct settings_host *host, FILE *out)
 {
     struct settings *settings = NULL;
-    char *mistakes = NULL, path[64];
-    size_t mistakes_bytes = 0;
-    FILE *const collected = open_memstream(&mistakes, &mistakes_bytes);
+    char *errors = NULL, path[64];
+    size_t errors_bytes = 0;
+    FILE *const collected = open_memstream(&errors, &errors_bytes);
     const int fd = memfd_create("settings", MFD_CLOEXEC);
     FILE *const file = fd < 0 ? NULL : fdopen(fd, "w");
 
@@ -126,8 +127,8 @@ void settings_find_mistakes(const char *text, const struct settings_host *host, 
     if (file)
         (void)fclose(file); /* it has been read */
     if (collected && fclose(collected) == 0)
-        write_mistakes(mistakes, path, out);
-    free(mistakes);
+        write_errors(errors, path, out);
+    free(errors);
 }
 
 /* The derived secrets are not left behind in freed memory. */
@@ -135,11 +136,11 @@ void settings_free(struct settings *settings)
 {
     if (!settings)
         return;
-    for (size_t at = 0; at < settings->registry_count; at++)
-        explicit_bzero(settings->registries[at].params.environment,
-                       sizeof(settings->registries[at].params.environment));
-    for (size_t at = 0; at < settings->router_count; at++) {
-        struct settings_router *router = &settings->routers[at];
+    for (size_t i = 0; i < settings->registry_count; i++)
+        explicit_bzero(settings->registries[i].params.environment,
+                       sizeof(settings->registries[i].params.environment));
+    for (size_t i = 0; i < settings->router_count; i++) {
+        struct settings_router *router = &settings->routers[i];
         explicit_bzero(router->legacy_password, sizeof(router->legacy_password));
         explicit_bzero(router->params.password, sizeof(router->params.password));
     }
@@ -166,7 +167,7 @@ struct policy {
     FILE *out;
 };
 
-static void allow(struct policy *policy, const char *kind, const char *path)
+static void allow_program(struct policy *policy, const char *kind, const char *path)
 {
     char line[SETTINGS_PATH_BYTES + SETTINGS_NAME_BYTES + 16];
 
@@ -177,26 +178,26 @@ static void allow(struct policy *policy, const char *kind, const char *path)
 
 static void allow_hooks(struct policy *policy, const char *paths, size_t paths_bytes)
 {
-    for (size_t at = 0; at < paths_bytes; at += strlen(paths + at) + 1)
-        allow(policy, "hook", paths + at);
+    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
+        allow_program(policy, "hook", paths + i);
 }
 
 static void write_policy(const struct settings *settings, struct policy *policy)
 {
     fputs("# name user binary\n", policy->out);
-    for (size_t at = 0; at < settings->registry_count; at++)
-        fprintf(policy->out, "%s %s %s\n", settings->registries[at].params.name,
-                settings->registries[at].user, settings->registries[at].params.argv);
-    for (size_t at = 0; at < settings->router_count; at++)
-        allow_hooks(policy, settings->routers[at].on_transition,
-                    settings->routers[at].on_transition_bytes);
-    for (size_t at = 0; at < settings->registry_count; at++)
-        allow_hooks(policy, settings->registries[at].on_transition,
-                    settings->registries[at].on_transition_bytes);
+    for (size_t i = 0; i < settings->registry_count; i++)
+        fprintf(policy->out, "%s %s %s\n", settings->registries[i].params.name,
+                settings->registries[i].user, settings->registries[i].params.argv);
+    for (size_t i = 0; i < settings->router_count; i++)
+        allow_hooks(policy, settings->routers[i].on_transition,
+                    settings->routers[i].on_transition_bytes);
+    for (size_t i = 0; i < settings->registry_count; i++)
+        allow_hooks(policy, settings->registries[i].on_transition,
+                    settings->registries[i].on_transition_bytes);
     allow_hooks(policy, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
-    for (size_t at = 0; at < settings->probe_count; at++)
-        if (settings->probes[at].type == PROBE_TYPE_EXEC)
-            allow(policy, "exec", probe_locator_program(&settings->probes[at]));
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (settings->probes[i].type == PROBE_TYPE_EXEC)
+            allow_program(policy, "exec", probe_locator_program(&settings->probes[i]));
 }
 
 void settings_write_policy(const struct settings *settings, FILE *out)
@@ -217,15 +218,15 @@ static void write_registry_port(const struct settings *settings,
 {
     const char *colon = strrchr(registry->params.listen, ':');
     char text[ADDRESS_TEXT_BYTES];
-    struct registry_place place;
+    struct registry_endpoint endpoint;
 
     /* Clients do not come to a loopback address. */
-    if (!colon || (registry_place_parse(registry->params.listen, &place) &&
-                   strcmp(place.host, "0.0.0.0") != 0 && strcmp(place.host, "::") != 0 &&
-                   registry_place_is_loopback(place.host)))
+    if (!colon || (registry_endpoint_parse(registry->params.listen, &endpoint) &&
+                   strcmp(endpoint.host, "0.0.0.0") != 0 && strcmp(endpoint.host, "::") != 0 &&
+                   registry_endpoint_is_loopback(endpoint.host)))
         return;
-    for (size_t at = 0; at < settings->router_count; at++) {
-        const struct vrrp_params *params = &settings->routers[at].params;
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct vrrp_params *params = &settings->routers[i].params;
         if (strcmp(params->name, registry->follows) == 0)
             fprintf(out, "TCP %-6s clients to %s: registry %s\n", colon + 1,
                     address_format_host(vrrp_params_client_address(params), text),
@@ -237,8 +238,8 @@ void settings_write_ports(const struct settings *settings, FILE *out)
 {
     bool to_ipv4 = false, to_ipv6 = false;
 
-    for (size_t at = 0; at < settings->router_count; at++) {
-        const struct vrrp_params *params = &settings->routers[at].params;
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct vrrp_params *params = &settings->routers[i].params;
         const bool multicasts = params->transport == VRRP_TRANSPORT_MULTICAST;
         to_ipv4 |= multicasts && router_family_count(params, AF_INET) > 0;
         to_ipv6 |= multicasts && router_family_count(params, AF_INET6) > 0;
@@ -250,10 +251,10 @@ void settings_write_ports(const struct settings *settings, FILE *out)
                 settings->metrics.port);
     fprintf(out, "UDP %-6d between the nodes: what they tell each other\n", settings->cluster.port);
     fprintf(out, "TCP %-6d between the nodes: what they ask each other\n", settings->cluster.port);
-    for (size_t at = 0; at < settings->registry_count; at++)
-        write_registry_port(settings, &settings->registries[at], out);
-    for (size_t at = 0; at < settings->share_count; at++)
+    for (size_t i = 0; i < settings->registry_count; i++)
+        write_registry_port(settings, &settings->registries[i], out);
+    for (size_t i = 0; i < settings->share_count; i++)
         fprintf(out, "TCP %-6u clients to the IPv%d addresses of %s, on every node: shared out\n",
-                settings->shares[at].port, settings->shares[at].family == AF_INET6 ? 6 : 4,
-                settings->shares[at].router);
+                settings->shares[i].port, settings->shares[i].family == AF_INET6 ? 6 : 4,
+                settings->shares[i].router);
 }

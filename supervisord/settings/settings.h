@@ -11,7 +11,7 @@
 #ifndef SUPERVISORD_SETTINGS_H
 #define SUPERVISORD_SETTINGS_H
 
-#include "supervisord/settings/settings_model.h"
+#include "supervisord/settings/model/model.h"
 
 /*
  * Read the file at `path`, judge it, and complete it with defaults and what is derived. Returns 0,
@@ -19,12 +19,12 @@
  * must be. A syntax error comes alone. `warnings` gets what is allowed but unwise. No memory is
  * kept on failure.
  */
-int settings_read(const char *path, const struct settings_host *host, FILE *mistakes,
-                  FILE *warnings, struct settings **ret_settings);
+int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
+                  struct settings **ret_settings);
 void settings_free(struct settings *settings); /* NULL is fine */
 
 /* The mistakes in a configuration that is in no file yet: "line N: KEY: SENTENCE", a line each. */
-void settings_find_mistakes(const char *text, const struct settings_host *host, FILE *out);
+void settings_validate_text(const char *text, const struct settings_host *host, FILE *out);
 
 /* The whole effective configuration as a configuration file, each value with its origin. */
 void settings_dump(const struct settings *settings, FILE *out);

@@ -111,7 +111,7 @@ static void look_at_registry(struct setup_here *here)
     here->has_tls = facts.tls;
     if (storage.driver != REGISTRY_STORAGE_S3)
         return;
-    snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.endpoint);
+    snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.s3_url);
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
     take_s3(&storage.s3, answers);

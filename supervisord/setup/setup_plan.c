@@ -48,7 +48,7 @@ static int judge_files(const struct setup_here *here, const struct setup_plan *p
 
     if (!out)
         return err_set(err, ENOMEM, "no memory");
-    settings_find_mistakes(plan->parts[SETUP_PART_REGHA].text, &here->questions, out);
+    settings_validate_text(plan->parts[SETUP_PART_REGHA].text, &here->questions, out);
     fclose(out);
     const int result = mistakes_bytes > 0
                            ? err_set(err, EINVAL, "reghad would refuse these answers: %.*s",

@@ -20,11 +20,11 @@ enum world_clients world_clients_judge(const struct world *world,
     char names[NAMES_BYTES] = "";
     size_t served = 0, refused = 0, obstructed = 0;
 
-    for (size_t at = 0; at < world->node_count && registry->settings.clients[0] != '\0'; at++) {
+    for (size_t at = 0; at < world->node_count && registry->settings.vip_probe[0] != '\0'; at++) {
         const struct world_node *node = world->nodes[at];
         const struct peer_status_probe *asked =
             world_node_is_fresh(node, now)
-                ? peer_status_probe(&node->news, registry->settings.clients)
+                ? peer_status_probe(&node->news, registry->settings.vip_probe)
                 : NULL;
 
         served += asked && asked->health == PROBE_UP;
@@ -55,7 +55,7 @@ const struct world_node *world_clients_obstacle(const struct world *world,
     for (size_t at = 0; at < world->node_count; at++) {
         const struct world_node *node = world->nodes[at];
         const struct peer_status_probe *asked =
-            peer_status_probe(&node->news, registry->settings.clients);
+            peer_status_probe(&node->news, registry->settings.vip_probe);
 
         if (!asked || asked->blocker == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
             continue;
@@ -68,7 +68,7 @@ const struct world_node *world_clients_obstacle(const struct world *world,
 const struct world_registry *world_clients_asked_by(const struct world *world, const char *probe)
 {
     for (size_t at = 0; at < world->registry_count; at++)
-        if (strcmp(world->registries[at]->settings.clients, probe) == 0)
+        if (strcmp(world->registries[at]->settings.vip_probe, probe) == 0)
             return world->registries[at];
     return NULL;
 }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 
 /* News come each second; if they are older, the reghad there is away. */
 #define FRESH_NS (10 * NS_PER_S)
@@ -75,5 +75,5 @@ bool world_node_sends_from(const struct world_node *node, const struct address *
     for (size_t at = 0; at < node->news.source_count; at++)
         if (address_is_same(&node->news.sources[at], source))
             return true;
-    return router_family_is_of(&node->settings, source);
+    return router_family_node_has_address(&node->settings, source);
 }

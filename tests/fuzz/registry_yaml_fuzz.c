@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -18,13 +18,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static void check_accepted(const struct registry_facts *facts)
 {
     assert(IS_TEXT(facts->addr) && IS_TEXT(facts->host) && IS_TEXT(facts->auth));
-    assert(IS_TEXT(facts->storage) && IS_TEXT(facts->endpoint) && IS_TEXT(facts->bucket));
+    assert(IS_TEXT(facts->storage) && IS_TEXT(facts->s3_url) && IS_TEXT(facts->bucket));
     assert(facts->port != 0 && facts->storage[0] != '\0' && facts->drain_ns >= 0);
-    assert(IS_TEXT(facts->prefix) && IS_TEXT(facts->debug) && IS_TEXT(facts->refusal));
-    assert(facts->place_count <= REGISTRY_YAML_PLACES_MAX);
-    for (size_t at = 0; at < facts->place_count; at++)
-        assert(IS_TEXT(facts->places[at].host) && facts->places[at].kind < REGISTRY_PLACES);
-    assert(facts->remarks_bytes == 0 || facts->remarks[facts->remarks_bytes - 1] == '\0');
+    assert(IS_TEXT(facts->prefix) && IS_TEXT(facts->debug) && IS_TEXT(facts->reject_reason));
+    assert(facts->endpoint_count <= REGISTRY_YAML_ENDPOINTS_MAX);
+    for (size_t at = 0; at < facts->endpoint_count; at++)
+        assert(IS_TEXT(facts->endpoints[at].host) &&
+               facts->endpoints[at].kind < REGISTRY_ENDPOINT_KIND_COUNT);
+    assert(facts->warnings_bytes == 0 || facts->warnings[facts->warnings_bytes - 1] == '\0');
     assert(facts->files_bytes <= sizeof(facts->files));
     for (size_t at = 0; at < facts->files_bytes; at += strlen(facts->files + at) + 1)
         assert(facts->files[at] == '/');
@@ -65,7 +66,7 @@ static void resolve(char *bytes, size_t size)
     }
     if (registry_yaml_resolve(&source, &facts, &storage, &err) == 0) {
         check_accepted(&facts);
-        if (facts.refused_by == 0)
+        if (facts.rejected_by == 0)
             check_storage(&storage);
     } else {
         assert(err.text[0] != '\0' && strchr(err.text, '\n') == NULL);

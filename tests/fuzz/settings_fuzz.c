@@ -25,8 +25,8 @@ static const struct registry_facts known = {
     .addr = ":5000",
     .port = 5000,
     .storage = "s3",
-    .endpoint = "http://127.0.0.1:9000",
-    .endpoint_verify = true,
+    .s3_url = "http://127.0.0.1:9000",
+    .s3_tls_verify = true,
     .files_bytes = sizeof("/etc/htpasswd"),
     .files = "/etc/htpasswd",
 };

@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/macro.h"
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 
 static const struct {
     const char *interface;
@@ -89,7 +89,7 @@ static int find_facts(void *owner, const struct registry_params *params,
     if (result == 0)
         *ret_facts = facts;
     if (fixture->ca_file) {
-        snprintf(facts->endpoint, sizeof(facts->endpoint), "https://10.0.0.50:9000");
+        snprintf(facts->s3_url, sizeof(facts->s3_url), "https://10.0.0.50:9000");
         snprintf(facts->ca_file, sizeof(facts->ca_file), "%s", fixture->ca_file);
     }
     return result;
@@ -204,7 +204,7 @@ struct settings_host host_fixture_settings(struct host_fixture *fixture)
                                   .read_key = read_key,
                                   .read_password = read_password,
                                   .find_file = find_file,
-                                  .look_at = look_at,
+                                  .check_file_as_user = look_at,
                                   .find_user = find_user,
                                   .find_binary = find_binary,
                                   .find_release = find_release,

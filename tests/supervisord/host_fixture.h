@@ -8,7 +8,7 @@
 #ifndef TESTS_SUPERVISORD_HOST_FIXTURE_H
 #define TESTS_SUPERVISORD_HOST_FIXTURE_H
 
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/settings.h"
 
 struct host_fixture {

@@ -476,7 +476,7 @@ void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_heal
 {
     struct world_node *node = &fixture->peers[at];
 
-    NAME(fixture->registries[0].settings.clients, "registry-vip");
+    NAME(fixture->registries[0].settings.vip_probe, "registry-vip");
     node->news_at = fixture->now;
     node->news.probe_count = 1;
     node->news.probes[0] =

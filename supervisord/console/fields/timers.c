@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 #include "supervisord/console/fields/fields.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "vrrp/params.h"
 
 /* How long something that this node waits for may take: a bound, and no measurement. */

@@ -287,7 +287,7 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
 
     if (!cause)
         return false;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.clients,
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe,
              other ? " on " : "", other ? other->settings.name : "");
     health_report_add(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
                       "pulls from registry %s %s at its virtual address: %s",
@@ -299,7 +299,7 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
 static void check_clients(struct health_report *report, const struct world_registry *registry)
 {
     const struct probe_state *own_probe =
-        report->world->probes ? probe_set_find(report->world->probes, registry->settings.clients)
+        report->world->probes ? probe_set_find(report->world->probes, registry->settings.vip_probe)
                               : NULL;
     const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
     char names[128], hint[80];
@@ -310,7 +310,7 @@ static void check_clients(struct health_report *report, const struct world_regis
         return;
     if (names[0] == '\0')
         return;
-    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.clients,
+    snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
              fails_here ? "" : " on these nodes");
     health_report_add(report, served == WORLD_CLIENTS_NONE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
                       "registry %s does not answer at its virtual address when %s ask%s%s%s%s",

@@ -10,7 +10,7 @@
 #include "supervisord/core/breaker/probe.h"
 #include "supervisord/core/evidence/store_watch.h"
 #include "supervisord/policy/breaker.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world.h"
 
@@ -469,7 +469,7 @@ static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old,
 static void set_node_name(const struct settings *settings, struct breaker_view_peer *view)
 {
     for (size_t i = 0; i < settings->node_count; i++)
-        if (router_family_is_of(&settings->nodes[i], &view->address))
+        if (router_family_node_has_address(&settings->nodes[i], &view->address))
             snprintf(view->node, sizeof(view->node), "%s", settings->nodes[i].name);
 }
 

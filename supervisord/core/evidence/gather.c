@@ -7,7 +7,7 @@
 
 #include "supervisord/console/format/display.h"
 #include "supervisord/policy/role_store.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/world_lead.h"
 #include "supervisord/world/world_ready.h"
 
@@ -393,8 +393,8 @@ void gather_evidence(const struct core *core, const struct world_router *router,
                 .higher_priority_nodes = count_higher_priority(settings, &router->settings),
                 .is_witness =
                     settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
-                .interface_guessed = router->settings.is_guessed,
-                .interface_missing = router->settings.is_homeless,
+                .interface_guessed = router->settings.interface_guessed,
+                .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active.family != 0,
                 .gateway = gateway ? gateway->health : PROBE_UNKNOWN,
                 .mode = (enum role_mode)overrides->mode,

@@ -91,7 +91,7 @@ static const struct registry_facts *facts_of(const struct core *core,
 
     if (entry && entry->has_running)
         return &entry->running;
-    return entry && entry->known ? &entry->facts : NULL;
+    return entry && entry->is_captured ? &entry->facts : NULL;
 }
 
 /* Slashes do not count. */

@@ -7,7 +7,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/handover/holds.h"
 #include "supervisord/core/handover/vip_probe.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world_lead.h"
 #include "supervisord/world/world_ready.h"

@@ -2,7 +2,7 @@
 #include "supervisord/core/handover/preempt.h"
 
 #include "supervisord/core/handover/handover.h"
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world_lead.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "supervisord/settings/probe_aim.h"
+#include "supervisord/settings/model/probe_retarget.h"
 #include "supervisord/world/world_lead.h"
 #include "supervisord/world/world_ready.h"
 
@@ -46,7 +46,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
 
         if (world_lead_follows(router, world->registries[i]) && followed && ready &&
             count < ROLE_REGISTRIES &&
-            probe_aim_at(&ready->params, vrrp_params_client_address(followed), &params[count]))
+            probe_retarget_to(&ready->params, vrrp_params_client_address(followed), &params[count]))
             count++;
     }
     return count;

@@ -6,7 +6,7 @@
 
 #include "base/net/url.h"
 #include "probes/message.h"
-#include "supervisord/settings/probe_aim.h"
+#include "supervisord/settings/model/probe_retarget.h"
 
 /* MinIO waits 10 s for a peer that is silent; longer, and the answer says nothing any more. */
 #define TIMEOUT_NS  (12 * NS_PER_S)
@@ -107,7 +107,7 @@ static bool choose_target(struct maint_query *query, const struct settings *sett
         return true;
     }
     if (settings->self == SETTINGS_NO_NODE ||
-        !probe_aim_at(minio, &settings->nodes[settings->self].address, ret_params))
+        !probe_retarget_to(minio, &settings->nodes[settings->self].address, ret_params))
         return false;
     /* The certificate may be for the other name only; this node asks itself, and sends no secret. */
     ret_params->tls_verify = false;

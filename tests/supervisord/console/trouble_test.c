@@ -400,7 +400,8 @@ static void test_clients_are_not_served(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
-        snprintf(registry->settings.clients, sizeof(registry->settings.clients), "registry-vip");
+        snprintf(registry->settings.vip_probe, sizeof(registry->settings.vip_probe),
+                 "registry-vip");
         for (size_t node = 0; node < 2; node++) {
             struct world_node *peer = &fixture.peers[2 * node];
             peer->news_at = fixture.now;
@@ -424,7 +425,7 @@ static void test_obstacle_of_pulls(void **state)
     own->blocker = PROBE_BLOCKER_NAME;
     snprintf(own->text, sizeof(own->text), "the cause");
     expect_trouble(1, "pulls may fail: probe minio-read: the cause");
-    memcpy(fixture.registries[0].settings.clients, own->params.name, PROBE_NAME_BYTES);
+    memcpy(fixture.registries[0].settings.vip_probe, own->params.name, PROBE_NAME_BYTES);
     expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
     own->blocker = PROBE_BLOCKER_NONE;
     fixture.peers[0].news_at = fixture.now;

@@ -193,9 +193,9 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
 
     assert_true(encoded > 0);
     digest_of(bytes, (size_t)encoded, digest);
-    assert_true(facts_run(&core->facts, config, digest, bytes, (size_t)encoded));
+    assert_true(facts_set_running(&core->facts, config, digest, bytes, (size_t)encoded));
     /* A known digest is not parsed again: these bytes would fail and change the facts. */
-    assert_false(facts_run(&core->facts, config, digest, bytes, 1));
+    assert_false(facts_set_running(&core->facts, config, digest, bytes, 1));
 }
 
 static void second_writer_is_found_through_the_environment(void **state)

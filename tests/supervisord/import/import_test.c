@@ -43,7 +43,7 @@ static void find_mistakes(void *owner, const char *text, FILE *out)
     const struct settings_host host = host_fixture_settings(&fixture);
 
     (void)owner;
-    settings_find_mistakes(text, &host, out);
+    settings_validate_text(text, &host, out);
 }
 
 static struct import_host fixture(void)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What root has allowed, and what a reload would need. */
-#include "supervisord/settings/allowed.h"
+#include "supervisord/settings/allowlist.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -38,7 +38,7 @@ static void judge(const char *path, size_t at)
     FILE *const out = open_memstream(&said, &said_bytes);
 
     assert_non_null(out);
-    const bool is_allowed = allowed_check(&settings, path, out);
+    const bool is_allowed = allowlist_check(&settings, path, out);
     fclose(out);
     if (is_allowed != rows[at].is_allowed || strstr(said, rows[at].said) == NULL)
         fail_msg("%s: %d \"%s\"", rows[at].rule, is_allowed, said);
@@ -67,7 +67,7 @@ static void without_a_policy(void **state)
     const struct settings settings = {0};
 
     (void)state;
-    assert_true(allowed_check(&settings, "/nonexistent", stderr));
+    assert_true(allowlist_check(&settings, "/nonexistent", stderr));
 }
 
 int main(void)

@@ -155,7 +155,7 @@ static void test_probes_of_shortest(void **state)
 
     (void)state;
     assert_int_equal(settings->probe_count, 7);
-    assert_string_equal(settings->registries[0].clients, "registry-vip");
+    assert_string_equal(settings->registries[0].vip_probe, "registry-vip");
     assert_string_equal(find_probe(settings, "registry-vip")->url, "http://10.0.0.100:5000");
     assert_int_equal(find_probe(settings, "registry-vip")->scope, PROBE_SCOPE_SHARED);
     assert_string_equal(live->url, "http://127.0.0.1:9000");

@@ -268,13 +268,14 @@ static void test_looks(void **state)
     const bool is_root = geteuid() == 0;
     assert_int_equal(chmod(stage->folder, 0755), 0);
     write_key(stage, "x", 0600);
-    assert_int_equal(asked.look_at(asked.owner, "nobody", stage->path, &left_s),
+    assert_int_equal(asked.check_file_as_user(asked.owner, "nobody", stage->path, &left_s),
                      is_root ? -EACCES : -ENOSYS);
     assert_int_equal(chmod(stage->path, 0644), 0);
-    assert_int_equal(asked.look_at(asked.owner, "nobody", stage->path, &left_s),
+    assert_int_equal(asked.check_file_as_user(asked.owner, "nobody", stage->path, &left_s),
                      is_root ? 0 : -ENOSYS);
     assert_true(left_s == INT64_MAX);
-    assert_int_equal(asked.look_at(asked.owner, "no such user", stage->path, &left_s), -ENOSYS);
+    assert_int_equal(asked.check_file_as_user(asked.owner, "no such user", stage->path, &left_s),
+                     -ENOSYS);
     /* This program is none of Go's, and the other one no program. */
     assert_int_equal(asked.find_release(asked.owner, "/proc/self/exe"), 0);
     assert_int_equal(asked.find_release(asked.owner, stage->path), 0);

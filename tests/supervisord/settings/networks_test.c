@@ -76,7 +76,7 @@ static struct networks *look(bool with_ours)
     assert_int_equal(address_parse("10.1.0.100/24", &routers[0].params.addresses[0]), 0);
     assert_int_equal(address_parse("10.0.0.100", &routers[1].params.addresses[0]), 0);
     assert_int_equal(networks_new(&networks, &err), 0);
-    assert_int_equal(networks_set_aside(networks, &settings), 0);
+    assert_int_equal(networks_exclude_vips(networks, &settings), 0);
     return networks;
 }
 

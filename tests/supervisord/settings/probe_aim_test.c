@@ -11,7 +11,7 @@
 
 #include "base/macro.h"
 #include "probes/message.h"
-#include "supervisord/settings/probe_aim.h"
+#include "supervisord/settings/model/probe_retarget.h"
 
 static const struct row {
     const char *rule;
@@ -50,7 +50,7 @@ static int judge(const struct row *row)
 
     snprintf(params.url, sizeof(params.url), "%s", row->url);
     assert_int_equal(address_parse(row->address, &address), 0);
-    const bool can = probe_aim_at(&params, &address, &aimed);
+    const bool can = probe_retarget_to(&params, &address, &aimed);
     if (can != (row->aimed != NULL))
         return 1;
     return can && (strcmp(aimed.url, row->aimed) != 0 ||

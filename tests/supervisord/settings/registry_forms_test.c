@@ -14,8 +14,8 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/settings/registry_key.h"
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_yaml.h"
 
 #define TABLE      "../../golden/registry_forms.txt"
 #define LINE_BYTES 1024
@@ -59,7 +59,7 @@ static void complete(const char *form, FILE *out)
 /* "refused" or "accepted" by the version; `err` has the reason of the last one that refuses. */
 static const char *judge(const char *form, int version, struct err *err)
 {
-    struct registry_facts facts = {.refused_by = 0};
+    struct registry_facts facts = {.rejected_by = 0};
     char *text = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&text, &length);
@@ -69,9 +69,9 @@ static const char *judge(const char *form, int version, struct err *err)
     assert_int_equal(fclose(out), 0);
     const int result = registry_yaml_read(text, length, &facts, err);
     free(text);
-    const bool is_refused = facts.refused_by & (version == 2 ? REGISTRY_2 : REGISTRY_3);
+    const bool is_refused = facts.rejected_by & (version == 2 ? REGISTRY_2 : REGISTRY_3);
     if (result == 0 && is_refused)
-        snprintf(err->text, sizeof(err->text), "%s", facts.refusal);
+        snprintf(err->text, sizeof(err->text), "%s", facts.reject_reason);
     return result < 0 || is_refused ? "refused" : "accepted";
 }
 

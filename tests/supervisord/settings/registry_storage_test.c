@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 
 #define HEAD "version: 0.1\nhttp: {addr: ':5000'}\n"
 #define S3(options)                                                                                \
@@ -44,7 +44,7 @@ static void facts_include_the_environment(void **unused)
                 "REGISTRY_PROXY_REMOTEURL=https://remote"),
             2);
     assert_string_equal(facts.bucket, "images");
-    assert_string_equal(facts.endpoint, "http://store:9000");
+    assert_string_equal(facts.s3_url, "http://store:9000");
     assert_true(facts.has_inmemory_cache && facts.is_proxy && storage.is_pull_through);
     assert_false(facts.is_accessible);
     assert_non_null(strstr(storage.inaccessible, "instance role"));
@@ -70,11 +70,11 @@ static void bundle_inputs_ignore_the_environment(void **unused)
                 "REGISTRY_REDIS_TLS_KEY={bundle}/1-key"),
             3);
     assert_string_equal(facts.redirect.host, "127.0.0.1");
-    assert_false(facts.redirect_written || facts.has_secret);
+    assert_false(facts.redirect_is_explicit || facts.has_secret);
     assert_int_equal(facts.files_bytes, 0);
     resolve(S3(""), ENV("REGISTRY_STORAGE_S3_REGIONENDPOINT=http://127.0.0.1:9000"), 2);
-    assert_int_equal(facts.redirect.kind, REGISTRY_PLACE_NONE);
-    assert_non_null(strstr(facts.remarks, "clients cannot follow redirects"));
+    assert_int_equal(facts.redirect.kind, REGISTRY_ENDPOINT_NONE);
+    assert_non_null(strstr(facts.warnings, "clients cannot follow redirects"));
 }
 
 static void unknown_version_is_reported_only_if_it_matters(void **unused)

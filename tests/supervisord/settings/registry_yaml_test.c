@@ -13,8 +13,8 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "supervisord/settings/registry_key.h"
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/registry_yaml.h"
 
 #define HEAD "version: 0.1\n"
 #define S3   "storage: {s3: {region: r, bucket: b, regionendpoint: \"127.0.0.1:9000\"}}\n"
@@ -161,11 +161,11 @@ static void test_distribution_2(void **state)
     assert_string_equal(facts.host, "10.0.0.100");
     assert_int_equal(facts.port, 5000);
     assert_true(facts.tls && facts.client_certificates && facts.has_secret && facts.readonly);
-    assert_true(facts.is_proxy && !facts.endpoint_verify);
+    assert_true(facts.is_proxy && !facts.s3_tls_verify);
     assert_int_equal(facts.drain_ns, 90 * NS_PER_S);
     assert_string_equal(facts.auth, "htpasswd");
     assert_string_equal(facts.storage, "s3");
-    assert_string_equal(facts.endpoint, "https://minio.example.org:9000");
+    assert_string_equal(facts.s3_url, "https://minio.example.org:9000");
     assert_string_equal(facts.bucket, "registry");
     assert_int_equal(facts.files_bytes, sizeof(files));
     assert_memory_equal(facts.files, files, sizeof(files));
@@ -177,8 +177,8 @@ static void test_stranger(void **state)
     const struct registry_facts facts = read_right(HEAD HTTP "storage: {s4: {a: b}}\n");
 
     (void)state;
-    assert_int_equal(facts.refused_by, REGISTRY_ANY);
-    assert_string_equal(facts.refusal,
+    assert_int_equal(facts.rejected_by, REGISTRY_ANY);
+    assert_string_equal(facts.reject_reason,
                         "line 3: storage.s4: is not known, must be one of s3, s3aws, "
                         "filesystem, inmemory, gcs, azure, swift, oss");
     assert_string_equal(facts.storage, "s4");
@@ -193,7 +193,7 @@ static void test_aliases(void **state)
                         "http: {<<: [{addr: ':1', draintimeout: 0}, {addr: ':2', secret: s}]}\n");
 
     (void)state;
-    assert_string_equal(facts.endpoint, "http://a:1");
+    assert_string_equal(facts.s3_url, "http://a:1");
     assert_string_equal(facts.bucket, "c");
     assert_int_equal(facts.port, 1);
     assert_true(facts.has_secret);
@@ -248,13 +248,14 @@ static void test_distribution_3(void **state)
     (void)state;
     assert_string_equal(facts.host, "::");
     assert_true(facts.tls && !facts.client_certificates && !facts.has_secret && !facts.readonly);
-    assert_string_equal(facts.endpoint, "http://minio:9000");
-    assert_true(facts.endpoint_verify);
+    assert_string_equal(facts.s3_url, "http://minio:9000");
+    assert_true(facts.s3_tls_verify);
     assert_string_equal(facts.auth, "token");
     assert_string_equal(facts.files, "/root.pem");
     /* Its tag section is a second driver to docker-registry 2.8. */
-    assert_int_equal(facts.refused_by, REGISTRY_2);
-    assert_string_equal(facts.refusal, "line 5: storage.tag: is a second driver to this version");
+    assert_int_equal(facts.rejected_by, REGISTRY_2);
+    assert_string_equal(facts.reject_reason,
+                        "line 5: storage.tag: is a second driver to this version");
     assert_int_equal(facts.files_bytes, sizeof("/root.pem\0/jwks.json\0/r.pem\0/rk.pem\0/ra.pem"));
 }
 
@@ -274,11 +275,11 @@ static void test_forms(void **state)
     facts = read_right(HEAD S3 HTTP "auth: {none: {}}\n");
     assert_string_equal(facts.auth, "");
     /* Without a scheme it is https unless told otherwise, as the driver has it. */
-    assert_string_equal(facts.endpoint, "https://127.0.0.1:9000");
+    assert_string_equal(facts.s3_url, "https://127.0.0.1:9000");
     facts = read_right(
         HEAD "storage: {s3: {bucket: b, region: eu-west-1}}\nhttp: {addr: \":5000\", secret: ~, "
              "tls: {certificate: , key: null}}\n");
-    assert_string_equal(facts.endpoint, "");
+    assert_string_equal(facts.s3_url, "");
     assert_false(facts.has_secret || facts.tls);
     /* The first document is the registry's. */
     facts = read_right(HEAD S3 HTTP "---\nversion: 0.2\nhttp: {addr: nonsense}\n");

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/settings/router_family.h"
+#include "supervisord/settings/model/router_family.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define NODES                                                                                      \
@@ -88,7 +88,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_string_equal(reading.warnings, "");
     const struct settings_router *written = &reading.settings->routers[0];
     assert_int_equal(reading.settings->router_count, 1);
-    assert_true(router_family_take(reading.settings, written, AF_INET, &router));
+    assert_true(router_family_extract(reading.settings, written, AF_INET, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET);
     assert_int_equal(router.params.address_count, 1);
@@ -99,7 +99,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_int_equal(router.params.foreign_count, 1);
     assert_address(&router.params.foreign[0], "10.0.0.1");
 
-    assert_true(router_family_take(reading.settings, written, AF_INET6, &router));
+    assert_true(router_family_extract(reading.settings, written, AF_INET6, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET6);
     assert_int_equal(router.params.vrid, 51);
@@ -125,9 +125,9 @@ static void test_one_family_is_one_election(void **state)
     (void)state;
     assert_non_null(reading.settings);
     assert_false(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
     assert_int_equal(router.params.address_count, 2);
     assert_address(&router.params.addresses[0], "fe80::9");
     forget(&reading);
@@ -143,11 +143,11 @@ static void test_unknown_link_local(void **state)
     assert_non_null(reading.settings);
     assert_non_null(strstr(reading.warnings, "should come with link_local"));
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
     assert_int_equal(router.params.peer_count, 0);
     assert_address(&router.params.source, "fe80::11");
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_int_equal(router.params.peer_count, 1);
     forget(&reading);
     reading = read_text(NODES_WITHOUT ROUTER(BOTH "transport = \"unicast\";"));
@@ -173,7 +173,7 @@ static void test_another_network(void **state)
     assert_non_null(reading.settings);
     assert_string_equal(reading.warnings, "");
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_string_equal(router.params.interface, "eth1");
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 1); /* a witness sends none */
@@ -192,7 +192,7 @@ static void test_another_network_unknown(void **state)
     assert_non_null(reading.settings);
     assert_non_null(strstr(reading.warnings, "is eth1, where not every node's address is known"));
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_true(router.params.hears_anybody);
     forget(&reading);
@@ -206,7 +206,7 @@ static void test_another_network_unknown(void **state)
     assert_non_null(reading.settings);
     assert_non_null(strstr(reading.warnings, "is eth1, where not every node's address is known"));
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.0.0.12");
@@ -220,7 +220,7 @@ static void test_another_network_unknown(void **state)
                       WAN "transport = \"unicast\";"));
     assert_non_null(reading.settings);
     assert_true(
-        router_family_take(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.1.0.12");
     assert_address(&router.params.peers[1], "10.0.0.13");

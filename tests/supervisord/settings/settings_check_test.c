@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/settings/settings_check.h"
+#include "supervisord/settings/check/check.h"
 
 #define NODES      2
 #define ROUTERS    2
@@ -805,7 +805,7 @@ static void many_shared(struct bench *bench)
     struct probe_params shared = bench->probes[0];
 
     shared.scope = PROBE_SCOPE_SHARED;
-    add_probes(bench, &shared, SETTINGS_SHARED_MAX + 1);
+    add_probes(bench, &shared, SETTINGS_SHARED_PROBES_MAX + 1);
 }
 
 static void many_open(struct bench *bench)
@@ -843,7 +843,7 @@ static void nameless(struct bench *bench)
     SET(bench->routers[0].requires[0], "lost");
 }
 
-#define NO_FAULT SETTINGS_FAULTS
+#define NO_FAULT SETTINGS_FAULT_NONE
 
 static const struct row {
     const char *rule;
@@ -998,12 +998,12 @@ static void test_rows(void **state)
 
 static void test_none_forgotten(void **state)
 {
-    bool seen[SETTINGS_FAULTS + 1] = {false};
+    bool seen[SETTINGS_FAULT_NONE + 1] = {false};
 
     (void)state;
     for (size_t at = 0; at < ROWS; at++)
         seen[rows[at].fault] = true;
-    for (size_t fault = 0; fault < SETTINGS_FAULTS; fault++)
+    for (size_t fault = 0; fault < SETTINGS_FAULT_NONE; fault++)
         if (!seen[fault])
             fail_msg("fault %zu has no row", fault);
 }
@@ -1012,7 +1012,8 @@ static void test_none_forgotten(void **state)
 static void test_room(void **state)
 {
     struct bench *bench = malloc(sizeof(*bench));
-    struct settings_finding findings[2] = {{.fault = SETTINGS_FAULTS}, {.fault = SETTINGS_FAULTS}};
+    struct settings_finding findings[2] = {{.fault = SETTINGS_FAULT_NONE},
+                                           {.fault = SETTINGS_FAULT_NONE}};
 
     (void)state;
     assert_non_null(bench);
@@ -1021,7 +1022,7 @@ static void test_room(void **state)
     ports(bench);
     assert_int_equal(settings_check_all(&bench->settings, findings, 1), 2);
     assert_int_equal(findings[0].fault, SETTINGS_FAULT_TWICE);
-    assert_int_equal(findings[1].fault, SETTINGS_FAULTS);
+    assert_int_equal(findings[1].fault, SETTINGS_FAULT_NONE);
     free(bench);
 }
 

@@ -22,7 +22,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/settings/settings_keys.h"
+#include "supervisord/settings/keys.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define FOLDER     "../../golden/settings"
@@ -132,7 +132,7 @@ static void check_same_router(const struct settings_router *a, const struct sett
     assert_memory_equal(a->ports, b->ports, a->port_count * sizeof(*a->ports));
     one.ports = other.ports = NULL;
     one.priorities = other.priorities = NULL;
-    one.is_guessed = other.is_guessed = false;
+    one.interface_guessed = other.interface_guessed = false;
     assert_memory_equal(&one, &other, sizeof(one));
 }
 
@@ -214,13 +214,13 @@ static void check_defaults(const struct key *keys)
     for (const struct key *key = keys; key->name; key++) {
         if (key->members)
             check_defaults(key->members);
-        if (!key->fallback || key->kind == KEY_KIND_GROUP)
+        if (!key->default_text || key->kind == KEY_KIND_GROUP)
             continue;
         memset(&room, 0, sizeof(room));
-        const bool stored = key->many == KEY_MANY_ONE ? key_store(key, key->fallback, &room)
-                                                      : key_append(key, key->fallback, &room);
+        const bool stored = key->arity == KEY_ARITY_ONE ? key_store(key, key->default_text, &room)
+                                                        : key_append(key, key->default_text, &room);
         if (!stored)
-            fail_msg("the default %s of %s is not allowed", key->fallback, key->name);
+            fail_msg("the default %s of %s is not allowed", key->default_text, key->name);
         assert_non_null(key->help);
     }
 }
@@ -447,13 +447,13 @@ static void test_text(void **state)
     FILE *out = open_memstream(&said, &said_bytes);
 
     (void)state;
-    settings_find_mistakes(
+    settings_validate_text(
         "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; } );\n"
         "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n",
         &host, out);
     assert_int_equal(ftell(out), 0);
-    settings_find_mistakes("nodes = ();\nmetrics = { port = 9652; };\n", &host, out);
-    settings_find_mistakes("", &host, out);
+    settings_validate_text("nodes = ();\nmetrics = { port = 9652; };\n", &host, out);
+    settings_validate_text("", &host, out);
     fclose(out);
     assert_non_null(strstr(said, "line 1: nodes: has 0 elements"));
     assert_non_null(strstr(said, "\nline 2: metrics.port: is 9652, must differ from cluster.port"));

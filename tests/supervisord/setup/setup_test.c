@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/file.h"
-#include "supervisord/settings/registry_yaml.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/setup/setup_config.h"
 
 static const struct setup_answers four = {
@@ -65,7 +65,7 @@ static void test_registry(void **state)
     snprintf(answers.endpoint, sizeof(answers.endpoint), "%s", "https://10.0.0.11:9000");
     (void)registry_of(&answers);
     assert_int_equal(registry_yaml_read(words, strlen(words), &facts, &err), 0);
-    assert_string_equal(facts.endpoint, answers.endpoint);
+    assert_string_equal(facts.s3_url, answers.endpoint);
     assert_string_equal(facts.bucket, "registry");
     assert_int_equal(facts.port, 5000);
     assert_non_null(strstr(words, "\n    secure: true\n"));

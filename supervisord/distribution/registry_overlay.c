@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/distribution/registry_overlay.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "registry-launcher/params.h"
+#include "supervisord/distribution/registry_key.h"
+#include "supervisord/distribution/yaml_value.h"
+
+#define PREFIX       "REGISTRY_"
+#define SEGMENTS_MAX 16
+
+/* One variable while it is applied. */
+struct variable {
+    struct arena *arena;
+    unsigned versions;
+    const char *assignment; /* NAME=value */
+    const char *name;
+    char *segments[SEGMENTS_MAX]; /* the name after PREFIX, split at '_' */
+    size_t count;
+    int error; /* the first failure; later steps do nothing useful, but are safe */
+};
+
+static void *allocate(struct variable *variable, size_t size_bytes)
+{
+    void *memory = arena_allocate(variable->arena, 1, size_bytes);
+
+    if (!memory)
+        variable->error = -ENOMEM;
+    return memory;
+}
+
+/* Line 0 marks a node that the overlay created, as opposed to one parsed from YAML. */
+static struct yaml_tree_node *new_node(struct variable *variable, enum yaml_tree_kind kind,
+                                       const char *text)
+{
+    struct yaml_tree_node *node = allocate(variable, sizeof(*node));
+
+    if (node)
+        *node = (struct yaml_tree_node){
+            .kind = kind, .text = text, .is_plain = !*text, .variable = variable->name};
+    return node;
+}
+
+static const struct yaml_tree_node *new_null(struct variable *variable)
+{
+    return new_node(variable, YAML_TREE_SCALAR, "");
+}
+
+static bool is_null(const struct yaml_tree_node *node)
+{
+    return !node || (node->kind == YAML_TREE_SCALAR &&
+                     yaml_value_read(node->text, node->is_plain).kind == YAML_VALUE_NULL);
+}
+
+/*
+ * Returns {<<: map, key: value}; `map` may be NULL. Aliases can share `map`, so it must not change.
+ * The replaced value stays visible to validation, because the registry parses the file first, too.
+ */
+static const struct yaml_tree_node *with_key(struct variable *variable,
+                                             const struct yaml_tree_node *map, const char *key,
+                                             const struct yaml_tree_node *value)
+{
+    struct yaml_tree_node *result = new_node(variable, YAML_TREE_MAP, "");
+    const struct yaml_tree_node *name = new_node(variable, YAML_TREE_SCALAR, key);
+    struct yaml_tree_item *items = allocate(variable, 2 * sizeof(*items));
+
+    if (variable->error < 0)
+        return map;
+    items[1] = (struct yaml_tree_item){.name = name, .value = value};
+    result->first = result->last = &items[1];
+    if (map) {
+        items[0] = (struct yaml_tree_item){
+            .name = name, .value = map, .next = &items[1], .is_merge = true};
+        items[1].previous = result->first = &items[0];
+    }
+    return result;
+}
+
+static const struct yaml_tree_node *parse_value(struct variable *variable)
+{
+    const struct yaml_tree_node *value = NULL;
+    char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
+
+    /* The launcher replaces "{bundle}" with a directory, so the registry sees no flow mapping. */
+    for (char *word = text; word && (word = strstr(word, REGISTRY_BUNDLE_PLACEHOLDER));)
+        word[0] = word[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
+    const int r =
+        text ? yaml_tree_read_variable(variable->name, text, variable->arena, &value) : -ENOMEM;
+    if (r < 0)
+        variable->error = r;
+    return value ? value : new_null(variable);
+}
+
+/* A segment selects an existing key only if the segment is in upper case. */
+static bool selects(const char *segment, const char *key)
+{
+    while (*key && toupper((unsigned char)*key) == *segment) {
+        key++;
+        segment++;
+    }
+    return !*key && !*segment;
+}
+
+struct search {
+    const char *segment;
+    const struct yaml_tree_item *found;
+};
+
+static void match_item(void *owner, const struct yaml_tree_item *item)
+{
+    struct search *search = owner;
+
+    if (selects(search->segment, item->name->text))
+        search->found = item;
+}
+
+static const char *to_lower(char *segment)
+{
+    for (char *c = segment; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    return segment;
+}
+
+/* Segment 1 is a key of `storage`, segment 2 a driver option, and later ones are inside an option. */
+static const struct yaml_tree_node *apply_to_map(struct variable *variable,
+                                                 const struct yaml_tree_node *map, size_t i)
+{
+    struct search search = {variable->segments[i], NULL};
+
+    if (i + 1 == variable->count)
+        return with_key(variable, map, to_lower(variable->segments[i]), parse_value(variable));
+    if (map)
+        yaml_tree_for_each(map, match_item, &search);
+    if (!search.found || is_null(search.found->value))
+        return with_key(variable, map, to_lower(variable->segments[i]),
+                        apply_to_map(variable, NULL, i + 1));
+    const struct yaml_tree_node *child = search.found->value;
+    /* The registry cannot descend into an option whose value was parsed from YAML. */
+    if (child->kind != YAML_TREE_MAP || (i > 1 && child->line != 0))
+        return map;
+    return with_key(variable, map, search.found->name->text, apply_to_map(variable, child, i + 1));
+}
+
+static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
+                                                     const struct yaml_tree_node *root)
+{
+    const struct yaml_tree_node *storage = yaml_tree_find(root, "storage");
+
+    if (variable->count == 1)
+        return with_key(variable, root, "storage", parse_value(variable));
+    if (is_null(storage))
+        storage = NULL;
+    else if (storage->kind == YAML_TREE_SCALAR)
+        storage = with_key(variable, NULL, storage->text, new_null(variable));
+    else if (storage->kind == YAML_TREE_LIST)
+        return root; /* fails validation */
+    return with_key(variable, root, "storage", apply_to_map(variable, storage, 1));
+}
+
+/*
+ * Sections with fixed keys. registry_reading merges a repeated group and resets it at a null, so the
+ * variable is appended as a repetition. Unknown keys and list indexes have no effect.
+ */
+static const struct yaml_tree_node *apply_to_group(struct variable *variable,
+                                                   const struct yaml_tree_node *map,
+                                                   const struct registry_key *key, size_t i)
+{
+    while (key->name && !selects(variable->segments[i], key->name))
+        key++;
+    if (!key->name || !(key->versions & variable->versions))
+        return map;
+    /* Distribution 3 also accepts the keys of redis below the name of an embedded struct. */
+    if (i + 1 < variable->count && (variable->versions & REGISTRY_3) &&
+        strcmp(key->name, "redis") == 0 && strcmp(variable->segments[i + 1], "OPTIONS") == 0)
+        i++;
+    if (i + 1 == variable->count)
+        return with_key(variable, with_key(variable, map, key->name, new_null(variable)), key->name,
+                        parse_value(variable));
+    const struct yaml_tree_node *child =
+        key->kind == REGISTRY_GROUP ? apply_to_group(variable, NULL, key->members, i + 1) : NULL;
+    return child ? with_key(variable, map, key->name, child) : map;
+}
+
+static int split_name(struct variable *variable)
+{
+    const size_t length = strcspn(variable->assignment, "=");
+    char *name = allocate(variable, length + 1), *rest = allocate(variable, length + 1);
+
+    if (!name || !rest)
+        return -ENOMEM;
+    variable->name = memcpy(name, variable->assignment, length);
+    memcpy(rest, name + strlen(PREFIX), length - strlen(PREFIX));
+    /* Dropping further segments only flattens a mapping that no driver reads. */
+    while (rest && variable->count < SEGMENTS_MAX)
+        variable->segments[variable->count++] = strsep(&rest, "_");
+    return 0;
+}
+
+static int apply(struct variable *variable, const struct yaml_tree_node **root, struct err *err)
+{
+    if (split_name(variable) == 0)
+        *root = strcmp(variable->segments[0], "STORAGE") == 0
+                    ? apply_to_storage(variable, *root)
+                    : apply_to_group(variable, *root, registry_key_root(), 0);
+    if (variable->error == -EINVAL)
+        return err_set(err, EINVAL,
+                       "%.100s: the registry parses the value as YAML, and that fails; put the "
+                       "value in single quotes",
+                       variable->name);
+    return variable->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
+}
+
+static bool is_covered(const char *assignment)
+{
+    static const char *const sections[] = {PREFIX "STORAGE", PREFIX "REDIS", PREFIX "PROXY"};
+    static const char name_characters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+
+    if (assignment[strspn(assignment, name_characters)] != '=')
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
+        const size_t length = strlen(sections[i]);
+
+        if (strncmp(assignment, sections[i], length) == 0 && strchr("_=", assignment[length]))
+            return true;
+    }
+    return false;
+}
+
+/* By name alone, so that a section is applied before the keys in it. */
+static int compare_names(const void *left, const void *right)
+{
+    const char *a = *(const char *const *)left, *b = *(const char *const *)right;
+
+    while (*a == *b && *a != '=') {
+        a++;
+        b++;
+    }
+    return (*a == '=' ? 0 : *a) - (*b == '=' ? 0 : *b);
+}
+
+int registry_overlay_apply(const struct yaml_tree_node **root, const char *const *environment,
+                           unsigned versions, struct arena *arena, struct err *err)
+{
+    const char *sorted[REGISTRY_OVERLAY_VARIABLES_MAX];
+    size_t count = 0;
+    int r = 0;
+
+    if (!*root || (*root)->kind != YAML_TREE_MAP)
+        return 0; /* fails validation */
+    for (size_t i = 0; environment && environment[i]; i++) {
+        if (!is_covered(environment[i]))
+            continue;
+        if (count == REGISTRY_OVERLAY_VARIABLES_MAX)
+            return err_set(err, EINVAL, "the environment has more than %d storage variables",
+                           REGISTRY_OVERLAY_VARIABLES_MAX);
+        sorted[count++] = environment[i];
+    }
+    qsort(sorted, count, sizeof(sorted[0]), compare_names);
+    for (size_t i = 0; i < count && r == 0; i++) {
+        struct variable variable = {.arena = arena, .versions = versions, .assignment = sorted[i]};
+
+        r = apply(&variable, root, err);
+    }
+    return r;
+}

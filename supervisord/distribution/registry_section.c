@@ -1,0 +1,421 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/distribution/registry_section.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/distribution/registry_option.h"
+#include "supervisord/distribution/yaml_value.h"
+
+#define TLS_VERSIONS     "tls1.2 tls1.3"
+#define OLD_TLS_VERSIONS "tls1.0 tls1.1 " TLS_VERSIONS
+
+#define CIPHERS                                                                                    \
+    "TLS_RSA_WITH_3DES_EDE_CBC_SHA TLS_RSA_WITH_AES_128_CBC_SHA TLS_RSA_WITH_AES_256_CBC_SHA "     \
+    "TLS_RSA_WITH_AES_128_GCM_SHA256 TLS_RSA_WITH_AES_256_GCM_SHA384 "                             \
+    "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA "                   \
+    "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA "                      \
+    "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 "                    \
+    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 "               \
+    "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256 "         \
+    "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 TLS_AES_128_GCM_SHA256 "                        \
+    "TLS_AES_256_GCM_SHA384 TLS_CHACHA20_POLY1305_SHA256"
+#define OLD_CIPHERS                                                                                \
+    CIPHERS " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                           \
+            "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                     \
+            "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
+
+static bool is_null(const struct yaml_tree_node *node)
+{
+    return !node || (node->kind == YAML_TREE_SCALAR &&
+                     yaml_value_read(node->text, node->is_plain).kind == YAML_VALUE_NULL);
+}
+
+static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
+{
+    const struct yaml_value value = yaml_value_read(node ? node->text : "", node && node->is_plain);
+
+    *ret_value = value.boolean;
+    return value.kind == YAML_VALUE_BOOL;
+}
+
+/* The names in a map of which one is to be chosen. */
+struct choice {
+    const char *const *ignored_keys; /* that are no choice; ended by NULL */
+    const struct yaml_tree_item *first;
+    const struct yaml_tree_item *second;
+};
+
+static void collect_choice(void *owner, const struct yaml_tree_item *item)
+{
+    struct choice *choice = owner;
+
+    for (const char *const *other = choice->ignored_keys; *other; other++)
+        if (strcmp(*other, item->name->text) == 0)
+            return;
+    if (!choice->first || strcmp(choice->first->name->text, item->name->text) == 0)
+        choice->first = item;
+    else
+        choice->second = item;
+}
+
+static struct choice choice_of(const struct yaml_tree_node *map, const char *const *ignored_keys)
+{
+    struct choice choice = {.ignored_keys = ignored_keys};
+
+    if (map && map->kind == YAML_TREE_MAP)
+        yaml_tree_for_each(map, collect_choice, &choice);
+    return choice;
+}
+
+static const char *const storage_ignored_keys[] = {"cache",    "delete", "maintenance",
+                                                   "redirect", "tag",    NULL};
+static const char *const no_ignored_keys[] = {NULL};
+
+static const char *find_choice(const struct registry_validator *validator,
+                               enum registry_meaning meaning, const char *const *ignored_keys,
+                               const struct yaml_tree_node **ret_options)
+{
+    const struct yaml_tree_node *node = registry_validator_next(validator, meaning, NULL);
+    const struct choice choice = choice_of(node, ignored_keys);
+
+    *ret_options =
+        choice.first && choice.first->value->kind == YAML_TREE_MAP ? choice.first->value : NULL;
+    if (choice.first)
+        return choice.first->name->text;
+    return node ? node->text : "";
+}
+
+const char *registry_section_driver(const struct registry_validator *validator,
+                                    const struct yaml_tree_node **ret_options)
+{
+    return find_choice(validator, REGISTRY_MEANS_STORAGE, storage_ignored_keys, ret_options);
+}
+
+const char *registry_section_auth(const struct registry_validator *validator,
+                                  const struct yaml_tree_node **ret_options)
+{
+    const char *name = find_choice(validator, REGISTRY_MEANS_AUTH, no_ignored_keys, ret_options);
+
+    return strcasecmp(name, "none") == 0 ? "" : name;
+}
+
+const struct yaml_tree_node *registry_section_middleware(const struct registry_validator *validator)
+{
+    return yaml_tree_find(registry_validator_next(validator, REGISTRY_MEANS_MIDDLEWARE, NULL),
+                          "storage");
+}
+
+/* A section has a mapping for each of its names, or none. */
+struct section {
+    struct registry_validator *validator;
+    const char *name;
+};
+
+static void validate_section_entry(void *owner, const struct yaml_tree_item *item)
+{
+    const struct section *section = owner;
+    char path[REGISTRY_VALIDATOR_PATH_BYTES];
+
+    snprintf(path, sizeof(path), "%s.%s", section->name, item->name->text);
+    if (item->value->kind != YAML_TREE_MAP && !is_null(item->value))
+        registry_validator_reject(section->validator, REGISTRY_ANY, item->value,
+                                  "%s: must be a mapping", path);
+}
+
+/* A section that names one of several: as a mapping, or by its bare name. */
+static void validate_section(struct registry_validator *validator, const char *name,
+                             const struct yaml_tree_node *node, const struct choice *choice)
+{
+    struct section section = {validator, name};
+
+    if (node->kind == YAML_TREE_LIST)
+        registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be a mapping", name);
+    if (node->kind == YAML_TREE_MAP)
+        yaml_tree_for_each(node, validate_section_entry, &section);
+    if (choice->second)
+        registry_validator_reject(validator, REGISTRY_ANY, choice->second->name,
+                                  "%s: has both %s and %s, must have one", name,
+                                  choice->first->name->text, choice->second->name->text);
+}
+
+static void validate_plugin(struct registry_validator *validator, enum registry_plugin_kind kind,
+                            const char *section, const char *name,
+                            const struct yaml_tree_node *const nodes[2])
+{
+    char path[REGISTRY_VALIDATOR_PATH_BYTES];
+    const struct registry_plugin plugin = {kind, name, path, nodes[0], nodes[1]};
+
+    snprintf(path, sizeof(path), "%s.%s", section, name);
+    registry_option_validate(validator, &plugin);
+}
+
+static void validate_redirect(struct registry_validator *validator,
+                              const struct yaml_tree_node *storage)
+{
+    const struct yaml_tree_node *redirect = yaml_tree_find(storage, "redirect");
+    bool flag;
+
+    if (redirect && !parse_bool(yaml_tree_find(redirect, "disable"), &flag))
+        registry_validator_reject(validator, REGISTRY_ANY, redirect,
+                                  "storage.redirect.disable: must be true or false");
+}
+
+/* With purging each of its keys must be there. */
+static void validate_purging(struct registry_validator *validator,
+                             const struct yaml_tree_node *purging)
+{
+    static const char *const duration_keys[] = {"age", "interval"};
+    const char *fault = NULL;
+    bool flag = true;
+    int64_t ns;
+
+    if (parse_bool(yaml_tree_find(purging, "enabled"), &flag) && !flag)
+        return;
+    for (size_t i = 0; i < 2; i++) {
+        const struct yaml_tree_node *duration = yaml_tree_find(purging, duration_keys[i]);
+        if (!duration ||
+            yaml_value_read(duration->text, duration->is_plain).kind != YAML_VALUE_STRING ||
+            !yaml_value_parse_duration(duration->text, &ns))
+            fault = "must have age and interval, each a duration as in \"24h\"";
+    }
+    if (!parse_bool(yaml_tree_find(purging, "dryrun"), &flag))
+        fault = "must have dryrun, true or false";
+    if (fault)
+        registry_validator_reject(validator, REGISTRY_ANY, purging,
+                                  "storage.maintenance.uploadpurging: %s", fault);
+}
+
+static void validate_maintenance(struct registry_validator *validator,
+                                 const struct yaml_tree_node *maintenance)
+{
+    const struct yaml_tree_node *purging = yaml_tree_find(maintenance, "uploadpurging");
+    const struct yaml_tree_node *readonly = yaml_tree_find(maintenance, "readonly");
+    const struct yaml_tree_node *enabled = yaml_tree_find(readonly, "enabled");
+    bool flag;
+
+    if (purging && purging->kind != YAML_TREE_MAP)
+        registry_validator_reject(validator, REGISTRY_ANY, purging,
+                                  "storage.maintenance.uploadpurging: must be a mapping");
+    else if (purging)
+        validate_purging(validator, purging);
+    if (readonly && (readonly->kind != YAML_TREE_MAP || (enabled && !parse_bool(enabled, &flag))))
+        registry_validator_reject(
+            validator, REGISTRY_ANY, readonly,
+            "storage.maintenance.readonly: must be a mapping with enabled, true or false");
+}
+
+const struct yaml_tree_node *registry_section_cache(const struct registry_validator *reading)
+{
+    const struct yaml_tree_node *cache =
+        yaml_tree_find(registry_validator_next(reading, REGISTRY_MEANS_STORAGE, NULL), "cache");
+    const struct yaml_tree_node *type = yaml_tree_find(cache, "blobdescriptor");
+
+    return type ? type : yaml_tree_find(cache, "layerinfo");
+}
+
+static void validate_cache(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *type = registry_section_cache(validator);
+
+    if (!type || strcmp(type->text, "redis") != 0)
+        return;
+    if (!*registry_validator_text(validator, REGISTRY_MEANS_REDIS))
+        registry_validator_reject(
+            validator, REGISTRY_2, type,
+            "storage.cache.blobdescriptor: is redis, must come with redis.addr");
+    if (!registry_validator_next(validator, REGISTRY_MEANS_REDIS_ADDRS, NULL))
+        registry_validator_reject(
+            validator, REGISTRY_3, type,
+            "storage.cache.blobdescriptor: is redis, must come with redis.addrs");
+}
+
+/* Without an endpoint of one's own it is Amazon's, whose regions look like eu-west-1. */
+static bool is_aws_region(const char *text)
+{
+    size_t parts = 1;
+
+    for (const char *p = text; *p; p++) {
+        parts += *p == '-';
+        if (*p != '-' && !(*p >= 'a' && *p <= 'z') && !(*p >= '0' && *p <= '9' && parts > 2))
+            return false;
+    }
+    return parts > 2;
+}
+
+static void validate_s3(struct registry_validator *validator, const struct yaml_tree_node *options,
+                        const char *driver)
+{
+    const char *endpoint = registry_option_text(options, "regionendpoint");
+    const struct yaml_tree_node *region = yaml_tree_find(options, "region");
+    char path[REGISTRY_VALIDATOR_PATH_BYTES];
+
+    snprintf(path, sizeof(path), "storage.%s.region", driver);
+    if (!*endpoint && (!region || !is_aws_region(region->text)))
+        registry_validator_reject(validator, REGISTRY_ANY, region ? region : options,
+                                  "%s: must be one of Amazon's as in us-east-1, for there is no "
+                                  "regionendpoint",
+                                  path);
+    snprintf(path, sizeof(path), "storage.%s.v4auth", driver);
+    if (!registry_option_bool(options, "v4auth", true) &&
+        (!*endpoint || strstr(endpoint, "s3.amazonaws.com")))
+        registry_validator_reject(validator, REGISTRY_ANY, options,
+                                  "%s: must be true for Amazon's own storage", path);
+}
+
+static void validate_storage(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *node =
+        registry_validator_next(validator, REGISTRY_MEANS_STORAGE, NULL);
+    const struct choice choice = choice_of(node, storage_ignored_keys);
+    const struct yaml_tree_node *options, *tag = yaml_tree_find(node, "tag");
+    const char *driver = registry_section_driver(validator, &options);
+
+    if (!*driver && (!node || node->kind != YAML_TREE_LIST)) {
+        registry_validator_reject(validator, REGISTRY_ANY, node,
+                                  "storage: is missing, must have a driver");
+        return;
+    }
+    validate_section(validator, "storage", node, &choice);
+    if (tag)
+        registry_validator_reject(validator, REGISTRY_2, tag,
+                                  "storage.tag: is a second driver to this version");
+    validate_redirect(validator, node);
+    validate_maintenance(validator, yaml_tree_find(node, "maintenance"));
+    validate_cache(validator);
+    if (*driver)
+        validate_plugin(validator, REGISTRY_OPTION_STORAGE, "storage", driver,
+                        (const struct yaml_tree_node *const[2]){
+                            choice.first ? choice.first->name : node, options});
+    if (options && (strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0))
+        validate_s3(validator, options, driver);
+}
+
+static void validate_auth(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *node =
+        registry_validator_next(validator, REGISTRY_MEANS_AUTH, NULL);
+    const struct choice choice = choice_of(node, no_ignored_keys);
+    const struct yaml_tree_node *options;
+    const char *name = registry_section_auth(validator, &options);
+
+    if (!node)
+        return;
+    validate_section(validator, "auth", node, &choice);
+    if (*name)
+        validate_plugin(validator, REGISTRY_OPTION_AUTH, "auth", name,
+                        (const struct yaml_tree_node *const[2]){
+                            choice.first ? choice.first->name : node, options});
+    if (strcmp(name, "token") == 0 && !*registry_option_text(options, "rootcertbundle") &&
+        !*registry_option_text(options, "jwks"))
+        registry_validator_reject(validator, REGISTRY_3, node,
+                                  "auth.token: must have rootcertbundle or jwks");
+}
+
+static void validate_middleware(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *list = registry_section_middleware(validator);
+
+    for (const struct yaml_tree_item *item = list ? list->first : NULL; item; item = item->next) {
+        const struct yaml_tree_node *name = yaml_tree_find(item->value, "name");
+        validate_plugin(validator, REGISTRY_OPTION_MIDDLEWARE, "middleware.storage",
+                        name ? name->text : "",
+                        (const struct yaml_tree_node *const[2]){
+                            item->value, yaml_tree_find(item->value, "options")});
+    }
+}
+
+static bool is_listed(const char *choices, const char *text)
+{
+    const size_t length = strlen(text);
+
+    for (const char *p = strstr(choices, text); p && length > 0; p = strstr(p + 1, text))
+        if ((p == choices || p[-1] == ' ') && (p[length] == ' ' || p[length] == '\0'))
+            return true;
+    return false;
+}
+
+static void validate_tls_version(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *minimum =
+        registry_validator_next(validator, REGISTRY_MEANS_MINIMUM_TLS, NULL);
+
+    if (!minimum || !*minimum->text)
+        return;
+    if (!is_listed(OLD_TLS_VERSIONS, minimum->text))
+        registry_validator_reject(validator, REGISTRY_2, minimum,
+                                  "http.tls.minimumtls: must be one of " OLD_TLS_VERSIONS);
+    if (!is_listed(TLS_VERSIONS, minimum->text))
+        registry_validator_reject(validator, REGISTRY_3, minimum,
+                                  "http.tls.minimumtls: must be one of " TLS_VERSIONS);
+}
+
+/* With TLS 1.3 alone Distribution 3 has no use for them. */
+static void validate_ciphers(struct registry_validator *validator)
+{
+    const bool is_tls13_only =
+        strcmp(registry_validator_text(validator, REGISTRY_MEANS_MINIMUM_TLS), "tls1.3") == 0;
+    const struct yaml_tree_node *cipher = NULL;
+
+    while ((cipher = registry_validator_next(validator, REGISTRY_MEANS_CIPHER, cipher))) {
+        const unsigned versions =
+            (is_listed(OLD_CIPHERS, cipher->text) ? 0 : REGISTRY_2) |
+            (is_tls13_only || is_listed(CIPHERS, cipher->text) ? 0 : REGISTRY_3);
+        if (versions != 0)
+            registry_validator_reject(validator, versions, cipher,
+                                      "http.tls.ciphersuites: \"%.64s\" is no cipher suite that it "
+                                      "knows",
+                                      cipher->text);
+    }
+}
+
+/* Without a certificate the rest of it says nothing. */
+static void validate_tls(struct registry_validator *validator)
+{
+    const struct yaml_tree_node *certificate =
+        registry_validator_next(validator, REGISTRY_MEANS_CERTIFICATE, NULL);
+    const struct yaml_tree_node *key = registry_validator_next(validator, REGISTRY_MEANS_KEY, NULL);
+    const bool has_certificate = certificate && *certificate->text;
+    const bool has_cache = *registry_validator_text(validator, REGISTRY_MEANS_CACHE_FILE);
+
+    if (has_certificate && has_cache)
+        registry_validator_reject(validator, REGISTRY_ANY, certificate,
+                                  "http.tls: has both certificate and letsencrypt, must have one");
+    else if (has_certificate && (!key || !*key->text))
+        registry_validator_reject(validator, REGISTRY_ANY, certificate, "http.tls.key: is missing");
+    if (has_certificate || has_cache) {
+        validate_tls_version(validator);
+        validate_ciphers(validator);
+    } else if (key && *key->text) {
+        registry_validator_warn(validator, key,
+                                "http.tls.key: says nothing without http.tls.certificate: the "
+                                "registry speaks plain HTTP");
+    }
+}
+
+static void validate_enums(struct registry_validator *validator)
+{
+    static const struct {
+        enum registry_meaning meaning;
+        const char *path, *choices;
+    } rows[] = {{REGISTRY_MEANS_FORMATTER, "log.formatter", "text json logstash"},
+                {REGISTRY_MEANS_NET, "http.net", "tcp unix"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct yaml_tree_node *node =
+            registry_validator_next(validator, rows[i].meaning, NULL);
+        if (node && *node->text && !is_listed(rows[i].choices, node->text))
+            registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be one of %s",
+                                      rows[i].path, rows[i].choices);
+    }
+}
+
+void registry_section_validate(struct registry_validator *validator)
+{
+    validate_storage(validator);
+    validate_auth(validator);
+    validate_middleware(validator);
+    validate_tls(validator);
+    validate_enums(validator);
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * registry_storage - where a registry stores its images, and how it accesses them.
+ *
+ * The one model for probes, `reghad -t`, setup and gc; registry_yaml_resolve() fills it. It contains
+ * secrets. Source: Distribution's s3-aws and filesystem drivers in v2.8.2 and v3.1.1, and the
+ * environment variables of the AWS SDK for Go.
+ */
+#ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H
+#define SUPERVISORD_DISTRIBUTION_REGISTRY_STORAGE_H
+
+#include "base/net/s3.h"
+#include "supervisord/distribution/registry_validator.h"
+
+#define REGISTRY_STORAGE_REASON_BYTES 200
+/* What the drivers use for a missing region, or for a directory that is null. */
+#define REGISTRY_STORAGE_NULL "<nil>"
+
+enum registry_storage_driver {
+    REGISTRY_STORAGE_OTHER,
+    REGISTRY_STORAGE_FILESYSTEM,
+    REGISTRY_STORAGE_S3, /* s3 or s3aws */
+};
+
+/* The blob descriptor cache. */
+enum registry_storage_cache {
+    REGISTRY_STORAGE_CACHE_NONE,
+    REGISTRY_STORAGE_CACHE_INMEMORY,
+    REGISTRY_STORAGE_CACHE_REDIS,
+};
+
+struct registry_storage_redis {
+    char address[S3_NAME_BYTES]; /* HOST:PORT; empty: the cache is not in Redis */
+    char user[S3_NAME_BYTES];
+    char password[S3_URL_BYTES];
+    char database[24];
+    bool is_single_plain_server; /* no TLS, Sentinel or cluster */
+};
+
+struct registry_storage {
+    enum registry_storage_driver driver;
+    char directory[S3_PATH_BYTES]; /* of the filesystem driver */
+    struct s3_config s3;
+    enum registry_storage_cache cache;
+    struct registry_storage_redis redis;
+    bool is_pull_through;
+    /* Why regha cannot access the storage although the registry may; empty if it can. */
+    char inaccessible[REGISTRY_STORAGE_REASON_BYTES];
+    /* The setting that depends on the unknown version; the model then follows 2.8. NULL: none. */
+    const char *ambiguous;
+};
+
+/* Records in `reading` which versions do not start because of the AWS SDK's variables. */
+void registry_storage_validate(struct registry_validator *reading, const char *const *environment);
+
+/*
+ * Extracts the model from a validated configuration. `versions` is the set of versions that may run
+ * it; `environment` is a NULL-terminated list of NAME=value, or NULL.
+ */
+void registry_storage_extract(const struct registry_validator *reading,
+                              const char *const *environment, unsigned versions,
+                              struct registry_storage *ret_storage);
+
+#endif

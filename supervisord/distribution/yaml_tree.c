@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/distribution/yaml_tree.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <yaml.h>
+
+#include "base/macro.h"
+
+#define SHOWN_BYTES 64
+
+/* A list or map that is being read. */
+struct level {
+    struct yaml_tree_node *node;
+    struct yaml_tree_item *last;
+    const struct yaml_tree_node *name; /* of a map: of the value that comes next */
+};
+
+struct anchor {
+    const char *name;
+    const struct yaml_tree_node *node;
+    const struct anchor *next;
+};
+
+struct builder {
+    struct arena *arena;
+    struct err *err;
+    const char *variable;
+    unsigned line;
+    size_t values;
+    size_t depth;
+    struct level levels[YAML_TREE_DEPTH_MAX];
+    const struct anchor *anchors; /* the newest one first: it hides those of the same name */
+    const struct yaml_tree_node *root;
+};
+
+__attribute__((format(printf, 2, 3))) static int fail_at_line(struct builder *builder,
+                                                              const char *format, ...)
+{
+    char message[ERR_TEXT_BYTES - 32];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(message, sizeof(message), format, args);
+    va_end(args);
+    for (char *p = message; *p; p++)
+        *p = (unsigned char)*p < ' ' || *p == '\x7f' ? '?' : *p;
+    return err_set(builder->err, EINVAL, "line %u: %s", builder->line, message);
+}
+
+static int fail_out_of_memory(struct builder *builder)
+{
+    return err_set(builder->err, ENOMEM, "no memory");
+}
+
+/* "<<" in quotes is a name like any other. */
+static bool is_merge(const struct yaml_tree_node *name)
+{
+    return name && name->is_plain && strcmp(name->text, "<<") == 0;
+}
+
+static bool is_mergeable(const struct yaml_tree_node *value)
+{
+    for (const struct yaml_tree_item *item = value->first; item && value->kind == YAML_TREE_LIST;
+         item = item->next)
+        if (item->value->kind != YAML_TREE_MAP)
+            return false;
+    return value->kind != YAML_TREE_SCALAR;
+}
+
+static int append_item(struct builder *builder, struct level *level,
+                       const struct yaml_tree_node *node)
+{
+    struct yaml_tree_item *item = arena_allocate(builder->arena, 1, sizeof(*item));
+
+    if (!item)
+        return fail_out_of_memory(builder);
+    *item = (struct yaml_tree_item){.name = level->name,
+                                    .value = node,
+                                    .previous = level->last,
+                                    .is_merge = is_merge(level->name)};
+    if (level->last)
+        level->last->next = item;
+    else
+        level->node->first = item;
+    level->last = item;
+    level->node->last = item;
+    level->name = NULL;
+    return 0;
+}
+
+/* A node has its place as soon as it begins. */
+static int attach_node(struct builder *builder, const struct yaml_tree_node *node)
+{
+    if (builder->depth == 0) {
+        builder->root = node;
+        return 0;
+    }
+    struct level *level = &builder->levels[builder->depth - 1];
+    if (level->node->kind == YAML_TREE_LIST || level->name)
+        return append_item(builder, level, node);
+    if (node->kind != YAML_TREE_SCALAR)
+        return fail_at_line(builder, "a list or a mapping as a name is not supported");
+    level->name = node;
+    return 0;
+}
+
+static int new_node(struct builder *builder, enum yaml_tree_kind kind,
+                    struct yaml_tree_node **ret_node)
+{
+    struct yaml_tree_node *node = arena_allocate(builder->arena, 1, sizeof(*node));
+
+    if (!node)
+        return fail_out_of_memory(builder);
+    if (++builder->values > YAML_TREE_VALUES_MAX)
+        return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
+    *node = (struct yaml_tree_node){
+        .kind = kind, .line = builder->line, .variable = builder->variable, .text = ""};
+    *ret_node = node;
+    return 0;
+}
+
+static int register_anchor(struct builder *builder, const yaml_char_t *name,
+                           const struct yaml_tree_node *node)
+{
+    if (!name)
+        return 0;
+    struct anchor *anchor = arena_allocate(builder->arena, 1, sizeof(*anchor));
+    char *text = arena_strdup(builder->arena, (const char *)name);
+    if (!anchor || !text)
+        return fail_out_of_memory(builder);
+    *anchor = (struct anchor){text, node, builder->anchors};
+    builder->anchors = anchor;
+    return 0;
+}
+
+/* A tag says that the text is one, as quotes do; "!!int" and its like change nothing. */
+static bool is_plain(const yaml_event_t *event)
+{
+    const char *tag = (const char *)event->data.scalar.tag;
+
+    if (event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
+        return false;
+    return !tag || strcmp(tag, YAML_INT_TAG) == 0 || strcmp(tag, YAML_BOOL_TAG) == 0 ||
+           strcmp(tag, YAML_FLOAT_TAG) == 0 || strcmp(tag, YAML_NULL_TAG) == 0;
+}
+
+static int handle_scalar(struct builder *builder, const yaml_event_t *event)
+{
+    const char *text = (const char *)event->data.scalar.value;
+    struct yaml_tree_node *node;
+
+    if (strlen(text) != event->data.scalar.length)
+        return fail_at_line(builder, "a value holds a NUL character");
+    int result = new_node(builder, YAML_TREE_SCALAR, &node);
+    if (result < 0)
+        return result;
+    node->text = arena_strdup(builder->arena, text);
+    node->is_plain = is_plain(event);
+    node->depth = node->value_count = 1;
+    if (!node->text)
+        return fail_out_of_memory(builder);
+    result = register_anchor(builder, event->data.scalar.anchor, node);
+    return result < 0 ? result : attach_node(builder, node);
+}
+
+static int handle_alias(struct builder *builder, const char *name)
+{
+    const struct anchor *anchor = builder->anchors;
+
+    while (anchor && strcmp(anchor->name, name) != 0)
+        anchor = anchor->next;
+    if (!anchor)
+        return fail_at_line(builder, "*%.32s: there is no anchor &%.32s before it", name, name);
+    if (anchor->node->depth == 0)
+        return fail_at_line(builder, "*%.32s: the value of its anchor contains itself", name);
+    return attach_node(builder, anchor->node);
+}
+
+static int open_level(struct builder *builder, enum yaml_tree_kind kind, const yaml_char_t *anchor)
+{
+    struct yaml_tree_node *node;
+
+    if (builder->depth == YAML_TREE_DEPTH_MAX)
+        return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
+    int result = new_node(builder, kind, &node);
+    if (result == 0)
+        result = register_anchor(builder, anchor, node);
+    if (result == 0)
+        result = attach_node(builder, node);
+    if (result == 0)
+        builder->levels[builder->depth++] = (struct level){.node = node};
+    return result;
+}
+
+/* All that is in it is whole by now. */
+static int close_level(struct builder *builder)
+{
+    struct yaml_tree_node *node = builder->levels[--builder->depth].node;
+    unsigned depth = 0, values = 1;
+
+    for (const struct yaml_tree_item *item = node->first; item; item = item->next) {
+        if (item->is_merge && !is_mergeable(item->value))
+            return fail_at_line(builder, "<<: must be a mapping or a list of mappings");
+        depth = MAX(item->value->depth, depth);
+        values += item->value->value_count + (item->name != NULL);
+        if (values > YAML_TREE_VALUES_MAX)
+            return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
+    }
+    node->depth = depth + 1;
+    node->value_count = values;
+    if (node->depth > YAML_TREE_DEPTH_MAX)
+        return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
+    return 0;
+}
+
+static int handle_event(struct builder *builder, const yaml_event_t *event)
+{
+    builder->line = (unsigned)event->start_mark.line + 1;
+    switch (event->type) {
+    case YAML_ALIAS_EVENT:
+        return handle_alias(builder, (const char *)event->data.alias.anchor);
+    case YAML_SCALAR_EVENT:
+        return handle_scalar(builder, event);
+    case YAML_SEQUENCE_START_EVENT:
+        return open_level(builder, YAML_TREE_LIST, event->data.sequence_start.anchor);
+    case YAML_MAPPING_START_EVENT:
+        return open_level(builder, YAML_TREE_MAP, event->data.mapping_start.anchor);
+    case YAML_SEQUENCE_END_EVENT:
+    case YAML_MAPPING_END_EVENT:
+        return close_level(builder);
+    case YAML_NO_EVENT:
+    case YAML_STREAM_START_EVENT:
+    case YAML_STREAM_END_EVENT:
+    case YAML_DOCUMENT_START_EVENT:
+    case YAML_DOCUMENT_END_EVENT:
+        break;
+    }
+    return 0;
+}
+
+/* The parser knows the place of a byte that is no character, but not its line. */
+static unsigned line_of(const yaml_parser_t *parser, const char *bytes, size_t length_bytes)
+{
+    unsigned line = 1;
+
+    if (parser->error != YAML_READER_ERROR)
+        return (unsigned)parser->problem_mark.line + 1;
+    for (size_t i = 0; i < parser->problem_offset && i < length_bytes; i++)
+        line += bytes[i] == '\n';
+    return line;
+}
+
+/* The parser's own sentence, never the text of the file, which may hold secrets. */
+static int fail_syntax(struct builder *builder, const yaml_parser_t *parser)
+{
+    return fail_at_line(builder, "is no YAML: %.*s%s", SHOWN_BYTES,
+                        parser->problem ? parser->problem : "cannot be parsed",
+                        parser->error == YAML_READER_ERROR ? "; save the file as UTF-8" : "");
+}
+
+static int read_events(struct builder *builder, yaml_parser_t *parser, const char *bytes,
+                       size_t length_bytes)
+{
+    bool has_more = true;
+    int result = 0;
+
+    while (has_more && result == 0) {
+        yaml_event_t event;
+        if (!yaml_parser_parse(parser, &event)) {
+            builder->line = line_of(parser, bytes, length_bytes);
+            return fail_syntax(builder, parser);
+        }
+        result = handle_event(builder, &event);
+        has_more = event.type != YAML_STREAM_END_EVENT && event.type != YAML_DOCUMENT_END_EVENT;
+        yaml_event_delete(&event);
+    }
+    return result;
+}
+
+static int build(struct builder *builder, const char *bytes, size_t length_bytes,
+                 const struct yaml_tree_node **ret_root)
+{
+    yaml_parser_t parser;
+
+    if (!yaml_parser_initialize(&parser))
+        return fail_out_of_memory(builder);
+    yaml_parser_set_input_string(&parser, (const unsigned char *)bytes, length_bytes);
+    const int r = read_events(builder, &parser, bytes, length_bytes);
+    yaml_parser_delete(&parser);
+    if (r == 0)
+        *ret_root = builder->root;
+    return r;
+}
+
+int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
+                   const struct yaml_tree_node **ret_root, struct err *err)
+{
+    struct builder builder = {.arena = arena, .err = err, .line = 1};
+
+    return build(&builder, bytes, length_bytes, ret_root);
+}
+
+int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
+                            const struct yaml_tree_node **ret_root)
+{
+    struct err unused; /* the message can quote a part of the value, which may be a secret */
+    struct builder builder = {.arena = arena, .err = &unused, .variable = name, .line = 1};
+
+    return build(&builder, value, strlen(value), ret_root);
+}
+
+/* In a list of maps the first one counts most, so it comes last. */
+static void visit_merged(const struct yaml_tree_node *from,
+                         void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
+{
+    if (from->kind == YAML_TREE_MAP)
+        yaml_tree_for_each(from, visit, owner);
+    for (const struct yaml_tree_item *item = from->last; item && from->kind == YAML_TREE_LIST;
+         item = item->previous)
+        yaml_tree_for_each(item->value, visit, owner);
+}
+
+void yaml_tree_for_each(const struct yaml_tree_node *map,
+                        void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
+{
+    for (const struct yaml_tree_item *item = map->first; item; item = item->next) {
+        if (item->is_merge)
+            visit_merged(item->value, visit, owner);
+        else
+            visit(owner, item);
+    }
+}
+
+struct search {
+    const char *name;
+    const struct yaml_tree_node *found;
+};
+
+static void match_key(void *owner, const struct yaml_tree_item *item)
+{
+    struct search *search = owner;
+
+    if (strcmp(item->name->text, search->name) == 0)
+        search->found = item->value;
+}
+
+const struct yaml_tree_node *yaml_tree_find(const struct yaml_tree_node *map, const char *name)
+{
+    struct search search = {name, NULL};
+
+    if (map && map->kind == YAML_TREE_MAP)
+        yaml_tree_for_each(map, match_key, &search);
+    return search.found;
+}

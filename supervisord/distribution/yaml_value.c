@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/distribution/yaml_value.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "base/macro.h"
+
+#define DIGITS "0123456789"
+
+#define NUMBER_BYTES 48 /* a longer text is no number that anybody means */
+
+static bool is_one_of(const char *text, const char *const *names)
+{
+    while (*names && strcmp(text, *names) != 0)
+        names++;
+    return *names;
+}
+
+/* Returns 0 to 35, or 99 for what is no digit in any base. */
+static unsigned digit_of(char byte)
+{
+    if (byte >= '0' && byte <= '9')
+        return (unsigned)(byte - '0');
+    if (byte >= 'a' && byte <= 'z')
+        return (unsigned)(byte - 'a') + 10;
+    if (byte >= 'A' && byte <= 'Z')
+        return (unsigned)(byte - 'A') + 10;
+    return 99;
+}
+
+/* "0x", "0o", "0b", or a bare 0 before other digits, which is octal. */
+static unsigned parse_base_prefix(const char **text)
+{
+    const char letter = (char)((*text)[0] == '0' ? (*text)[1] | 0x20 : 0);
+    const unsigned base = letter == 'x' ? 16 : letter == 'o' ? 8 : letter == 'b' ? 2 : 0;
+
+    if (base != 0)
+        *text += 2;
+    return base != 0 ? base : (*text)[0] == '0' && (*text)[1] != '\0' ? 8 : 10;
+}
+
+static bool parse_integer(const char *text, int64_t *ret_integer)
+{
+    const bool is_negative = text[0] == '-';
+    int64_t integer = 0;
+
+    text += text[0] == '-' || text[0] == '+';
+    const unsigned base = parse_base_prefix(&text);
+    if (*text == '\0')
+        return false;
+    for (; *text; text++) {
+        const unsigned digit = digit_of(*text);
+        if (digit >= base || __builtin_mul_overflow(integer, (int64_t)base, &integer) ||
+            __builtin_add_overflow(integer, (int64_t)digit, &integer))
+            return false;
+    }
+    *ret_integer = is_negative ? -integer : integer;
+    return true;
+}
+
+static int64_t saturate_to_int64(double number)
+{
+    const double limit = 9.2e18;
+
+    return number > limit ? INT64_MAX : number < -limit ? INT64_MIN : (int64_t)number;
+}
+
+/* Digits with a point somewhere. Returns how many bytes that are, or 0 if there is no digit. */
+static size_t parse_decimal(const char *text, double *ret_number)
+{
+    double number = 0, scale = 1;
+    size_t digits = 0, i = 0;
+
+    for (bool after_point = false; text[i]; i++) {
+        if (text[i] == '.' && !after_point) {
+            after_point = true;
+            continue;
+        }
+        if (text[i] < '0' || text[i] > '9')
+            break;
+        scale /= after_point ? 10 : 1;
+        number = after_point ? number + (text[i] - '0') * scale : number * 10 + (text[i] - '0');
+        digits++;
+    }
+    *ret_number = number;
+    return digits > 0 ? i : 0;
+}
+
+/* [-+], digits with a point somewhere, and an exponent, which may be long and then makes nothing. */
+static bool parse_float(const char *text, int64_t *ret_integer)
+{
+    const bool is_negative = text[0] == '-';
+    double number, exponent = 0;
+
+    text += text[0] == '-' || text[0] == '+';
+    const size_t length = parse_decimal(text, &number);
+    text += length;
+    if (length > 0 && (*text | 0x20) == 'e') {
+        const bool is_negative_exponent = text[1] == '-';
+        text += text[1] == '-' || text[1] == '+' ? 2 : 1;
+        const size_t digits = strspn(text, DIGITS);
+        (void)parse_decimal(text, &exponent);
+        text += digits;
+        for (int i = 0; i < 400 && i < exponent; i++)
+            number = is_negative_exponent ? number / 10 : number * 10;
+        if (digits == 0)
+            return false;
+    }
+    *ret_integer = saturate_to_int64(is_negative ? -number : number);
+    return length > 0 && *text == '\0';
+}
+
+/* Underscores may stand between the digits. */
+static struct yaml_value parse_number(const char *text)
+{
+    struct yaml_value value = {.kind = YAML_VALUE_STRING};
+    char stripped[NUMBER_BYTES] = "";
+    size_t length = 0;
+
+    for (; *text && length < sizeof(stripped) - 1; text++)
+        if (*text != '_')
+            stripped[length++] = *text;
+    if (*text)
+        return value;
+    if (parse_integer(stripped, &value.integer)) {
+        value.kind = YAML_VALUE_INTEGER;
+    } else if (parse_float(stripped, &value.integer)) {
+        value.kind = YAML_VALUE_FLOAT;
+    }
+    return value;
+}
+
+struct yaml_value yaml_value_read(const char *text, bool is_plain)
+{
+    static const char *const null_names[] = {"", "~", "null", "Null", "NULL", NULL};
+    static const char *const true_names[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
+                                             "True", "TRUE", "on",  "On",  "ON",  NULL};
+    static const char *const false_names[] = {"n",     "N",     "no",  "No",  "NO",  "false",
+                                              "False", "FALSE", "off", "Off", "OFF", NULL};
+
+    if (!is_plain)
+        return (struct yaml_value){.kind = YAML_VALUE_STRING};
+    if (is_one_of(text, null_names))
+        return (struct yaml_value){.kind = YAML_VALUE_NULL};
+    if (is_one_of(text, true_names) || is_one_of(text, false_names))
+        return (struct yaml_value){.kind = YAML_VALUE_BOOL, .boolean = is_one_of(text, true_names)};
+    return text[0] == '_' ? (struct yaml_value){.kind = YAML_VALUE_STRING} : parse_number(text);
+}
+
+bool yaml_value_parse_bool(const char *text, bool *ret_value)
+{
+    static const char *const true_names[] = {"1", "t", "T", "true", "TRUE", "True", NULL};
+    static const char *const false_names[] = {"0", "f", "F", "false", "FALSE", "False", NULL};
+
+    *ret_value = is_one_of(text, true_names);
+    return *ret_value || is_one_of(text, false_names);
+}
+
+/* The unit at `text` in nanoseconds, and its length; 0: none. */
+static double parse_unit(const char *text, size_t *ret_length)
+{
+    static const struct {
+        const char *name;
+        double ns;
+    } units[] = {{"ns", 1},   {"us", 1e3}, {"\xc2\xb5s", 1e3}, {"\xce\xbcs", 1e3},
+                 {"ms", 1e6}, {"s", 1e9},  {"m", 60 * 1e9},    {"h", 3600 * 1e9}};
+
+    *ret_length = strcspn(text, DIGITS ".");
+    for (size_t i = 0; i < ARRAY_SIZE(units); i++)
+        if (strlen(units[i].name) == *ret_length && memcmp(units[i].name, text, *ret_length) == 0)
+            return units[i].ns;
+    return 0;
+}
+
+bool yaml_value_parse_duration(const char *text, int64_t *ret_ns)
+{
+    const bool is_negative = text[0] == '-';
+    double total_ns = 0;
+
+    text += text[0] == '-' || text[0] == '+';
+    if (strcmp(text, "0") == 0) {
+        *ret_ns = 0;
+        return true;
+    }
+    if (*text == '\0')
+        return false;
+    while (*text) {
+        double number;
+        size_t unit_bytes;
+        const size_t digits = parse_decimal(text, &number);
+        const double unit_ns = parse_unit(text + digits, &unit_bytes);
+        if (unit_ns == 0 || digits == 0)
+            return false;
+        total_ns += number * unit_ns;
+        text += digits + unit_bytes;
+    }
+    if (total_ns > 9.2e18)
+        return false;
+    *ret_ns = is_negative ? -saturate_to_int64(total_ns) : saturate_to_int64(total_ns);
+    return true;
+}

@@ -1,0 +1,687 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/check/check.h"
+
+#include <string.h>
+
+#include "base/fnv.h"
+#include "base/macro.h"
+#include "probes/message.h"
+#include "supervisord/settings/check/probe.h"
+#include "supervisord/settings/model/router_family.h"
+
+/* Checks that VRRP versions and address families require. */
+
+#define VERSION_2 2
+
+static bool shares_family(const struct vrrp_params *a, const struct vrrp_params *b)
+{
+    for (size_t i = 0; i < ROUTER_FAMILY_COUNT; i++)
+        if (router_family_count(a, router_families[i]) > 0 &&
+            router_family_count(b, router_families[i]) > 0)
+            return true;
+    return false;
+}
+
+/*
+ * A VRID is unique in its network and family (RFC 9568 section 1.2). On a host that is no node, or
+ * not yet, the networks of the virtual routers are not known.
+ */
+static void check_vrid(struct settings_check *check, size_t router_index)
+{
+    const struct settings_router *routers = check->settings->routers;
+    const struct vrrp_params *params = &routers[router_index].params;
+
+    for (size_t earlier = 0; earlier < router_index && params->vrid != 0 && params->interface[0];
+         earlier++)
+        if (!routers[router_index].interface_missing && !routers[earlier].interface_missing &&
+            routers[earlier].params.vrid == params->vrid &&
+            shares_family(&routers[earlier].params, params) &&
+            strcmp(routers[earlier].params.interface, params->interface) == 0) {
+            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, &params->vrid,
+                                       &routers[earlier].params.vrid);
+            return;
+        }
+}
+
+static bool is_node(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (strcmp(settings->nodes[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+static const struct settings_priority *find_earlier_entry(const struct settings_router *router,
+                                                          size_t end)
+{
+    const char *name = router->priorities[end].node;
+
+    for (size_t i = 0; i < end; i++)
+        if (strcmp(router->priorities[i].node, name) == 0)
+            return &router->priorities[i];
+    return NULL;
+}
+
+static void check_priorities(struct settings_check *check, const struct settings_router *router)
+{
+    for (size_t i = 0; i < router->priority_count; i++) {
+        const struct settings_priority *entry = &router->priorities[i];
+        const struct settings_priority *earlier = find_earlier_entry(router, i);
+
+        if (earlier)
+            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, entry->node, earlier->node);
+        else if (entry->node[0] && !is_node(check->settings, entry->node))
+            settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
+        if (entry->priority == VRRP_PRIORITY_OWNER)
+            settings_check_add_finding(check, SETTINGS_FAULT_OWNER, &entry->priority, NULL);
+    }
+}
+
+/* Another node's priority for this virtual router that is the same; NULL: there is none. */
+static const int *find_equal_priority(const struct settings *settings,
+                                      const struct settings_router *router,
+                                      const struct settings_priority *entry)
+{
+    for (const struct settings_priority *other = router->priorities; other < entry; other++)
+        if (other->priority == entry->priority)
+            return &other->priority;
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        if (router_family_priority(router, node) == &node->priority && !node->witness &&
+            node->priority == entry->priority)
+            return &node->priority;
+    }
+    return NULL;
+}
+
+/*
+ * With equal priorities the greater address wins, which is hardly ever meant. One warning is
+ * enough.
+ */
+static void warn_equal_priorities(struct settings_check *check,
+                                  const struct settings_router *router)
+{
+    for (size_t i = 0; i < router->priority_count; i++) {
+        const struct settings_priority *entry = &router->priorities[i];
+        const int *equal = find_equal_priority(check->settings, router, entry);
+
+        if (equal && entry->priority > VRRP_PRIORITY_MIN && !find_earlier_entry(router, i) &&
+            is_node(check->settings, entry->node)) {
+            settings_check_add_finding(check, SETTINGS_FAULT_PRIORITY_TWICE, &entry->priority,
+                                       equal);
+            return;
+        }
+    }
+}
+
+static const struct address *first_ipv6(const struct vrrp_params *params)
+{
+    for (size_t i = 0; i < params->address_count; i++)
+        if (params->addresses[i].family == AF_INET6)
+            return &params->addresses[i];
+    return NULL;
+}
+
+static void check_version(struct settings_check *check, const struct vrrp_params *params)
+{
+    if (params->version != VERSION_2)
+        return;
+    if (first_ipv6(params))
+        settings_check_add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, first_ipv6(params), NULL);
+    if (params->advert_interval_ns % NS_PER_S != 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS,
+                                   &params->advert_interval_ns, NULL);
+}
+
+/* A link-local address comes first; where there is none it is derived, and needs room. */
+static void check_link_local(struct settings_check *check, const struct vrrp_params *params)
+{
+    const struct address *first = first_ipv6(params);
+
+    if (!first || params->version == VERSION_2 || address_is_link_local(first))
+        return;
+    for (size_t i = 0; i < params->address_count; i++) {
+        if (address_is_link_local(&params->addresses[i])) {
+            settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER,
+                                       &params->addresses[i], NULL);
+            return;
+        }
+    }
+    if (router_family_count(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
+        settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ROOM, first, NULL);
+}
+
+static void check_password(struct settings_check *check, const struct settings_router *router)
+{
+    const bool has_text = router->legacy_password[0] != '\0';
+    const bool has_file = router->legacy_password_file[0] != '\0';
+    const void *field = has_text ? router->legacy_password : router->legacy_password_file;
+
+    if (!has_text && !has_file)
+        return;
+    if (has_text && has_file)
+        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_TWICE,
+                                   router->legacy_password_file, NULL);
+    else if (router->params.version == VERSION_2)
+        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
+    else
+        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
+}
+
+static bool is_in_group(const struct settings_router *router, const char *group)
+{
+    return strcmp(router->params.group, group) == 0;
+}
+
+static const struct vrrp_params *first_of_group(const struct settings *settings, const char *group)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (is_in_group(&settings->routers[i], group))
+            return &settings->routers[i].params;
+    return NULL;
+}
+
+static bool is_required_earlier(const struct settings_router *router, size_t end, const char *probe)
+{
+    for (size_t i = 0; i < end; i++)
+        if (strcmp(router->requires[i], probe) == 0)
+            return true;
+    return false;
+}
+
+/* How many probes routers[at] requires that no router of the group before it does. */
+static size_t count_new_requires(const struct settings *settings, size_t router_index,
+                                 const char *group)
+{
+    const struct settings_router *router = &settings->routers[router_index];
+    size_t count = 0;
+
+    for (size_t j = 0; j < router->require_count; j++) {
+        bool is_known = is_required_earlier(router, j, router->requires[j]);
+
+        for (size_t earlier = 0; earlier < router_index && !is_known; earlier++)
+            is_known =
+                is_in_group(&settings->routers[earlier], group) &&
+                is_required_earlier(&settings->routers[earlier],
+                                    settings->routers[earlier].require_count, router->requires[j]);
+        count += !is_known;
+    }
+    return count;
+}
+
+/* `first` is the first virtual router of its group. */
+static void check_group_requires(struct settings_check *check, const struct vrrp_params *first)
+{
+    const struct settings *settings = check->settings;
+    size_t count = 0;
+
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (is_in_group(&settings->routers[i], first->group))
+            count += count_new_requires(settings, i, first->group);
+    if (count > SETTINGS_GROUP_REQUIRES_MAX)
+        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
+}
+
+/* One election has one interval. */
+static void check_group(struct settings_check *check, const struct vrrp_params *params)
+{
+    const struct vrrp_params *first =
+        params->group[0] != '\0' ? first_of_group(check->settings, params->group) : NULL;
+
+    if (!first)
+        return;
+    if (params == first)
+        check_group_requires(check, first);
+    if (params->advert_interval_ns != first->advert_interval_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_GROUP, &params->advert_interval_ns, NULL);
+}
+
+/* Whether the same has been said of the nodes for a virtual router before this one. */
+static bool was_reported_earlier(const struct settings *settings, const struct vrrp_params *params,
+                                 uint8_t family)
+{
+    for (size_t i = 0; &settings->routers[i].params != params; i++)
+        if (settings->routers[i].params.transport == VRRP_TRANSPORT_MULTICAST &&
+            router_family_count(&settings->routers[i].params, family) > 0)
+            return true;
+    return false;
+}
+
+/* Adverts cannot be sent to an unknown address, nor can a node's be told from a stranger's. */
+static void check_nodes_have_family(struct settings_check *check, const struct vrrp_params *params,
+                                    uint8_t family)
+{
+    const struct settings *settings = check->settings;
+    const bool is_unicast = params->transport == VRRP_TRANSPORT_UNICAST;
+
+    if (router_family_count(params, family) == 0 || settings->node_count < 2 ||
+        (family == AF_INET6 && params->version == VERSION_2))
+        return;
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        if (node->address.family == 0 || address_is_link_local(&node->address) ||
+            router_family_address(node, family, params->transport).family != 0)
+            continue;
+        if (is_unicast)
+            settings_check_add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
+        else if (!was_reported_earlier(settings, params, family))
+            settings_check_add_finding(
+                check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
+                &node->address, NULL);
+        return;
+    }
+}
+
+static void settings_check_vrrp_router(struct settings_check *check, size_t router_index)
+{
+    const struct settings_router *router = &check->settings->routers[router_index];
+
+    check_vrid(check, router_index);
+    check_priorities(check, router);
+    check_version(check, &router->params);
+    check_link_local(check, &router->params);
+    check_password(check, router);
+    check_group(check, &router->params);
+    for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
+        check_nodes_have_family(check, &router->params, router_families[family]);
+    warn_equal_priorities(check, router);
+}
+
+static void settings_check_vrrp_node(struct settings_check *check, const struct settings_node *node)
+{
+    if (address_is_link_local(&node->address))
+        settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
+    for (size_t j = 0; j < node->address_count; j++)
+        if (address_is_link_local(&node->addresses[j]))
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j],
+                                       NULL);
+    if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
+    if (node->priority == VRRP_PRIORITY_OWNER)
+        settings_check_add_finding(check, SETTINGS_FAULT_OWNER, &node->priority, NULL);
+}
+
+/* Checks of names, references and limits. */
+
+/* Names of structs in an array, `step` bytes apart; the ones before `at` are compared. */
+static void check_unique_name(struct settings_check *check, const char *names, size_t stride,
+                              size_t position)
+{
+    const char *name = names + position * stride;
+
+    for (size_t earlier = 0; *name && earlier < position; earlier++) {
+        if (strcmp(names + earlier * stride, name) == 0) {
+            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, name, names + earlier * stride);
+            return;
+        }
+    }
+}
+
+/* RFC 4291 sections 2.5.2, 2.5.3, 2.5.5 and 2.7. */
+static bool is_host_ipv6(const struct address *address)
+{
+    static const uint8_t zeros[ADDRESS_IPV6_BYTES];
+
+    return address->bytes[0] != 0xff && memcmp(address->bytes, zeros, 10) != 0;
+}
+
+/* One host's, to be sent from and to; RFC 1122 section 3.2.1.3. */
+static void check_host(struct settings_check *check, const struct address *address)
+{
+    if (address->family == AF_INET6 && !is_host_ipv6(address))
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
+    if (address->family != AF_INET)
+        return;
+    const uint8_t first = address->bytes[0];
+    if (first == 0 || first == 127 || first >= 224)
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
+}
+
+/* Where a node is said to have it; NULL: none is. */
+static const struct address *find_node_address(const struct settings *settings,
+                                               const struct address *address)
+{
+    for (size_t i = 0; address->family && i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        if (address_is_same(&node->address, address))
+            return &node->address;
+        for (size_t j = 0; j < node->address_count; j++)
+            if (address_is_same(&node->addresses[j], address))
+                return &node->addresses[j];
+    }
+    return NULL;
+}
+
+/* An address that two nodes have is the second one's mistake. */
+static void check_node_address(struct settings_check *check, const struct address *address)
+{
+    const struct address *first = find_node_address(check->settings, address);
+
+    check_host(check, address);
+    if (first && first != address)
+        settings_check_add_finding(check, SETTINGS_FAULT_TWICE, address, first);
+}
+
+static void check_node(struct settings_check *check, size_t node_index)
+{
+    const struct settings_node *nodes = check->settings->nodes;
+    const struct settings_node *node = &nodes[node_index];
+
+    check_unique_name(check, nodes->name, sizeof(*nodes), node_index);
+    check_node_address(check, &node->address);
+    for (size_t j = 0; j < node->address_count; j++)
+        check_node_address(check, &node->addresses[j]);
+    for (size_t earlier = 0; earlier < node_index; earlier++) {
+        if (!node->witness && !nodes[earlier].witness && node->priority > VRRP_PRIORITY_MIN &&
+            nodes[earlier].priority == node->priority) {
+            settings_check_add_finding(check, SETTINGS_FAULT_PRIORITY_TWICE, &node->priority,
+                                       &nodes[earlier].priority);
+            break;
+        }
+    }
+}
+
+static void check_nodes(struct settings_check *check)
+{
+    const struct settings *settings = check->settings;
+    size_t witnesses = 0;
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        check_node(check, i);
+        settings_check_vrrp_node(check, &settings->nodes[i]);
+        witnesses += settings->nodes[i].witness;
+    }
+    if (settings->node_count > 0 && witnesses == settings->node_count)
+        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES,
+                                   &settings->nodes[0].witness, NULL);
+}
+
+/* The same address earlier, in this virtual router or in one before. */
+static const struct address *find_earlier_address(const struct settings *settings,
+                                                  size_t router_index, size_t address_index)
+{
+    const struct address *address =
+        &settings->routers[router_index].params.addresses[address_index];
+
+    for (size_t i = 0; address->family && i <= router_index; i++) {
+        const struct vrrp_params *params = &settings->routers[i].params;
+        const size_t count = i == router_index ? address_index : params->address_count;
+        for (size_t earlier = 0; earlier < count; earlier++)
+            if (address_is_same(&params->addresses[earlier], address))
+                return &params->addresses[earlier];
+    }
+    return NULL;
+}
+
+/* Notes it, by FNV-1a. False: it is new for certain, and needs no search among thousands. */
+static bool maybe_seen_before(struct settings_check *check, const struct address *address)
+{
+    const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_bytes(address));
+    uint8_t *const byte = &check->seen[hash / 8 % sizeof(check->seen)];
+    const uint8_t old_bits = *byte;
+    *byte |= (uint8_t)(1u << hash % 8);
+    return *byte == old_bits;
+}
+
+static void check_addresses(struct settings_check *check, size_t router_index)
+{
+    const struct vrrp_params *params = &check->settings->routers[router_index].params;
+
+    for (size_t i = 0; i < params->address_count; i++) {
+        const struct address *address = &params->addresses[i];
+        const struct address *node_match = find_node_address(check->settings, address);
+        const struct address *earlier = maybe_seen_before(check, address)
+                                            ? find_earlier_address(check->settings, router_index, i)
+                                            : NULL;
+        check_host(check, address);
+        if (node_match)
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
+        if (earlier)
+            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, address, earlier);
+    }
+    for (size_t i = 0; i < params->foreign_count; i++) {
+        const struct address *node_match = find_node_address(check->settings, &params->foreign[i]);
+        check_host(check, &params->foreign[i]);
+        if (node_match)
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i],
+                                       node_match);
+    }
+}
+
+static const struct probe_params *probe_named(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strcmp(settings->probes[i].name, name) == 0)
+            return &settings->probes[i];
+    return NULL;
+}
+
+/* A probe without a name was refused before, and may be the one that is meant. */
+static void check_probe_name(struct settings_check *check, const char *name)
+{
+    if (*name && !probe_named(check->settings, name) && !probe_named(check->settings, ""))
+        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
+}
+
+static void check_requires(struct settings_check *check, const struct settings_router *router)
+{
+    for (size_t i = 0; i < router->require_count; i++) {
+        const struct probe_params *probe = probe_named(check->settings, router->requires[i]);
+        check_probe_name(check, router->requires[i]);
+        check_unique_name(check, router->requires[0], sizeof(router->requires[0]), i);
+        if (probe && probe->name[0] && probe->scope == PROBE_SCOPE_SHARED)
+            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
+                                       &probe -> scope);
+    }
+}
+
+static void check_router(struct settings_check *check, size_t router_index)
+{
+    const struct settings_router *routers = check->settings->routers;
+    const struct settings_router *router = &routers[router_index];
+
+    settings_check_vrrp_router(check, router_index);
+    check_unique_name(check, routers->params.name, sizeof(*routers), router_index);
+    if (router->params.advert_interval_ns % NS_PER_CS != 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
+                                   &router->params.advert_interval_ns, NULL);
+    if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
+        router->params.foreign_count == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
+    check_addresses(check, router_index);
+    check_requires(check, router);
+}
+
+/* guard.timeout is for all virtual routers, so it must suit the slowest one. */
+static void check_guard(struct settings_check *check)
+{
+    const struct settings *settings = check->settings;
+    const int64_t *slowest_ns = NULL;
+
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const int64_t *interval_ns = &settings->routers[i].params.advert_interval_ns;
+        if (!slowest_ns || *interval_ns > *slowest_ns)
+            slowest_ns = interval_ns;
+    }
+    if (slowest_ns && settings->guard.timeout_ns > 0 &&
+        settings->guard.timeout_ns < SETTINGS_GUARD_INTERVALS * *slowest_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_GUARD, &settings->guard.timeout_ns,
+                                   slowest_ns);
+}
+
+/*
+ * An attempt should be over when the next one is due, but for those that wait for others: MinIO's
+ * cluster checks take 10 s while a peer is silent, a read takes as long as the storage.
+ */
+static bool may_outlast_interval(const struct probe_params *probe)
+{
+    return probe->type == PROBE_TYPE_REGISTRY || probe->type == PROBE_TYPE_S3 ||
+           (probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
+            probe->check != PROBE_CHECK_READY);
+}
+
+/* Two probes cannot each explain the failure of the other; the second one is named. */
+static void check_depends(struct settings_check *check, const struct probe_params *probe)
+{
+    const struct probe_params *dependency =
+        probe->depends[0] ? probe_named(check->settings, probe->depends) : NULL;
+
+    check_probe_name(check, probe->depends);
+    if (dependency == probe)
+        settings_check_add_finding(check, SETTINGS_FAULT_ITSELF, probe->depends, NULL);
+    else if (dependency && dependency < probe && strcmp(dependency->depends, probe->name) == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_EACH_OTHER, probe->depends,
+                                   dependency->depends);
+}
+
+static void check_probe(struct settings_check *check, size_t probe_index)
+{
+    const struct probe_params *probes = check->settings->probes;
+    const struct probe_params *probe = &probes[probe_index];
+
+    check_unique_name(check, probes->name, sizeof(*probes), probe_index);
+    settings_check_probe_url(check, probe);
+    settings_check_probe_keys(check, probe);
+    if (probe->interval_ns > 0 && probe->timeout_ns > probe->interval_ns &&
+        !may_outlast_interval(probe))
+        settings_check_add_finding(check, SETTINGS_FAULT_TIMEOUT, &probe->timeout_ns,
+                                   &probe->interval_ns);
+    check_depends(check, probe);
+}
+
+/* Shared and exec probes have limits of their own; the first one too many is named. */
+static void check_counts(struct settings_check *check)
+{
+    const struct settings *settings = check->settings;
+    size_t shared = 0, execs = 0;
+
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *probe = &settings->probes[i];
+        if (probe->scope == PROBE_SCOPE_SHARED && ++shared == SETTINGS_SHARED_PROBES_MAX + 1)
+            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_MANY, &probe->scope, NULL);
+        if (probe->type == PROBE_TYPE_EXEC && ++execs == REGISTRY_EXECS_MAX + 1)
+            settings_check_add_finding(check, SETTINGS_FAULT_EXECS, &probe->type, NULL);
+    }
+}
+
+static bool is_router(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, name) == 0 ||
+            !settings->routers[i].params.name[0])
+            return true;
+    return false;
+}
+
+static void check_follows(struct settings_check *check, const struct settings_registry *registry)
+{
+    if (registry->follows[0] == '\0' && check->settings->router_count > 1)
+        settings_check_add_finding(check, SETTINGS_FAULT_WHICH_ROUTER, registry->follows, NULL);
+    else if (registry->follows[0] && !is_router(check->settings, registry->follows))
+        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
+}
+
+/* Texts one after the other. */
+static void check_no_bundle_placeholder(struct settings_check *check, const char *texts,
+                                        size_t texts_bytes)
+{
+    for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
+        if (strstr(texts + i, "{bundle}"))
+            settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE, texts + i, NULL);
+}
+
+/* The launcher splits the lines of its local policy at blanks, and # begins a comment. */
+static bool is_policy_safe_path(const char *text)
+{
+    for (const char *p = text; *p; p++)
+        if (*p == ' ' || *p == '#')
+            return false;
+    return text[0] == '/';
+}
+
+static void check_environment(struct settings_check *check,
+                              const struct settings_registry *registry)
+{
+    for (const char *text = registry->environment;
+         text < registry->environment + registry->environment_bytes; text += strlen(text) + 1) {
+        const enum settings_fault fault = settings_check_environment_variable(registry, text);
+        if (fault != SETTINGS_FAULT_NONE)
+            settings_check_add_finding(check, fault, text, NULL);
+    }
+}
+
+static void check_hooks(struct settings_check *check, const char *paths, size_t paths_bytes)
+{
+    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
+        if (!is_policy_safe_path(paths + i))
+            settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
+}
+
+static void check_registry(struct settings_check *check, size_t i)
+{
+    const struct settings_registry *registries = check->settings->registries;
+    const struct settings_registry *registry = &registries[i];
+    const struct registry_params *params = &registry->params;
+
+    check_unique_name(check, registries->params.name, sizeof(*registries), i);
+    check_follows(check, registry);
+    check_probe_name(check, registry->ready);
+    check_environment(check, registry);
+    check_no_bundle_placeholder(check, params->files, params->files_bytes);
+    check_hooks(check, registry->on_transition, registry->on_transition_bytes);
+    if (strstr(params->config, "{bundle}"))
+        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE, params->config, NULL);
+    if (params->argv_bytes > 0 && !is_policy_safe_path(params->argv))
+        settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
+    if (strcmp(registry->user, "root") == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_ROOT, registry->user, NULL);
+    if (params->restart.max_ns > 0 && params->restart.first_ns > params->restart.max_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_ns,
+                                   &params->restart.first_ns);
+}
+
+static void check_breaker(struct settings_check *check)
+{
+    const struct settings_breaker *breaker = &check->settings->breaker;
+    const int *node = &breaker->drives_per_node, *set = &breaker->drives_per_set;
+
+    if (breaker->max_open > 1 && (*node == 0 || *set == 0))
+        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
+    if ((*node == 0) != (*set == 0))
+        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_HALF, *node == 0 ? set : node,
+                                   NULL);
+    else if (*node > *set)
+        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES, node, set);
+    if (breaker->answer_timeout_ns > 0 &&
+        breaker->answer_timeout_ns < 2 * breaker->connect_timeout_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_ANSWER, &breaker->answer_timeout_ns,
+                                   &breaker->connect_timeout_ns);
+}
+
+size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
+                          size_t capacity)
+{
+    struct settings_check check = {
+        .settings = settings, .findings = findings, .capacity = capacity};
+
+    check_nodes(&check);
+    for (size_t i = 0; i < settings->router_count; i++)
+        check_router(&check, i);
+    for (size_t i = 0; i < settings->probe_count; i++)
+        check_probe(&check, i);
+    check_counts(&check);
+    for (size_t i = 0; i < settings->registry_count; i++)
+        check_registry(&check, i);
+    check_guard(&check);
+    check_breaker(&check);
+    check_hooks(&check, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    for (size_t i = 0; i < settings->router_count; i++)
+        check_hooks(&check, settings->routers[i].on_transition,
+                    settings->routers[i].on_transition_bytes);
+    if (strcmp(settings->hooks.user, "root") == 0)
+        settings_check_add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
+    if (settings->metrics.port != 0 && settings->metrics.port == settings->cluster.port)
+        settings_check_add_finding(&check, SETTINGS_FAULT_PORT_TWICE, &settings->metrics.port,
+                                   &settings->cluster.port);
+    return check.count;
+}

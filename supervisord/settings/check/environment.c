@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/check/check.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+
+/* Each with all names that begin so. */
+static const char *const reserved_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
+static const char *const file_only_prefixes[] = {
+    "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
+    "REGISTRY_HTTP_HOST", "REGISTRY_HTTP_NET",  "REGISTRY_HTTP_TLS",
+};
+
+/* Regha gets along without these; what it derives of the file is then not what the registry does. */
+static const char *const discouraged_prefixes[] = {
+    "REGISTRY_HTTP_DEBUG_ADDR",
+    "REGISTRY_HTTP_PREFIX",
+    "REGISTRY_MIDDLEWARE",
+};
+
+static bool is_letter(char byte)
+{
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
+}
+
+/* The length of the name in NAME=value; 0: a registry may not be given such a variable. */
+static size_t variable_name_length(const char *text)
+{
+    size_t length = 0;
+
+    while (is_letter(text[length]) || (length > 0 && text[length] >= '0' && text[length] <= '9'))
+        length++;
+    return text[length] != '=' || (length >= 3 && memcmp(text, "LD_", 3) == 0) ? 0 : length;
+}
+
+/* Before the '='. */
+static bool name_contains(const char *text, size_t length, const char *needle)
+{
+    return memmem(text, length, needle, strlen(needle)) != NULL;
+}
+
+static bool is_secret(const char *text, size_t length)
+{
+    return name_contains(text, length, "SECRET") || name_contains(text, length, "PASSWORD") ||
+           (length >= 6 && memcmp(text + length - 6, "_TOKEN", 6) == 0);
+}
+
+static bool has_any_prefix(const char *text, size_t length, const char *const *prefixes,
+                           size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (length >= strlen(prefixes[i]) && memcmp(text, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
+#define HAS_ANY_PREFIX(text, length, prefixes)                                                     \
+    has_any_prefix(text, length, prefixes, ARRAY_SIZE(prefixes))
+
+enum settings_fault settings_check_environment_variable(const struct settings_registry *registry,
+                                                        const char *text)
+{
+    const size_t length = variable_name_length(text);
+
+    if (length == 0)
+        return SETTINGS_FAULT_ENVIRONMENT;
+    if (is_secret(text, length))
+        return SETTINGS_FAULT_ENVIRONMENT_SECRET;
+    if (HAS_ANY_PREFIX(text, length, reserved_prefixes))
+        return SETTINGS_FAULT_ENVIRONMENT_RESERVED;
+    if (HAS_ANY_PREFIX(text, length, file_only_prefixes))
+        return SETTINGS_FAULT_ENVIRONMENT_OF_FILE;
+    for (const char *earlier = registry->environment; earlier < text;
+         earlier += strlen(earlier) + 1)
+        if (variable_name_length(earlier) == length && memcmp(earlier, text, length) == 0)
+            return SETTINGS_FAULT_ENVIRONMENT_TWICE;
+    if (HAS_ANY_PREFIX(text, length, discouraged_prefixes))
+        return SETTINGS_FAULT_ENVIRONMENT_BESIDE_FILE;
+    return SETTINGS_FAULT_NONE;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * settings_finding - the list in which the validation of regha.conf collects errors and warnings.
+ */
+#ifndef SUPERVISORD_SETTINGS_CHECK_FINDING_H
+#define SUPERVISORD_SETTINGS_CHECK_FINDING_H
+
+#include "supervisord/settings/model/model.h"
+
+#define REFUSED(name, message) SETTINGS_FAULT_##name,
+#define WARNED(name, message)  SETTINGS_FAULT_##name,
+enum settings_fault {
+#include "supervisord/settings/check/faults.h"
+    SETTINGS_FAULT_NONE, /* none */
+};
+#undef REFUSED
+#undef WARNED
+
+struct settings_finding {
+    enum settings_fault fault;
+    const void *field; /* of the settings: what is wrong */
+    const void *other; /* what it is compared with; NULL: nothing */
+};
+
+/* The findings so far; `count` goes on when `room` is full. */
+struct settings_check {
+    const struct settings *settings;
+    struct settings_finding *findings;
+    size_t capacity;
+    size_t count;
+    uint8_t seen[1 << 15]; /* a bit for the hash of each virtual address so far */
+};
+
+static inline void settings_check_add_finding(struct settings_check *check,
+                                              enum settings_fault fault, const void *field,
+                                              const void *other)
+{
+    if (check->count < check->capacity)
+        check->findings[check->count] = (struct settings_finding){fault, field, other};
+    check->count++;
+}
+
+#endif

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/check/probe.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/url.h"
+#include "probes/message.h"
+
+#define TYPE_BIT(type)      (1u << PROBE_TYPE_##type)
+#define FIELD_OFFSET(field) offsetof(struct probe_params, field)
+#define TLS_TYPES           (~(TYPE_BIT(EXEC) | TYPE_BIT(FILE) | TYPE_BIT(PING) | TYPE_BIT(TCP)))
+
+/* Whose key it is; none of others. A field that is not set begins with a byte of 0. */
+static const struct {
+    size_t offset;
+    unsigned types;
+    enum settings_fault fault;
+} typed_keys[] = {
+    {FIELD_OFFSET(check), TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
+    {FIELD_OFFSET(read), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(pull), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(debug_url), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(status_count), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.header), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.body), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.json), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.json_value), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(host), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(method), TYPE_BIT(HTTP) | TYPE_BIT(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
+    {FIELD_OFFSET(bucket.name), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.region), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.read_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(bucket.write_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(keys_of), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(components), TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
+    {FIELD_OFFSET(arguments), TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
+    {FIELD_OFFSET(file.require_mount), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {FIELD_OFFSET(file.require_space), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
+    {FIELD_OFFSET(credentials),
+     TYPE_BIT(HTTP) | TYPE_BIT(REDIS) | TYPE_BIT(REGISTRY) | TYPE_BIT(S3),
+     SETTINGS_FAULT_NO_CREDENTIALS},
+    {FIELD_OFFSET(ca_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(cert_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(key_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
+    {FIELD_OFFSET(server_name), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
+};
+
+enum settings_fault settings_check_probe_key_applies(const struct probe_params *probe,
+                                                     size_t offset)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
+        if (typed_keys[i].offset == offset && !(typed_keys[i].types & 1u << probe->type))
+            return typed_keys[i].fault;
+    return SETTINGS_FAULT_NONE;
+}
+
+/* status_count counts what lies in status: the list is where its first element is. */
+static const void *field_at(const struct probe_params *probe, size_t offset)
+{
+    return offset == FIELD_OFFSET(status_count) ? (const void *)probe->status
+                                                : (const char *)probe + offset;
+}
+
+static void check_keys_apply(struct settings_check *check, const struct probe_params *probe)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
+        if (((const char *)probe)[typed_keys[i].offset] != 0 &&
+            !(typed_keys[i].types & 1u << probe->type))
+            settings_check_add_finding(check, typed_keys[i].fault,
+                                       field_at(probe, typed_keys[i].offset), NULL);
+}
+
+static bool is_reference_byte(char byte)
+{
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-' ||
+           byte == '/' || byte == ':' || byte == '@';
+}
+
+/*
+ * "repository:tag" or "repository@digest", both parts there; nothing that a URL takes for its own.
+ */
+static bool is_reference(const char *text)
+{
+    size_t separator = 0;
+
+    for (size_t i = 0; text[i]; i++) {
+        if (!is_reference_byte(text[i]) || (text[i] == '.' && text[i + 1] == '.'))
+            return false;
+        if (text[i] == ':' || text[i] == '@')
+            separator = i;
+    }
+    return separator > 0 && text[separator + 1] != '\0' && text[0] != '/';
+}
+
+/* Whether the name needs no escapes: then it is the same in the URL and in the signed text. */
+static bool is_object_name(const char *text, bool may_have_slash)
+{
+    for (size_t i = 0; text[i]; i++) {
+        if (!is_reference_byte(text[i]) || text[i] == ':' || text[i] == '@')
+            return false;
+        if (text[i] == '/' && (!may_have_slash || text[i + 1] == '/'))
+            return false;
+        if (text[i] == '.' && text[i + 1] == '.')
+            return false;
+    }
+    return text[0] != '/';
+}
+
+static bool is_registry_config(const struct settings *settings, const char *path)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.config, path) == 0)
+            return true;
+    return false;
+}
+
+static void check_s3(struct settings_check *check, const struct probe_params *probe)
+{
+    const struct probe_bucket *bucket = &probe->bucket;
+
+    if (probe->keys_of[0] && !is_registry_config(check->settings, probe->keys_of))
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->keys_of, NULL);
+    if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
+        (probe->credentials[0] == '\0' && probe->keys_of[0] == '\0'))
+        settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
+    if (!is_object_name(bucket->name, false))
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
+    if (!is_object_name(bucket->read_key, true))
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
+    if (!is_object_name(bucket->write_key, true))
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
+    /* A write that hangs locks its object, and the read would hang with it. */
+    if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_TWICE, bucket->write_key,
+                                   bucket->read_key);
+}
+
+/* A name of RFC 9110 section 5.1, and behind a colon what it must be. */
+static bool is_header(const char *text)
+{
+    size_t name_bytes = 0;
+
+    while (is_reference_byte(text[name_bytes]) && text[name_bytes] != ':' &&
+           text[name_bytes] != '/' && text[name_bytes] != '@')
+        name_bytes++;
+    if (name_bytes == 0 || (text[name_bytes] != '\0' && text[name_bytes] != ':'))
+        return false;
+    return text[name_bytes] == '\0' || text[name_bytes + 1] != '\0';
+}
+
+/* Whether the text can stand in the first line of an HTTP request. */
+static bool is_visible_ascii(const char *text)
+{
+    while (*text > ' ' && *text <= '~')
+        text++;
+    return *text == '\0';
+}
+
+static void check_http(struct settings_check *check, const struct probe_params *probe)
+{
+    const struct probe_expectation *expected = &probe->expected;
+
+    if (expected->header[0] && !is_header(expected->header))
+        settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
+    if (expected->json[0] && expected->json[0] != '/')
+        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
+    if (expected->json_value[0] && !expected->json[0])
+        settings_check_add_finding(check, SETTINGS_FAULT_VALUE_ALONE, expected->json_value, NULL);
+    if (!is_visible_ascii(probe->host))
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
+    if (probe->method == PROBE_METHOD_HEAD && (expected->body[0] || expected->json[0]))
+        settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
+}
+
+static void check_registry_probe(struct settings_check *check, const struct probe_params *probe)
+{
+    struct url url;
+
+    if (probe->read[0] && !is_reference(probe->read))
+        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
+    if (probe->debug_url[0] &&
+        (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
+         url.has_path || url.scheme[0] != 'h'))
+        settings_check_add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
+}
+
+static void check_tls(struct settings_check *check, const struct probe_params *probe)
+{
+    const bool is_tls =
+        strncmp(probe->url, "https://", 8) == 0 || strncmp(probe->url, "rediss://", 9) == 0;
+
+    if (probe->url[0] == '\0')
+        return;
+    if (!is_tls && probe->cert_file[0])
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
+    if (!is_tls && probe->server_name[0])
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
+    if (probe->key_file[0] && !probe->cert_file[0])
+        settings_check_add_finding(check, SETTINGS_FAULT_KEY_ALONE, probe->key_file, NULL);
+}
+
+void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe)
+{
+    check_keys_apply(check, probe);
+    if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
+        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
+    if (probe->type == PROBE_TYPE_S3)
+        check_s3(check, probe);
+    if (probe->type == PROBE_TYPE_HTTP)
+        check_http(check, probe);
+    if (probe->type == PROBE_TYPE_REGISTRY)
+        check_registry_probe(check, probe);
+    if (TLS_TYPES & 1u << probe->type)
+        check_tls(check, probe);
+    else if (!probe->tls_verify)
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
+}
+
+static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
+    [URL_NO_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
+    [URL_UNKNOWN_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
+    [URL_NO_HOST] = SETTINGS_FAULT_URL_HOST,
+    [URL_BAD_HOST] = SETTINGS_FAULT_URL_HOST,
+    [URL_BAD_PORT] = SETTINGS_FAULT_URL_PORT,
+    [URL_HAS_USER] = SETTINGS_FAULT_URL_USER,
+    [URL_HAS_QUERY] = SETTINGS_FAULT_URL_QUERY,
+};
+
+/* The fault of a wrong url, for types that ask no web server; SETTINGS_FAULTS: it is one. */
+static enum settings_fault type_specific_url_fault(const struct probe_params *probe)
+{
+    if (probe->type == PROBE_TYPE_EXEC)
+        return SETTINGS_FAULT_URL_NOT_EXEC;
+    if (probe->type == PROBE_TYPE_FILE)
+        return SETTINGS_FAULT_URL_NOT_FILE;
+    if (probe->type == PROBE_TYPE_PING)
+        return SETTINGS_FAULT_URL_NOT_PING;
+    return probe->type == PROBE_TYPE_REDIS ? SETTINGS_FAULT_URL_NOT_REDIS : SETTINGS_FAULT_NONE;
+}
+
+void settings_check_probe_url(struct settings_check *check, const struct probe_params *probe)
+{
+    const enum settings_fault own = type_specific_url_fault(probe);
+
+    struct url url;
+    const enum url_fault fault = url_parse(probe->url, &url);
+
+    if (probe->url[0] == '\0')
+        return;
+    if (!is_visible_ascii(probe->url)) {
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
+        return;
+    }
+    if (own != SETTINGS_FAULT_NONE) {
+        if (probe_request_validate_url(probe) != NULL ||
+            (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
+            settings_check_add_finding(check, own, probe->url, NULL);
+        return;
+    }
+    /* An http probe asks what it is told to. */
+    if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
+        return;
+    if (fault != URL_OK) {
+        settings_check_add_finding(check, url_faults[fault], probe->url, NULL);
+        return;
+    }
+    const bool is_tcp = strcmp(url.scheme, "tcp") == 0;
+    if (is_tcp != (probe->type == PROBE_TYPE_TCP))
+        settings_check_add_finding(
+            check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP, probe->url,
+            NULL);
+    else if (url.port == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
+    if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY &&
+        probe->type != PROBE_TYPE_S3)
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
+}

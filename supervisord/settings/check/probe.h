@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * settings_check_probe - validates the keys and the URL of one probe in regha.conf.
+ *
+ * Pure.
+ */
+#ifndef SUPERVISORD_SETTINGS_CHECK_PROBE_H
+#define SUPERVISORD_SETTINGS_CHECK_PROBE_H
+
+#include "supervisord/settings/check/finding.h"
+
+/* Checks which keys belong to which type of probe, and what they must look like, but for its url. */
+void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe);
+
+/* Checks that the URL is well formed and that its scheme suits the probe's type. */
+void settings_check_probe_url(struct settings_check *check, const struct probe_params *probe);
+
+/* Why the key of the field at `offset` is none of the probe's type; SETTINGS_FAULTS: it is one. */
+enum settings_fault settings_check_probe_key_applies(const struct probe_params *probe,
+                                                     size_t offset);
+
+#endif

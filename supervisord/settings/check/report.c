@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/check/report.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/edit.h"
+#include "supervisord/settings/check/check.h"
+#include "supervisord/settings/check/probe.h"
+#include "supervisord/settings/keys.h"
+
+static const struct {
+    const char *text;
+    bool is_warning;
+} messages[SETTINGS_FAULT_NONE] = {
+#define REFUSED(name, message) [SETTINGS_FAULT_##name] = {message, false},
+#define WARNED(name, message)  [SETTINGS_FAULT_##name] = {message, true},
+#include "supervisord/settings/check/faults.h"
+};
+
+/* An element of a list may lie where the list lies; the finding is about the element. */
+static const struct origin *origin_of(const struct settings_reporter *reporter, const void *field)
+{
+    const struct origin *origin = origin_find(reporter->settings->origins, field, ORIGIN_ELEMENT);
+
+    if (!origin)
+        origin = origin_find(reporter->settings->origins, field, ORIGIN_VALUE);
+    return origin ? origin : origin_find(reporter->settings->origins, field, ORIGIN_GROUP);
+}
+
+static FILE *begin_diagnostic(const struct settings_reporter *reporter, struct diagnostics *list,
+                              const void *field)
+{
+    const struct origin *origin = field ? origin_of(reporter, field) : NULL;
+    struct source_location location = {reporter->main_path, 0};
+
+    if (origin)
+        location = (struct source_location){origin->file, origin->line};
+    return diagnostic_begin(list, location, origin ? origin->path : "");
+}
+
+void settings_report_field(const struct settings_reporter *reporter, struct diagnostics *list,
+                           const void *field, const char *format, ...)
+{
+    FILE *out = begin_diagnostic(reporter, list, field);
+    va_list args;
+
+    va_start(args, format);
+    vfprintf(out, format, args);
+    va_end(args);
+    diagnostic_end(list);
+}
+
+static void write_value(const struct origin *origin, const void *field, FILE *out)
+{
+    const bool is_list = origin->kind == ORIGIN_VALUE && origin->key->arity != KEY_ARITY_ONE;
+
+    if (!is_list && origin->kind != ORIGIN_GROUP)
+        key_write_value(origin->key, field, out);
+    if (origin->source == ORIGIN_DEFAULT)
+        fputs(" by default", out);
+}
+
+static void write_other(const struct settings_reporter *reporter,
+                        const struct settings_finding *finding, bool with_value, FILE *out)
+{
+    const struct origin *other = origin_of(reporter, finding->other);
+
+    if (!other)
+        return;
+    fputs(other->path, out);
+    if (with_value) {
+        fputs(", which is ", out);
+        write_value(other, finding->other, out);
+    } else if (other->line > 0) {
+        fprintf(out, " of line %u", other->line);
+    }
+}
+
+/* Names are in structs, `step` bytes apart. */
+static void write_nearest(const char *names, size_t count, size_t stride, const char *name,
+                          FILE *out)
+{
+    const char *nearest = names;
+
+    for (size_t i = 1; i < count; i++)
+        if (edit_distance(name, names + i * stride) < edit_distance(name, nearest))
+            nearest = names + i * stride;
+    if (count > 0 && *nearest)
+        fprintf(out, ", the nearest is \"%s\"", nearest);
+}
+
+/* `word` begins with "$": see settings_faults.h. */
+static void write_placeholder(const struct settings_reporter *reporter,
+                              const struct settings_finding *finding, const char *placeholder,
+                              FILE *out)
+{
+    const struct settings *settings = reporter->settings;
+
+    if (strncmp(placeholder, "$place", 6) == 0 || strncmp(placeholder, "$value", 6) == 0)
+        write_other(reporter, finding, placeholder[1] == 'v', out);
+    else if (strncmp(placeholder, "$node", 5) == 0)
+        write_nearest(settings->nodes->name, settings->node_count, sizeof(*settings->nodes),
+                      finding->field, out);
+    else if (strncmp(placeholder, "$probe", 6) == 0)
+        write_nearest(settings->probes->name, settings->probe_count, sizeof(*settings->probes),
+                      finding->field, out);
+    else
+        write_nearest(settings->routers->params.name, settings->router_count,
+                      sizeof(*settings->routers), finding->field, out);
+}
+
+static void write_message(const struct settings_reporter *reporter,
+                          const struct settings_finding *finding, FILE *out)
+{
+    const char *text = messages[finding->fault].text;
+    const char *placeholder = strchr(text, '$');
+
+    if (placeholder) {
+        fwrite(text, 1, (size_t)(placeholder - text), out);
+        write_placeholder(reporter, finding, placeholder, out);
+        text = placeholder + 1 + strspn(placeholder + 1, "abcdefghijklmnopqrstuvwxyz");
+    }
+    fputs(text, out);
+}
+
+/* The user and password of a URL are not for a log, nor is a secret in the wrong place. */
+static bool may_show_value(const struct settings_finding *finding)
+{
+    return finding->fault != SETTINGS_FAULT_WHICH_ROUTER &&
+           finding->fault != SETTINGS_FAULT_URL_USER &&
+           finding->fault != SETTINGS_FAULT_ENVIRONMENT_SECRET;
+}
+
+static void report_finding(const struct settings_reporter *reporter,
+                           const struct settings_finding *finding)
+{
+    const struct origin *origin = origin_of(reporter, finding->field);
+    struct diagnostics *list =
+        messages[finding->fault].is_warning ? reporter->warnings : reporter->errors;
+    FILE *out = begin_diagnostic(reporter, list, finding->field);
+
+    if (origin && may_show_value(finding)) {
+        fputs("is ", out);
+        write_value(origin, finding->field, out);
+        fputs(", ", out);
+    }
+    write_message(reporter, finding, out);
+    diagnostic_end(list);
+}
+
+/* "live" and "GET" are 0, as if they were not written, so settings_check does not see them. */
+static void report_zero_valued_keys(const struct settings_reporter *reporter,
+                                    const struct probe_params *probe)
+{
+    for (const struct key *key = settings_keys_probe; key->name; key++) {
+        const char *field = (const char *)probe + key->offset;
+        const enum settings_fault fault = settings_check_probe_key_applies(probe, key->offset);
+        if (fault != SETTINGS_FAULT_NONE && *field == 0 &&
+            origin_is_explicit(reporter->settings->origins, field))
+            report_finding(reporter, &(struct settings_finding){fault, field, NULL});
+    }
+}
+
+int settings_report_all(const struct settings_reporter *reporter)
+{
+    const size_t found = settings_check_all(reporter->settings, NULL, 0);
+    struct settings_finding *findings = calloc(found + 1, sizeof(*findings));
+
+    if (!findings)
+        return -ENOMEM;
+    (void)settings_check_all(reporter->settings, findings, found); /* the same as before */
+    for (size_t i = 0; i < found; i++)
+        report_finding(reporter, &findings[i]);
+    for (size_t i = 0; i < reporter->settings->probe_count; i++)
+        report_zero_valued_keys(reporter, &reporter->settings->probes[i]);
+    free(findings);
+    return 0;
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "base/net/url.h"
+#include "supervisord/distribution/registry_yaml.h"
+
+#define PEER_URL_SCHEME "tcp://"
+
+/* Never this host: cutting it off would cut off the store for all programs here. */
+static bool is_local_address(const struct derive *derive, const struct address *address)
+{
+    char interface[IFNAMSIZ];
+
+    return address_is_loopback(address) ||
+           derive->host->find_address(derive->host->owner, address, interface) == 0;
+}
+
+static bool is_watched(const struct settings_breaker *breaker,
+                       const struct settings_breaker_peer *peer)
+{
+    for (size_t i = 0; i < breaker->watch_count; i++)
+        if (breaker->watch[i].port == peer->port &&
+            address_is_same(&breaker->watch[i].address, &peer->address))
+            return true;
+    return false;
+}
+
+static void watch_peer(struct derive *derive, const struct settings_breaker_peer *peer)
+{
+    struct settings_breaker *breaker = &derive->settings->breaker;
+
+    if (breaker->watch_count < SETTINGS_BREAKER_PEERS &&
+        !is_local_address(derive, &peer->address) && !is_watched(breaker, peer))
+        breaker->watch[breaker->watch_count++] = *peer;
+}
+
+static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
+{
+    char url_text[sizeof(PEER_URL_SCHEME) + SETTINGS_BREAKER_PEER_BYTES];
+    struct settings_breaker_peer peer;
+    struct url url;
+
+    memset(&peer, 0, sizeof(peer));
+    snprintf(url_text, sizeof(url_text), PEER_URL_SCHEME "%s", text);
+    if (url_parse(url_text, &url) != URL_OK || url.port == 0 || url.has_path ||
+        address_parse(url.host, &peer.address) < 0)
+        return false;
+    peer.port = url.port;
+    *ret_peer = peer;
+    return true;
+}
+
+static bool is_node(const struct settings *settings, const struct address *address)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (address_is_same(&settings->nodes[i].address, address))
+            return true;
+    return false;
+}
+
+static bool is_name_of_node(const struct settings *settings, const char *host)
+{
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (strcmp(settings->nodes[i].name, host) == 0)
+            return true;
+    return false;
+}
+
+/*
+ * The peers of a store are known only if it runs on the nodes. Names are not resolved: the name
+ * server may be away now, or have another answer tomorrow.
+ */
+static bool is_on_nodes(const struct derive *derive, const char *host)
+{
+    struct address address;
+
+    if (address_parse(host, &address) < 0)
+        return registry_endpoint_is_loopback(host) || is_name_of_node(derive->settings, host);
+    return is_local_address(derive, &address) || is_node(derive->settings, &address) ||
+           derive_find_router(derive, &address) != NULL;
+}
+
+static void watch_nodes(struct derive *derive, uint16_t port)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_breaker_peer peer = {settings->nodes[i].address, port};
+        if (!settings->nodes[i].witness && peer.address.family != 0)
+            watch_peer(derive, &peer);
+    }
+}
+
+/* A name with a port of its own may stand for the nodes; an address elsewhere does not. */
+static void warn_storage_hostname(struct derive *derive, const char *path, const struct url *url)
+{
+    struct address address;
+
+    if (url->port == 0 || url->port == 80 || url->port == 443 ||
+        address_parse(url->host, &address) == 0)
+        return;
+    derive_warn(
+        derive, path,
+        "%s has its storage at the name %s, so no storage peer is known and none can be cut "
+        "off: write breaker.peers as address:port, or () for none",
+        path, url->host);
+}
+
+static void watch_storage(struct derive *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct registry_params *params = &settings->registries[i].params;
+        const char *path = params->config;
+        const struct registry_facts *facts;
+        struct url url;
+
+        if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||
+            facts->s3_url[0] == '\0' || url_parse(facts->s3_url, &url) != URL_OK)
+            continue;
+        if (!is_on_nodes(derive, url.host))
+            warn_storage_hostname(derive, path, &url);
+        else if (url.port != 0)
+            watch_nodes(derive, url.port);
+    }
+}
+
+void derive_breaker_complete(struct derive *derive)
+{
+    struct settings_breaker *breaker = &derive->settings->breaker;
+
+    breaker->watch_count = 0;
+    for (size_t i = 0; i < breaker->peer_count; i++) {
+        struct settings_breaker_peer peer;
+
+        if (strcmp(breaker->peers[i], SETTINGS_BREAKER_STORAGE) == 0)
+            watch_storage(derive);
+        else if (parse_peer(breaker->peers[i], &peer))
+            watch_peer(derive, &peer);
+        else
+            derive_error(derive, breaker->peers[i],
+                         "must be address:port, as in \"10.0.0.11:9000\", or \"%s\"",
+                         SETTINGS_BREAKER_STORAGE);
+    }
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/settings/keys.h"
+#include "supervisord/settings/model/probe_retarget.h"
+
+#define VIP_PROBE_SUFFIX "-vip"
+#define INTERVAL_NS      (5 * NS_PER_S)
+#define RISE             1
+#define FALL             2
+
+static const struct vrrp_params *router_of(const struct settings *settings,
+                                           const struct settings_registry *registry)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, registry->follows) == 0 &&
+            settings->routers[i].params.address_count > 0)
+            return &settings->routers[i].params;
+    return NULL;
+}
+
+static const struct probe_params *ready_probe(const struct settings *settings,
+                                              const struct settings_registry *registry)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (registry->ready[0] != '\0' && strcmp(settings->probes[i].name, registry->ready) == 0)
+            return &settings->probes[i];
+    return NULL;
+}
+
+/* In the dump it has all that the ready probe has, and what is set here. */
+static void record_origins(struct derive *derive, const struct probe_params *probe,
+                           const struct probe_params *ready)
+{
+    static const char *const keys[] = {"url", "interval", "rise", "fall", "scope"};
+
+    for (const struct key *key = settings_keys_probe; key->name; key++)
+        if (derive_is_set(derive, (const char *)ready + key->offset) &&
+            strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
+            derive_record_origin(derive, probe, key->name, ready->name);
+    if (probe->pull)
+        derive_record_origin(derive, probe, "pull", "the virtual address");
+    if (probe->server_name[0] != '\0')
+        derive_record_origin(derive, probe, "server_name", ready->name);
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+        derive_record_origin(derive, probe, keys[i], "the virtual address");
+}
+
+/* One that the file has under this name is asked instead. */
+static void add_vip_probe(struct derive *derive, struct settings_registry *registry)
+{
+    struct settings *settings = derive->settings;
+    const struct vrrp_params *router = router_of(settings, registry);
+    const struct probe_params *ready = ready_probe(settings, registry);
+    const int name_max = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
+    struct probe_params probe;
+
+    if (!router || !ready || !probe_retarget_to(ready, vrrp_params_client_address(router), &probe))
+        return;
+    memset(probe.name, 0, sizeof(probe.name));
+    snprintf(probe.name, sizeof(probe.name), "%.*s%s", name_max, registry->params.name,
+             VIP_PROBE_SUFFIX);
+    memcpy(registry->vip_probe, probe.name, sizeof(registry->vip_probe));
+    if (derive_has_probe(derive, probe.name))
+        return;
+    if (!ready->tls_verify) /* the host of its url, such as localhost, need not be the clients' */
+        memcpy(probe.server_name, ready->server_name, sizeof(probe.server_name));
+    probe.pull = probe.type == PROBE_TYPE_REGISTRY;
+    probe.scope = PROBE_SCOPE_SHARED;
+    probe.interval_ns = INTERVAL_NS;
+    probe.timeout_ns = ready->timeout_ns;
+    probe.rise = RISE;
+    probe.fall = FALL;
+    const struct origin *from = origin_find(settings->origins, registry, ORIGIN_GROUP);
+    record_origins(derive, derive_append_probe(derive, &probe, from, ready->name), ready);
+}
+
+void derive_clients_add(struct derive *derive)
+{
+    struct settings *settings = derive->settings;
+
+    for (size_t i = 0; i < settings->registry_count && settings->node_count >= 2; i++)
+        add_vip_probe(derive, &settings->registries[i]);
+}

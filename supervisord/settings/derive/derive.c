@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "supervisord/settings/keys.h"
+
+#define PATH_BYTES 160
+
+void derive_record_origin(struct derive *derive, const void *base, const char *name,
+                          const char *because)
+{
+    const struct origin *group = origin_find(derive->settings->origins, base, ORIGIN_GROUP);
+    const struct key *key = group ? key_find(group->key->members, name) : NULL;
+    char path[PATH_BYTES];
+
+    if (!key)
+        return;
+    snprintf(path, sizeof(path), "%s.%s", group->path, name);
+    origin_set(derive->settings->origins,
+               &(struct origin){.field = (const char *)base + key->offset,
+                                .kind = ORIGIN_VALUE,
+                                .source = because ? ORIGIN_DERIVED : ORIGIN_DEFAULT,
+                                .key = key,
+                                .path = path,
+                                .file = group->file,
+                                .line = group->line,
+                                .because = because});
+}
+
+bool derive_is_set(const struct derive *derive, const void *field)
+{
+    return origin_find(derive->settings->origins, field, ORIGIN_VALUE) != NULL;
+}
+
+bool derive_has_probe(const struct derive *derive, const char *name)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strcmp(settings->probes[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+struct settings_router *derive_find_router(const struct derive *derive,
+                                           const struct address *address)
+{
+    for (size_t i = 0; i < derive->settings->router_count; i++) {
+        struct settings_router *router = &derive->settings->routers[i];
+        for (size_t j = 0; j < router->params.address_count; j++)
+            if (address_is_same(&router->params.addresses[j], address))
+                return router;
+    }
+    return NULL;
+}
+
+struct probe_params *derive_append_probe(struct derive *derive, const struct probe_params *probe,
+                                         const struct origin *from, const char *because)
+{
+    struct settings *settings = derive->settings;
+    const size_t probe_index = settings->probe_count++;
+    struct probe_params *added = &settings->probes[probe_index];
+    char path[64];
+
+    *added = *probe;
+    snprintf(path, sizeof(path), "probes[%zu]", probe_index);
+    origin_set(settings->origins, &(struct origin){.field = added,
+                                                   .kind = ORIGIN_GROUP,
+                                                   .source = ORIGIN_DERIVED,
+                                                   .key = key_find(settings_keys_root(), "probes"),
+                                                   .path = path,
+                                                   .file = from->file,
+                                                   .line = from->line,
+                                                   .because = because});
+    return added;
+}

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "base/texts.h"
+#include "supervisord/distribution/registry_key.h"
+#include "supervisord/settings/derive/endpoint_rule.h"
+
+#define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
+
+/* One registry's configuration. */
+struct context {
+    struct derive *derive;
+    struct settings_registry *registry;
+    const struct registry_facts *facts;
+};
+
+static bool is_address_of(const struct settings_node *node, const struct address *address)
+{
+    if (address_is_same(&node->address, address))
+        return true;
+    for (size_t i = 0; i < node->address_count; i++)
+        if (address_is_same(&node->addresses[i], address))
+            return true;
+    return false;
+}
+
+/* A node's name may have that of its domain behind it. */
+static bool is_name_of(const struct settings_node *node, const char *host)
+{
+    const size_t length = strlen(node->name);
+
+    return length > 0 && strncasecmp(host, node->name, length) == 0 &&
+           (host[length] == '\0' || host[length] == '.');
+}
+
+static const struct settings_node *find_node(const struct settings *settings, const char *host)
+{
+    struct address address;
+    const bool is_address = address_parse(host, &address) == 0;
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        if (is_address ? is_address_of(node, &address) : is_name_of(node, host))
+            return node;
+    }
+    return NULL;
+}
+
+static enum endpoint_location locate_endpoint(const struct derive *derive,
+                                              const struct registry_endpoint *endpoint,
+                                              const struct settings_node **ret_node)
+{
+    struct address address;
+
+    *ret_node = NULL;
+    if (registry_endpoint_is_loopback(endpoint->host))
+        return ENDPOINT_AT_LOOPBACK;
+    if (address_parse(endpoint->host, &address) == 0 && derive_find_router(derive, &address))
+        return ENDPOINT_AT_VIP;
+    *ret_node = find_node(derive->settings, endpoint->host);
+    return *ret_node ? ENDPOINT_AT_NODE : ENDPOINT_ELSEWHERE;
+}
+
+/* The address at which clients find this registry. */
+static void write_client_address(const struct context *context, char text[ADDRESS_TEXT_BYTES])
+{
+    const struct settings *settings = context->derive->settings;
+
+    snprintf(text, ADDRESS_TEXT_BYTES, "the virtual address");
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct vrrp_params *params = &settings->routers[i].params;
+        if (strcmp(params->name, context->registry->follows) == 0 && params->address_count > 0)
+            (void)address_format_host(vrrp_params_client_address(params), text);
+    }
+}
+
+static void write_advice(const struct context *context, enum endpoint_advice advice,
+                         char text[ADDRESS_TEXT_BYTES + 64])
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    write_client_address(context, address);
+    if (advice == ENDPOINT_ADVISE_WILDCARD)
+        snprintf(text, ADDRESS_TEXT_BYTES + 64, "addr: :%u", context->facts->port);
+    else if (advice == ENDPOINT_ADVISE_VIP)
+        snprintf(text, ADDRESS_TEXT_BYTES + 64, "%s there", address);
+    else
+        snprintf(text, ADDRESS_TEXT_BYTES + 64,
+                 "127.0.0.1 there if each node has its own, else a virtual address");
+}
+
+/* To listen at all addresses is to name none; an unknown name may be another address on each node. */
+static bool is_unspecific_listen_address(const struct registry_endpoint *endpoint,
+                                         enum endpoint_location location)
+{
+    struct address address;
+
+    return endpoint->kind == REGISTRY_ENDPOINT_LISTEN &&
+           (strcmp(endpoint->host, "0.0.0.0") == 0 || strcmp(endpoint->host, "::") == 0 ||
+            (location == ENDPOINT_ELSEWHERE && address_parse(endpoint->host, &address) < 0));
+}
+
+static void check_endpoint(const struct context *context, const struct registry_endpoint *endpoint)
+{
+    const struct endpoint_rule *rule =
+        endpoint_rule_of((enum registry_endpoint_kind)endpoint->kind);
+    const char *config = context->registry->params.config;
+    const struct settings_node *node;
+    const enum endpoint_location location = locate_endpoint(context->derive, endpoint, &node);
+    char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
+
+    /* The only node has no other one that would miss it. */
+    if (!rule->problems[location] || is_unspecific_listen_address(endpoint, location) ||
+        (location != ENDPOINT_AT_LOOPBACK && context->derive->settings->node_count < 2))
+        return;
+    write_advice(context, rule->advice, advice);
+    if (endpoint->line != 0)
+        snprintf(origin, sizeof(origin), "line %u", endpoint->line);
+    derive_warn(context->derive, config, "%s, %s: %s is %s%s%s%s, and %s: write %s", config, origin,
+                rule->key, endpoint->host, node ? " (node " : "", node ? node->name : "",
+                node ? ")" : "", rule->problems[location], advice);
+}
+
+/* A variable of that name in regha.conf is a decision. */
+static bool has_redirect_override(const struct settings_registry *registry)
+{
+    static const char name[] = "REGISTRY_STORAGE_REDIRECT";
+
+    for (size_t i = 0; i < registry->environment_bytes; i += strlen(registry->environment + i) + 1)
+        if (strncmp(registry->environment + i, name, sizeof(name) - 1) == 0)
+            return true;
+    return false;
+}
+
+/* Whether clients are, or may be, sent to the redirectendpoint instead of the storage. */
+static bool check_redirect_endpoint(const struct context *context)
+{
+    const struct settings_host *host = context->derive->host;
+    const struct registry_params *params = &context->registry->params;
+    const int release = host->find_release ? host->find_release(host->owner, params->argv) : 0;
+
+    if (release == 2)
+        derive_warn(
+            context->derive, params->config,
+            "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
+            "middleware named redirect, with a baseurl, instead",
+            params->config);
+    if (release == 0 && !context->facts->redirect_is_explicit)
+        derive_warn(
+            context->derive, params->config,
+            "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
+            "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
+            params->config, context->facts->redirect.host);
+    return release != 2;
+}
+
+/* Without a word on it a registry sends its clients to the storage for images. */
+static void check_redirects(const struct context *context)
+{
+    const struct registry_endpoint *store = &context->facts->redirect;
+    struct registry_params *params = &context->registry->params;
+    const char *config = params->config;
+
+    if (store->kind == REGISTRY_ENDPOINT_NONE || has_redirect_override(context->registry))
+        return;
+    if (context->facts->has_redirect_endpoint && check_redirect_endpoint(context))
+        return;
+    if (!registry_endpoint_is_loopback(store->host)) {
+        if (!context->facts->redirect_is_explicit)
+            derive_warn(context->derive, config,
+                        "%s, line %u: clients are sent to %s for images: write redirect: "
+                        "{disable: true} under storage, or false if all of them reach it",
+                        config, store->line, store->host);
+        return;
+    }
+    context->registry->redirects_off =
+        texts_add(params->environment, &params->environment_bytes, sizeof(params->environment),
+                  DISABLE_REDIRECT_VARIABLE);
+    if (!context->registry->redirects_off)
+        derive_error(context->derive, context->registry->environment,
+                     "leaves no room for " DISABLE_REDIRECT_VARIABLE);
+    else
+        derive_warn(context->derive, config,
+                    "%s, line %u: no client can follow to %s for images, so the registry is "
+                    "started with " DISABLE_REDIRECT_VARIABLE
+                    ": write redirect: {disable: true} under storage",
+                    config, store->line, store->host);
+}
+
+/*
+ * Not every registry starts with this configuration. The daemon keeps what it has, so there it is
+ * no mistake.
+ */
+static void check_release(const struct context *context)
+{
+    static const char *const names[] = {[REGISTRY_2] = "docker-registry 2.8 refuses it",
+                                        [REGISTRY_3] = "Distribution 3 refuses it",
+                                        [REGISTRY_ANY] =
+                                            "no release of the registry starts with it"};
+    const struct settings_host *host = context->derive->host;
+    const struct registry_facts *facts = context->facts;
+    const struct registry_params *params = &context->registry->params;
+    const int release = facts->rejected_by != 0 && host->find_release
+                            ? host->find_release(host->owner, params->argv)
+                            : 0;
+    const unsigned installed_versions = release == 2   ? REGISTRY_2
+                                        : release == 3 ? REGISTRY_3
+                                                       : REGISTRY_ANY;
+
+    if ((facts->rejected_by & installed_versions) == 0)
+        return;
+    if (release != 0 && host->facts_error)
+        derive_error(context->derive, params->config, "%s: %s: %s", params->config,
+                     names[facts->rejected_by], facts->reject_reason);
+    else
+        derive_warn(context->derive, params->config, "%s: %s: %s", params->config,
+                    names[facts->rejected_by], facts->reject_reason);
+}
+
+/* Debian's package has S3, Swift and the file system. */
+static void check_driver(const struct context *context)
+{
+    const struct settings_host *host = context->derive->host;
+    const struct registry_params *params = &context->registry->params;
+    const char *driver = context->facts->storage;
+
+    if (context->facts->rejected_by != 0 || !host->has_driver || !host->find_release ||
+        host->find_release(host->owner, params->argv) == 0 ||
+        host->has_driver(host->owner, params->argv, driver))
+        return;
+    derive_error(context->derive, params->config,
+                 "%s stores in %s, and %s was built without that: it does not start",
+                 params->config, driver, params->argv);
+}
+
+void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
+                            const struct registry_facts *facts)
+{
+    const struct context context = {derive, registry, facts};
+    const char *config = registry->params.config;
+
+    check_release(&context);
+    check_driver(&context);
+    for (size_t i = 0; i < facts->warnings_bytes; i += strlen(facts->warnings + i) + 1)
+        derive_warn(derive, config, "%s, %s", config, facts->warnings + i);
+    for (size_t i = 0; i < facts->endpoint_count; i++)
+        check_endpoint(&context, &facts->endpoints[i]);
+    check_redirects(&context);
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/net/certificate.h"
+#include "base/texts.h"
+
+#define DAY_S (24 * 3600)
+
+static void warn_cert_expiry(struct derive *derive, const struct settings_registry *registry,
+                             const char *path, int64_t remaining_s)
+{
+    const char *config = registry->params.config;
+
+    if (remaining_s < 0)
+        derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
+                    path, (long long)(-remaining_s / DAY_S));
+    else if (remaining_s < CERTIFICATE_SOON_S)
+        derive_warn(derive, config, "the certificate %s ends in %lld days", path,
+                    (long long)(remaining_s / DAY_S));
+}
+
+static void warn_file_too_large(struct derive *derive, const struct settings_registry *registry,
+                                const char *path)
+{
+    if (!texts_contain(registry->local_files, registry->local_files_bytes, path))
+        derive_warn(derive, registry->params.config,
+                    "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
+}
+
+/* A folder may stand where the registry makes a file, as in Debian's sample configuration. */
+static void check_file(struct derive *derive, const struct settings_registry *registry,
+                       const char *path)
+{
+    int64_t remaining_s;
+    const int result =
+        derive->host->check_file_as_user(derive->host->owner, registry->user, path, &remaining_s);
+
+    if (result == 0)
+        warn_cert_expiry(derive, registry, path, remaining_s);
+    else if (result == -ENOENT)
+        derive_warn(derive, registry->params.config, "%s, which %s names, does not exist", path,
+                    registry->params.config);
+    else if (result == -EFBIG)
+        warn_file_too_large(derive, registry, path);
+    else if (result != -ENOSYS && result != -EISDIR)
+        derive_warn(derive, registry->params.config,
+                    "%s cannot be read by the user %s, as which the registry runs", path,
+                    registry->user);
+}
+
+void derive_files_check(struct derive *derive, const struct settings_registry *registry,
+                        const struct registry_facts *facts)
+{
+    const struct settings *settings = derive->settings;
+
+    if (!derive->host->check_file_as_user || settings->self == SETTINGS_NO_NODE ||
+        settings->nodes[settings->self].witness)
+        return;
+    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1)
+        check_file(derive, registry, facts->files + i);
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "supervisord/distribution/registry_yaml.h"
+
+#define UNPRIVILEGED_PORT_SYSCTL "net/ipv4/ip_unprivileged_port_start"
+
+static const char *find_regha_port_key(const struct settings *settings, uint16_t port)
+{
+    if (port == settings->metrics.port)
+        return "metrics.port";
+    return port == settings->cluster.port ? "cluster.port" : NULL;
+}
+
+static void check_port(struct derive *derive, const struct settings_registry *registry,
+                       const struct registry_facts *facts)
+{
+    const char *port_owner = find_regha_port_key(derive->settings, facts->port);
+
+    if (!port_owner)
+        return;
+    derive_error(derive, registry->params.config, "%s listens on port %u, must differ from %s",
+                 registry->params.config, facts->port, port_owner);
+}
+
+/* A registry at "", "0.0.0.0" or "::" takes the port at every address. */
+static bool may_collide(const char *listen, const char *other)
+{
+    const char *port = strrchr(listen, ':'), *other_port = strrchr(other, ':');
+    const bool is_any =
+        listen[0] == ':' || strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
+
+    return port && other_port && strcmp(port, other_port) == 0 &&
+           (is_any || strcmp(listen, other) == 0);
+}
+
+static void warn_port_conflict(struct derive *derive, const struct settings_registry *registry)
+{
+    const struct registry_params *params = &registry->params;
+
+    for (const struct settings_registry *other = derive->settings->registries; other < registry;
+         other++) {
+        if (!may_collide(params->listen, other->params.listen) &&
+            !may_collide(other->params.listen, params->listen))
+            continue;
+        derive_warn(derive, params->config,
+                    "%s listens at %s, where %s does: on one node only one of them runs",
+                    params->config, params->listen, other->params.name);
+        return;
+    }
+}
+
+/* The owner of the port that the debug server would take; NULL: none. */
+static const char *find_debug_port_conflict(const struct settings *settings,
+                                            const struct settings_registry *registry, uint16_t port)
+{
+    const char *debug = registry->params.debug;
+    const char *port_owner = find_regha_port_key(settings, port);
+
+    for (const struct settings_registry *other = settings->registries;
+         other < registry && !port_owner; other++)
+        if (may_collide(debug, other->params.debug) || may_collide(other->params.debug, debug) ||
+            may_collide(debug, other->params.listen) || may_collide(other->params.listen, debug))
+            port_owner = other->params.name;
+    if (port_owner)
+        return port_owner;
+    return may_collide(debug, registry->params.listen) ||
+                   may_collide(registry->params.listen, debug)
+               ? "its own http.addr"
+               : NULL;
+}
+
+/* A registry ends when its debug server cannot listen. */
+static void warn_debug_port_conflict(struct derive *derive,
+                                     const struct settings_registry *registry,
+                                     const struct registry_facts *facts)
+{
+    const char *config = registry->params.config;
+    const char *port_owner =
+        facts->debug_port ? find_debug_port_conflict(derive->settings, registry, facts->debug_port)
+                          : NULL;
+
+    if (port_owner)
+        derive_warn(derive, config,
+                    "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
+                    "another port",
+                    config, facts->debug, port_owner);
+}
+
+/* A registry has no capability, so it cannot bind a privileged port. */
+static void warn_privileged_port(struct derive *derive, const struct settings_registry *registry,
+                                 const struct registry_facts *facts)
+{
+    const char *config = registry->params.config;
+
+    if (facts->port >= derive->host->find_sysctl(derive->host->owner, UNPRIVILEGED_PORT_SYSCTL))
+        return;
+    derive_warn(
+        derive, config,
+        "%s listens on port %u, which needs the sysctl net.ipv4.ip_unprivileged_port_start=%u",
+        config, facts->port, facts->port);
+}
+
+/* In a switchover the next node's registry is ready before the address is there. */
+static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
+                               const struct registry_facts *facts)
+{
+    const char *config = registry->params.config;
+    struct address address;
+
+    if (address_parse(facts->host, &address) < 0 || !derive_find_router(derive, &address))
+        return;
+    const char *family = address.family == AF_INET6 ? "ipv6" : "ipv4";
+    char name[64];
+    snprintf(name, sizeof(name), "net/%s/ip_nonlocal_bind", family);
+    if (derive->host->find_sysctl(derive->host->owner, name) != 0)
+        return;
+    derive_warn(
+        derive, config,
+        "%s listens at the virtual address %s, where it cannot be started before the node has "
+        "it: let it listen at \":%u\", or set the sysctl net.%s.ip_nonlocal_bind=1",
+        config, facts->host, facts->port, family);
+}
+
+void derive_listen_check(struct derive *derive, const struct settings_registry *registry,
+                         const struct registry_facts *facts)
+{
+    check_port(derive, registry, facts);
+    warn_port_conflict(derive, registry);
+    warn_debug_port_conflict(derive, registry, facts);
+    warn_privileged_port(derive, registry, facts);
+    warn_listen_on_vip(derive, registry, facts);
+}

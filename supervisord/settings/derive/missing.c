@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "probes/message.h"
+
+static void check_interface(struct derive *derive, const char *interface)
+{
+    const struct settings_host *host = derive->host;
+    char name[IFNAMSIZ];
+
+    if (!origin_is_explicit(derive->settings->origins, interface) || !host->find_interface ||
+        host->find_interface(host->owner, interface, name) == 0)
+        return;
+    derive_warn(derive, interface, "there is no interface %s on this host", interface);
+}
+
+/*
+ * `field` is where it is written. A file that this user may not run looks like one that is no
+ * program.
+ */
+static void check_program(struct derive *derive, const char *path, const char *field)
+{
+    const struct settings_host *host = derive->host;
+    const char *const user = derive->settings->hooks.user;
+    const int found = host->find_binary(host->owner, path);
+
+    if (found == 0 && (!host->may_run || host->may_run(host->owner, user, path)))
+        return;
+    if (found == 0)
+        derive_warn(derive, field,
+                    "user %s, who runs it, may not run %s: see the modes of its path", user, path);
+    else if (found == -ENOENT)
+        derive_warn(derive, field, "there is no program %s on this host", path);
+    else
+        derive_warn(derive, field, "%s is no program that this user may run", path);
+}
+
+static void check_hooks(struct derive *derive, const char *paths, size_t paths_bytes)
+{
+    for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
+        check_program(derive, paths + i, paths + i);
+}
+
+void derive_missing_warn(struct derive *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    if (settings->self == SETTINGS_NO_NODE || settings->nodes[settings->self].witness)
+        return;
+    check_interface(derive, settings->nodes[settings->self].interface);
+    check_hooks(derive, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct settings_router *router = &settings->routers[i];
+        check_interface(derive, router->params.interface);
+        check_hooks(derive, router->on_transition, router->on_transition_bytes);
+    }
+    for (size_t i = 0; i < settings->registry_count; i++)
+        check_hooks(derive, settings->registries[i].on_transition,
+                    settings->registries[i].on_transition_bytes);
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *probe = &settings->probes[i];
+        if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)
+            check_program(derive, probe_locator_program(probe), probe->url);
+    }
+}

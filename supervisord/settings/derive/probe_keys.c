@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/macro.h"
+
+#define LIVE_INTERVAL_NS    NS_PER_S
+#define LIVE_TIMEOUT_NS     (500 * NS_PER_MS)
+#define READ_TIMEOUT_NS     (2 * NS_PER_S)
+#define CLUSTER_INTERVAL_NS (15 * NS_PER_S)
+#define CLUSTER_TIMEOUT_NS  (12 * NS_PER_S)
+#define HARBOR_INTERVAL_NS  (5 * NS_PER_S)
+#define STORE_INTERVAL_NS   (10 * NS_PER_S)
+#define STORE_TIMEOUT_NS    (5 * NS_PER_S)
+#define STATUS_MIN          200
+#define STATUS_MAX          399
+
+/* MinIO answers these checks only when all its nodes have, or after 10 s. */
+static bool is_cluster_check(const struct probe_params *probe)
+{
+    return probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
+           probe->check != PROBE_CHECK_READY;
+}
+
+static void complete_status(struct derive *derive, struct probe_params *probe)
+{
+    if (derive_is_set(derive, probe->status))
+        return;
+    probe->status_count = 1;
+    probe->status[0] = (struct probe_status_range){STATUS_MIN, STATUS_MAX};
+    derive_record_origin(derive, probe, "status", NULL);
+}
+
+static void complete_region(struct derive *derive, struct probe_params *probe)
+{
+    if (derive_is_set(derive, probe->bucket.region))
+        return;
+    snprintf(probe->bucket.region, sizeof(probe->bucket.region), "us-east-1");
+    derive_record_origin(derive, probe, "region", NULL);
+}
+
+static int64_t default_interval_ns(const struct probe_params *probe)
+{
+    if (is_cluster_check(probe))
+        return CLUSTER_INTERVAL_NS;
+    if (probe->type == PROBE_TYPE_S3)
+        return STORE_INTERVAL_NS;
+    return probe->type == PROBE_TYPE_HARBOR ? HARBOR_INTERVAL_NS : LIVE_INTERVAL_NS;
+}
+
+static int64_t default_timeout_ns(const struct probe_params *probe)
+{
+    if (is_cluster_check(probe))
+        return CLUSTER_TIMEOUT_NS;
+    if (probe->type == PROBE_TYPE_S3)
+        return STORE_TIMEOUT_NS;
+    return probe->type == PROBE_TYPE_HARBOR || probe->type == PROBE_TYPE_REGISTRY ? READ_TIMEOUT_NS
+                                                                                  : LIVE_TIMEOUT_NS;
+}
+
+static void complete_times(struct derive *derive, struct probe_params *probe)
+{
+    if (!derive_is_set(derive, &probe->interval_ns)) {
+        probe->interval_ns = default_interval_ns(probe);
+        derive_record_origin(derive, probe, "interval", NULL);
+    }
+    if (!derive_is_set(derive, &probe->timeout_ns)) {
+        probe->timeout_ns = default_timeout_ns(probe);
+        derive_record_origin(derive, probe, "timeout", NULL);
+    }
+}
+
+/* A secret file that others may read, or without a secret, is a mistake; a missing one may come. */
+static void check_credentials(struct derive *derive, const struct probe_params *probe)
+{
+    const struct settings_host *host = derive->host;
+    struct err err;
+
+    if (probe->credentials[0] == '\0' || !host->find_credential)
+        return;
+    const int found = host->find_credential(host->owner, probe->credentials, &err);
+    if (found == 0)
+        return;
+    const bool is_error = found == -EPERM || found == -EINVAL;
+    struct diagnostics *list = is_error ? derive->reporter.errors : derive->reporter.warnings;
+    settings_report_field(&derive->reporter, list, probe->credentials, "%s", err.text);
+}
+
+/* A missing file may come, or its mode may change: until then the probe cannot ask. */
+static void check_files(struct derive *derive, const struct probe_params *probe)
+{
+    const char *const paths[] = {probe->ca_file, probe->cert_file, probe->key_file};
+    const struct settings_host *host = derive->host;
+    struct err err;
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        if (!host->find_file || paths[i][0] == '\0' ||
+            host->find_file(host->owner, paths[i], &err) == 0)
+            continue;
+        derive_warn(derive, paths[i], "%s", err.text);
+    }
+}
+
+void derive_probe_keys_complete(struct derive *derive, struct probe_params *probe)
+{
+    /* The url of a type that was refused cannot be judged. */
+    if (!derive_is_set(derive, &probe->type))
+        memset(probe->url, 0, sizeof(probe->url));
+    if (probe->type == PROBE_TYPE_MINIO && !derive_is_set(derive, &probe->check))
+        derive_record_origin(derive, probe, "check", NULL); /* live is 0 */
+    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_set(derive, probe->read)) {
+        snprintf(probe->read, sizeof(probe->read), "regha/any:latest");
+        derive_record_origin(derive, probe, "read", NULL);
+    }
+    if (probe->type == PROBE_TYPE_HTTP)
+        complete_status(derive, probe);
+    if (probe->type == PROBE_TYPE_S3)
+        complete_region(derive, probe);
+    check_credentials(derive, probe);
+    check_files(derive, probe);
+    if (!derive_is_set(derive, &probe->scope)) {
+        probe->scope = is_cluster_check(probe) || probe->type == PROBE_TYPE_S3 ? PROBE_SCOPE_SHARED
+                                                                               : PROBE_SCOPE_LOCAL;
+        derive_record_origin(derive, probe, "scope", NULL);
+    }
+    complete_times(derive, probe);
+}

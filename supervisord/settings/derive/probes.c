@@ -1,0 +1,530 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/url.h"
+#include "supervisord/settings/keys.h"
+
+#define LIVE_PROBE         "minio"
+#define CLUSTER_PROBE      "cluster"
+#define CLUSTER_READ_PROBE "cluster-read"
+#define GATEWAY_PROBE      "gateway"
+#define REDIS_PROBE        "redis"
+#define REDIS_MAX          4 /* of one registry; more are not asked */
+#define READ_SUFFIX        "-read"
+
+#define RISE 2
+#define FALL 3
+/* /v2/ with and without credentials. */
+#define API_STATUS_MIN 200
+#define API_STATUS_MAX 401
+
+/* The registry whose probes are added. */
+struct context {
+    struct derive *derive;
+    const struct settings_registry *registry;
+    const struct registry_facts *facts;
+    const char *storage_probe; /* the probe that reads as the registry does; "": none */
+};
+
+_Static_assert(sizeof(((struct registry_facts *)0)->server_name) == PROBE_HOST_BYTES,
+               "a registry's name is one to ask for");
+
+/* Where the storage is, seen from this node. */
+enum locality {
+    LOCALITY_LOCAL,   /* loopback, or this node's own address */
+    LOCALITY_VIRTUAL, /* an address that a virtual router of ours holds */
+    LOCALITY_REMOTE,
+};
+
+static void format_read_probe_name(const struct settings_registry *registry,
+                                   char name[PROBE_NAME_BYTES])
+{
+    const int name_max = (int)(PROBE_NAME_BYTES - sizeof(READ_SUFFIX));
+
+    memset(name, 0, PROBE_NAME_BYTES);
+    snprintf(name, PROBE_NAME_BYTES, "%.*s%s", name_max, registry->params.name, READ_SUFFIX);
+}
+
+/* The probes of a second endpoint are called minio2 and so on. */
+static bool is_backend_probe_name(const char *name)
+{
+    static const char *const bases[] = {LIVE_PROBE,          CLUSTER_PROBE,
+                                        CLUSTER_READ_PROBE,  REDIS_PROBE,
+                                        DERIVE_BUCKET_PROBE, DERIVE_BUCKET_WRITE_PROBE,
+                                        DERIVE_DIR_PROBE};
+
+    for (size_t i = 0; i < ARRAY_SIZE(bases); i++) {
+        const size_t length_bytes = strlen(bases[i]);
+        if (strncmp(name, bases[i], length_bytes) == 0 &&
+            name[length_bytes + strspn(name + length_bytes, "0123456789")] == '\0')
+            return true;
+    }
+    return false;
+}
+
+bool derive_probes_may_appear(const struct settings *settings, const char *name)
+{
+    char read_probe_name[PROBE_NAME_BYTES];
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        format_read_probe_name(&settings->registries[i], read_probe_name);
+        if (!settings->registries[i].facts_known &&
+            (strcmp(name, read_probe_name) == 0 || is_backend_probe_name(name)))
+            return true;
+    }
+    return false;
+}
+
+/* As all of them are that ask this node or its storage. */
+static struct probe_params *append_with_defaults(struct derive *derive,
+                                                 const struct probe_params *probe,
+                                                 const struct origin *from, const char *because)
+{
+    struct probe_params *added = derive_append_probe(derive, probe, from, because);
+
+    added->rise = RISE;
+    added->fall = FALL;
+    derive_record_origin(derive, added, "rise", NULL);
+    derive_record_origin(derive, added, "fall", NULL);
+    derive_record_origin(derive, added, "scope", "where it asks");
+    return added;
+}
+
+static struct probe_params *add_registry_probe(const struct context *context,
+                                               const struct probe_params *probe)
+{
+    static const char configuration[] = "the registry's configuration";
+    struct derive *derive = context->derive;
+    const struct origin *registry =
+        origin_find(derive->settings->origins, context->registry, ORIGIN_GROUP);
+    struct probe_params *added =
+        append_with_defaults(derive, probe, registry, context->registry->params.config);
+
+    derive_record_origin(derive, added, "name", "its type");
+    derive_record_origin(derive, added, "type", configuration);
+    derive_record_origin(derive, added, "url", configuration);
+    derive_record_origin(derive, added, "tls_verify", configuration);
+    if (added->ca_file[0])
+        derive_record_origin(derive, added, "ca_file", configuration);
+    if (added->type == PROBE_TYPE_MINIO)
+        derive_record_origin(derive, added, "check", "its name");
+    if (added->credentials[0])
+        derive_record_origin(derive, added, "credentials", "the registry's credentials");
+    if (added->status_count != 0)
+        derive_record_origin(derive, added, "status", "its url");
+    if (added->server_name[0])
+        derive_record_origin(derive, added, "server_name", configuration);
+    if (added->depends[0])
+        derive_record_origin(derive, added, "depends", "the storage behind it");
+    return added;
+}
+
+static enum locality find_locality(const struct derive *derive, const char *host,
+                                   struct settings_router **ret_router)
+{
+    struct address address = {.family = 0};
+    char interface[IFNAMSIZ];
+
+    if (address_parse(host, &address) < 0)
+        return registry_endpoint_is_loopback(host) ? LOCALITY_LOCAL : LOCALITY_REMOTE;
+    *ret_router = derive_find_router(derive, &address);
+    if (*ret_router)
+        return LOCALITY_VIRTUAL;
+    if (address_is_loopback(&address) ||
+        derive->host->find_address(derive->host->owner, &address, interface) == 0)
+        return LOCALITY_LOCAL;
+    return LOCALITY_REMOTE;
+}
+
+#define NUMBER_BYTES 11 /* with its end */
+
+/* The name with a number behind it if there is a probe of that name. */
+static void make_unique_name(const struct derive *derive, const char *base,
+                             char name[PROBE_NAME_BYTES])
+{
+    snprintf(name, PROBE_NAME_BYTES, "%s", base);
+    for (unsigned number = 2; derive_has_probe(derive, name); number++)
+        snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMBER_BYTES, base, number);
+}
+
+/* A router without `requires` of its own gets what is derived for it. */
+static void require_probe(struct derive *derive, struct settings_router *router, const char *name)
+{
+    if (origin_is_explicit(derive->settings->origins, router->requires))
+        return;
+    if (router->require_count >= SETTINGS_REQUIRES_MAX) {
+        derive_warn(derive, router->params.name, "can require %d probes, and %s is one more",
+                    SETTINGS_REQUIRES_MAX, name);
+        return;
+    }
+    snprintf(router->requires[router->require_count++], PROBE_NAME_BYTES, "%s", name);
+    derive_record_origin(derive, router, "requires", "what it serves");
+}
+
+/* An IPv6 address stands in brackets; port 0: none. */
+static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
+                      unsigned port)
+{
+    const bool is_ipv6 = address->family == AF_INET6;
+    char text[ADDRESS_TEXT_BYTES], port_suffix[16] = "";
+
+    if (port != 0)
+        snprintf(port_suffix, sizeof(port_suffix), ":%u", port);
+    snprintf(url, PROBE_URL_BYTES, "%s://%s%s%s%s", scheme, is_ipv6 ? "[" : "",
+             address_format_host(address, text), is_ipv6 ? "]" : "", port_suffix);
+}
+
+/* MinIO's own port at this node's address: there it hears its peers, so there it listens. */
+static bool write_local_url(const struct settings *settings, const struct url *endpoint,
+                            char url[PROBE_URL_BYTES])
+{
+    if (settings->self == SETTINGS_NO_NODE)
+        return false;
+    write_url(url, endpoint->scheme, &settings->nodes[settings->self].address, endpoint->port);
+    return true;
+}
+
+struct probe_params *derive_probes_add_for_registry(struct derive *derive,
+                                                    const struct settings_registry *registry,
+                                                    const struct probe_params *probe)
+{
+    const struct context context = {.derive = derive, .registry = registry};
+    struct probe_params renamed = *probe;
+
+    make_unique_name(derive, probe->name, renamed.name);
+    return add_registry_probe(&context, &renamed);
+}
+
+/*
+ * MinIO's health pages have the same certificate as its S3 API. The requests contain no secret, so
+ * without access to the CA file it is better not to verify than to report a working store as down.
+ */
+static void trust_as_registry(const struct context *addition, struct probe_params *probe)
+{
+    const struct settings_host *host = addition->derive->host;
+    const char *path = addition->facts->ca_file;
+    struct err unused;
+
+    if (path[0] == '\0' || !probe->tls_verify ||
+        strncmp(probe->url, "https://", strlen("https://")) != 0)
+        return;
+    if (path[0] == '/' && strlen(path) < sizeof(probe->ca_file) &&
+        (!host->find_file || host->find_file(host->owner, path, &unused) == 0))
+        memcpy(probe->ca_file, path, strlen(path) + 1);
+    else
+        probe->tls_verify = false;
+    probe->adds_ca = probe->tls_verify;
+}
+
+static void add_live(const struct context *context, const struct url *endpoint)
+{
+    struct derive *derive = context->derive;
+    struct settings *settings = derive->settings;
+    struct settings_router *router = NULL;
+    const enum locality locality = find_locality(derive, endpoint->host, &router);
+    struct probe_params probe = {.type = PROBE_TYPE_MINIO,
+                                 .check = PROBE_CHECK_LIVE,
+                                 .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
+                                                                      : PROBE_SCOPE_LOCAL,
+                                 .tls_verify = context->facts->s3_tls_verify};
+
+    snprintf(probe.url, sizeof(probe.url), "%s", context->facts->s3_url);
+    if (locality == LOCALITY_VIRTUAL) {
+        if (!write_local_url(settings, endpoint, probe.url))
+            return;
+        probe.tls_verify = false; /* the certificate is the virtual address's */
+    }
+    trust_as_registry(context, &probe);
+    make_unique_name(derive, LIVE_PROBE, probe.name);
+    const struct probe_params *added = add_registry_probe(context, &probe);
+    if (locality == LOCALITY_VIRTUAL)
+        require_probe(derive, router, added->name);
+}
+
+static void add_cluster(const struct context *context, enum probe_check check, const char *name)
+{
+    struct probe_params probe = {.type = PROBE_TYPE_MINIO,
+                                 .check = (uint8_t)check,
+                                 .scope = PROBE_SCOPE_SHARED,
+                                 .tls_verify = context->facts->s3_tls_verify};
+
+    snprintf(probe.url, sizeof(probe.url), "%s", context->facts->s3_url);
+    trust_as_registry(context, &probe);
+    make_unique_name(context->derive, name, probe.name);
+    (void)add_registry_probe(context, &probe);
+}
+
+/* With a redis probe in the file the operator has chosen how Redis is watched. */
+static bool has_configured_redis_probe(const struct derive *derive)
+{
+    for (size_t i = 0; i < derive->configured_probe_count; i++)
+        if (derive->settings->probes[i].type == PROBE_TYPE_REDIS)
+            return true;
+    return false;
+}
+
+static bool is_url_probed(const struct settings *settings, const char *url)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strcmp(settings->probes[i].url, url) == 0)
+            return true;
+    return false;
+}
+
+/* As MinIO: at a virtual address it is this node's own that must live for it to be held here. */
+static void add_redis(const struct context *context, const struct registry_endpoint *redis)
+{
+    struct derive *derive = context->derive;
+    struct settings_router *router = NULL;
+    const enum locality locality = find_locality(derive, redis->host, &router);
+    struct url endpoint = {.port = redis->port};
+    struct probe_params probe = {.type = PROBE_TYPE_REDIS,
+                                 .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
+                                                                      : PROBE_SCOPE_LOCAL,
+                                 /* Without TLS it is as of all probes. */
+                                 .tls_verify = !context->facts->redis_tls};
+    const bool is_ipv6 = strchr(redis->host, ':');
+
+    snprintf(endpoint.scheme, sizeof(endpoint.scheme), "redis%s",
+             context->facts->redis_tls ? "s" : "");
+    snprintf(probe.url, sizeof(probe.url), "%s://%s%s%s:%u", endpoint.scheme, is_ipv6 ? "[" : "",
+             redis->host, is_ipv6 ? "]" : "", redis->port);
+    if ((locality == LOCALITY_VIRTUAL &&
+         !write_local_url(derive->settings, &endpoint, probe.url)) ||
+        redis->port == 0 || is_url_probed(derive->settings, probe.url))
+        return;
+    make_unique_name(derive, REDIS_PROBE, probe.name);
+    const struct probe_params *added = add_registry_probe(context, &probe);
+    if (locality == LOCALITY_VIRTUAL)
+        require_probe(derive, router, added->name);
+}
+
+static void add_redis_probes(const struct context *context)
+{
+    const struct registry_facts *facts = context->facts;
+    size_t count = 0;
+
+    if (has_configured_redis_probe(context->derive))
+        return;
+    for (size_t i = 0; i < facts->endpoint_count && count < REDIS_MAX; i++) {
+        if (facts->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
+            continue;
+        add_redis(context, &facts->endpoints[i]);
+        count++;
+    }
+}
+
+/* A minio probe of that kind, of this endpoint or, with NULL, of any. */
+static const struct probe_params *find_minio(const struct settings *settings,
+                                             enum probe_check check, const char *url)
+{
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *probe = &settings->probes[i];
+        if (probe->type == PROBE_TYPE_MINIO && probe->check == check && probe->name[0] &&
+            (!url || strcmp(probe->url, url) == 0))
+            return probe;
+    }
+    return NULL;
+}
+
+/* With a minio or s3 probe in the file the operator has chosen how the storage is watched. */
+static bool has_configured_storage_probe(const struct derive *derive)
+{
+    for (size_t i = 0; i < derive->configured_probe_count; i++)
+        if (derive->settings->probes[i].type == PROBE_TYPE_MINIO ||
+            derive->settings->probes[i].type == PROBE_TYPE_S3)
+            return true;
+    return false;
+}
+
+static void warn_about_config(const struct context *context, const char *message)
+{
+    struct derive *derive = context->derive;
+    const char *path = context->registry->params.config;
+
+    derive_warn(derive, path, "%s %s", path, message);
+}
+
+static void add_storage(const struct context *context)
+{
+    const char *endpoint = context->facts->s3_url;
+    struct settings_router *router;
+    struct url url;
+
+    if (*endpoint == '\0' || has_configured_storage_probe(context->derive) ||
+        find_minio(context->derive->settings, PROBE_CHECK_CLUSTER_READ, endpoint))
+        return;
+    if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
+        warn_about_config(
+            context, "has a regionendpoint that is not http(s)://host:port, so no probes of the "
+                     "storage are derived");
+        return;
+    }
+    /* Health probes use no proxy, and there may be no direct route. The bucket probes remain. */
+    if (context->facts->endpoint_has_proxy &&
+        find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
+        return;
+    add_live(context, &url);
+    add_cluster(context, PROBE_CHECK_CLUSTER, CLUSTER_PROBE);
+    add_cluster(context, PROBE_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
+}
+
+static const struct probe_params *find_bucket(const struct settings *settings)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (settings->probes[i].type == PROBE_TYPE_S3 && settings->probes[i].name[0])
+            return &settings->probes[i];
+    return NULL;
+}
+
+/* The probe that tells whether a failing read is the storage's fault. */
+static const char *storage_probe_name(const struct context *context)
+{
+    const struct settings *settings = context->derive->settings;
+
+    if (context->storage_probe[0])
+        return context->storage_probe;
+    const struct probe_params *probe =
+        find_minio(settings, PROBE_CHECK_CLUSTER_READ, context->facts->s3_url);
+
+    if (context->facts->s3_url[0] == '\0')
+        return "";
+    if (!probe)
+        probe = find_minio(settings, PROBE_CHECK_CLUSTER_READ, NULL);
+    if (!probe)
+        probe = find_minio(settings, PROBE_CHECK_CLUSTER, NULL);
+    if (!probe)
+        probe = find_bucket(settings);
+    return probe ? probe->name : "";
+}
+
+/* Why a registry with TLS would not answer the read probe; NULL: it does. */
+static const char *find_tls_blocker(const struct registry_facts *facts)
+{
+    if (facts->client_certificates)
+        return "asks for client certificates, so its probe only connects";
+    if (facts->letsencrypt && facts->server_name[0] == '\0')
+        return "has neither http.tls.letsencrypt.hosts nor http.host, and answers nobody who asks "
+               "for no name, so its probe only connects";
+    return NULL;
+}
+
+/* The read probe reads a manifest where it can; else it asks for /v2/, or only connects. */
+static void configure_read_probe(const struct context *context, struct probe_params *probe)
+{
+    const struct registry_facts *facts = context->facts;
+    const char *scheme = facts->tls ? "https" : "http";
+    const bool is_any = facts->host[0] == '\0' || strcmp(facts->host, "0.0.0.0") == 0 ||
+                        strcmp(facts->host, "::") == 0;
+    const bool is_ipv6 = !is_any && strchr(facts->host, ':');
+    const char *tls_blocker = find_tls_blocker(facts);
+    const char *path = "";
+
+    if (facts->tls && !tls_blocker)
+        memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
+    if (tls_blocker) {
+        probe->type = PROBE_TYPE_TCP;
+        probe->tls_verify = true; /* as of all that speak no TLS */
+        scheme = "tcp";
+        warn_about_config(context, tls_blocker);
+    } else if (facts->is_proxy) {
+        probe->type = PROBE_TYPE_HTTP;
+        probe->status_count = 1;
+        probe->status[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
+        path = "/v2/";
+        warn_about_config(context,
+                          "is a pull-through cache, so its probe asks for /v2/ and reads nothing");
+    } else {
+        probe->type = PROBE_TYPE_REGISTRY;
+        snprintf(probe->depends, sizeof(probe->depends), "%s", storage_probe_name(context));
+        memcpy(probe->credentials, context->registry->credentials, sizeof(probe->credentials));
+        if (facts->auth[0] && probe->credentials[0] == '\0')
+            warn_about_config(context,
+                              "asks for credentials, so its probe sees that it answers, but reads "
+                              "nothing (shallow)");
+    }
+    snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
+             is_any ? "127.0.0.1" : facts->host, is_ipv6 ? "]" : "", facts->port,
+             tls_blocker ? "" : facts->prefix, path);
+}
+
+/* Warn if the registry asks for credentials, and the ready probe in the file has none. */
+static void warn_missing_credentials(const struct context *context)
+{
+    const struct settings *settings = context->derive->settings;
+
+    if (context->facts->auth[0] == '\0')
+        return;
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        const struct probe_params *probe = &settings->probes[i];
+        if (strcmp(probe->name, context->registry->ready) == 0 &&
+            probe->type == PROBE_TYPE_REGISTRY && probe->credentials[0] == '\0')
+            warn_about_config(
+                context, "asks for credentials, and its ready probe has none, so that one sees "
+                         "that it answers, but reads nothing (shallow)");
+    }
+}
+
+static void add_read(const struct context *context, struct settings_registry *registry)
+{
+    struct derive *derive = context->derive;
+    struct settings *settings = derive->settings;
+    /* It asks itself: the certificate is for the virtual address. */
+    struct probe_params probe = {.scope = PROBE_SCOPE_LOCAL, .tls_verify = false};
+
+    if (registry->ready[0]) {
+        warn_missing_credentials(context);
+        return;
+    }
+    format_read_probe_name(registry, probe.name);
+    if (!derive_has_probe(derive, probe.name)) {
+        configure_read_probe(context, &probe);
+        (void)add_registry_probe(context, &probe);
+    }
+    memcpy(registry->ready, probe.name, sizeof(registry->ready));
+    derive_record_origin(derive, registry, "ready", "its read probe");
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, registry->follows) == 0)
+            require_probe(derive, &settings->routers[i], probe.name);
+}
+
+void derive_probes_add_gateway(struct derive *derive)
+{
+    static const char because[] = "policy.gateway";
+    const struct address *gateway = &derive->settings->policy.gateway;
+    const struct origin *origin = origin_find(derive->settings->origins, gateway, ORIGIN_VALUE);
+    struct probe_params probe = {.name = GATEWAY_PROBE,
+                                 .type = PROBE_TYPE_PING,
+                                 .scope = PROBE_SCOPE_LOCAL,
+                                 .tls_verify = true};
+
+    if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE))
+        return;
+    write_url(probe.url, "ping", gateway, 0);
+    const struct probe_params *added = append_with_defaults(derive, &probe, origin, because);
+    derive_record_origin(derive, added, "name", because);
+    derive_record_origin(derive, added, "type", because);
+    derive_record_origin(derive, added, "url", because);
+    derive_record_origin(derive, added, "tls_verify", NULL);
+}
+
+void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
+                                const struct registry_facts *facts)
+{
+    struct context context = {derive, registry, facts, ""};
+
+    add_storage(&context);
+    add_redis_probes(&context);
+}
+
+void derive_probes_add_read(struct derive *derive, struct settings_registry *registry,
+                            const struct registry_facts *facts, const char *storage_probe)
+{
+    const struct context context = {derive, registry, facts, storage_probe};
+
+    add_read(&context, registry);
+}

@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "base/texts.h"
+
+#define SECRET_HEX_BYTES (2 * DERIVE_KEY_BYTES + 1)
+#define SECRET_SUBKEY    1
+#define DRAIN_DEFAULT_NS (30 * NS_PER_S)
+#define DRAIN_MARGIN_NS  (5 * NS_PER_S)
+#define DRAIN_MAX_NS     (3600 * NS_PER_S) /* as may be written */
+#define DRAIN_UNIT_NS    (300 * NS_PER_S)  /* TimeoutStopSec= in etc/systemd */
+
+_Static_assert(DERIVE_KEY_BYTES == crypto_kdf_KEYBYTES, "a cluster key is one of crypto_kdf");
+
+/* Debian's package, then what builds of one's own use. */
+static const char *const default_users[] = {"docker-registry", "registry", NULL};
+static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr/bin/registry",
+                                               NULL};
+
+/* Users and programs are looked for only on a node that may run the registry. */
+static bool may_run_registry(const struct derive *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    return settings->self != SETTINGS_NO_NODE && !settings->nodes[settings->self].witness;
+}
+
+static void complete_name(struct derive *derive, struct settings_registry *registry,
+                          size_t registry_index)
+{
+    if (derive_is_set(derive, registry->params.name))
+        return;
+    if (registry_index == 0)
+        snprintf(registry->params.name, sizeof(registry->params.name), "registry");
+    else
+        snprintf(registry->params.name, sizeof(registry->params.name), "registry%zu",
+                 registry_index + 1);
+    derive_record_origin(derive, registry, "name", NULL);
+}
+
+static void complete_follows(struct derive *derive, struct settings_registry *registry)
+{
+    const struct settings *settings = derive->settings;
+
+    if (derive_is_set(derive, registry->follows))
+        return;
+    if (settings->router_count == 1)
+        memcpy(registry->follows, settings->routers[0].params.name, sizeof(registry->follows));
+    derive_record_origin(derive, registry, "follows", "the only virtual router");
+}
+
+/*
+ * The first of `usual` that is there, else what Debian's package will bring. Returns what `find`
+ * does.
+ */
+static int find_first_existing(void *owner, int (*find)(void *owner, const char *name),
+                               const char *const candidates[], const char **ret_name)
+{
+    int found = -ENOENT;
+
+    *ret_name = candidates[0];
+    for (size_t i = 0; candidates[i] && found < 0; i++) {
+        found = find(owner, candidates[i]);
+        *ret_name = found < 0 ? candidates[0] : candidates[i];
+    }
+    return found;
+}
+
+static void complete_user(struct derive *derive, struct settings_registry *registry)
+{
+    const struct settings_host *host = derive->host;
+    const bool is_default = !derive_is_set(derive, registry->user);
+    const char *user = registry->user;
+    const int found = is_default
+                          ? find_first_existing(host->owner, host->find_user, default_users, &user)
+                          : host->find_user(host->owner, user);
+
+    if (is_default) {
+        snprintf(registry->user, sizeof(registry->user), "%s", user);
+        derive_record_origin(derive, registry, "user",
+                             found < 0 ? "Debian's package" : "who exists here");
+    }
+    if (found == -EPERM && strcmp(user, "root") != 0) {
+        derive_error(derive, registry->user,
+                     "is \"%s\", must be another user: this one is root by another name", user);
+    } else if (found < 0 && found != -EPERM && may_run_registry(derive)) {
+        derive_warn(derive, registry->user, "there is no user \"%s\" on this host", user);
+    }
+}
+
+/* True: the command is ours, not one that people wrote. */
+static bool complete_command(struct derive *derive, struct settings_registry *registry)
+{
+    struct registry_params *params = &registry->params;
+    const struct settings_host *host = derive->host;
+    const bool is_default = !derive_is_set(derive, params->argv);
+    const char *binary = params->argv;
+    const int found =
+        is_default ? find_first_existing(host->owner, host->find_binary, default_binaries, &binary)
+                   : host->find_binary(host->owner, binary);
+
+    if (is_default) {
+        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv), binary);
+        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv), "serve");
+        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv),
+                        REGISTRY_BUNDLE_CONFIG);
+        derive_record_origin(derive, registry, "command",
+                             found < 0 ? "Debian's package" : "what exists here");
+    }
+    if (found < 0 && may_run_registry(derive))
+        derive_warn(derive, params->argv, "there is no program %s on this host", binary);
+    return is_default;
+}
+
+/* A command that names the file itself would not run the bundle that the nodes agreed on. */
+static void check_command(struct derive *derive, const struct settings_registry *registry)
+{
+    const struct registry_params *params = &registry->params;
+
+    if (!derive_is_set(derive, params->argv) || params->config[0] == '\0')
+        return;
+    for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
+        if (strstr(params->argv + i, params->config) == NULL)
+            continue;
+        derive_error(derive, params->argv + i, "names %s, must name " REGISTRY_BUNDLE_CONFIG,
+                     params->config);
+        return;
+    }
+}
+
+static void complete_files(struct derive *derive, struct settings_registry *registry,
+                           const struct registry_facts *facts)
+{
+    struct registry_params *params = &registry->params;
+    const bool is_default = !derive_is_set(derive, params->files);
+
+    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1) {
+        const char *path = facts->files + i;
+        if (texts_contain(registry->local_files, registry->local_files_bytes, path) ||
+            texts_add(params->files, &params->files_bytes, sizeof(params->files), path))
+            continue;
+        derive_error(derive, params->config, "%s names too many files", params->config);
+        return;
+    }
+    if (is_default)
+        derive_record_origin(derive, registry, "files", "its own configuration");
+}
+
+/* A registry that drains closes its listener first; another command may hold more than a port. */
+static void complete_handover(struct derive *derive, struct settings_registry *registry,
+                              const struct registry_facts *facts, bool is_default_command)
+{
+    struct registry_params *params = &registry->params;
+
+    if (derive_is_set(derive, &params->handover))
+        return;
+    params->handover = facts && facts->drain_ns > 0 && is_default_command;
+    derive_record_origin(derive, registry, "handover",
+                         params->handover ? "its http.draintimeout" : NULL);
+}
+
+/* environment_file must be the same on every node, so it is one of the bundle's files. */
+static void complete_environment(struct derive *derive, struct settings_registry *registry)
+{
+    struct registry_params *params = &registry->params;
+    const char *path = params->environment_file;
+
+    memcpy(params->environment, registry->environment, registry->environment_bytes);
+    params->environment_bytes = registry->environment_bytes;
+    if (path[0] == '\0' ||
+        texts_add(params->files, &params->files_bytes, sizeof(params->files), path))
+        return;
+    derive_error(derive, path, "is one file too many, must be one of fewer");
+}
+
+static const char *drain_warning(int64_t drain_ns, const struct registry_facts *facts)
+{
+    if (facts && facts->drain_ns > drain_ns)
+        return "is shorter than its own http.draintimeout, so it will be killed while it drains";
+    if (drain_ns > DRAIN_UNIT_NS)
+        return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
+               "longer TimeoutStopSec= systemd kills it at a shutdown";
+    return NULL;
+}
+
+static void complete_drain(struct derive *derive, struct settings_registry *registry,
+                           const struct registry_facts *facts)
+{
+    int64_t *drain_ns = &registry->params.drain_ns;
+
+    if (!derive_is_set(derive, drain_ns)) {
+        const bool has_drain_timeout = facts && facts->drain_ns > 0;
+        *drain_ns = has_drain_timeout ? facts->drain_ns + DRAIN_MARGIN_NS : DRAIN_DEFAULT_NS;
+        if (*drain_ns > DRAIN_MAX_NS)
+            *drain_ns = DRAIN_MAX_NS;
+        derive_record_origin(derive, registry, "drain_timeout",
+                             has_drain_timeout ? "its http.draintimeout" : NULL);
+    }
+    const char *warning = drain_warning(*drain_ns, facts);
+    if (warning)
+        derive_warn(derive, drain_ns, "%s", warning);
+}
+
+/*
+ * Every node derives the same one, so that an upload begun on one goes on on another: with two
+ * secrets the registry answers the next part of it with 404 BLOB_UPLOAD_INVALID.
+ */
+static void complete_secret(struct derive *derive, struct settings_registry *registry)
+{
+    struct registry_params *params = &registry->params;
+    uint8_t secret[DERIVE_KEY_BYTES];
+    char hex[SECRET_HEX_BYTES], variable[SECRET_HEX_BYTES + 32];
+
+    if (derive->is_key_unreadable)
+        return;
+    if (!derive->has_key) {
+        derive_warn(
+            derive, params->config,
+            "%s has no http.secret, and without a cluster key there is none to derive: uploads "
+            "will not survive a failover",
+            params->config);
+        return;
+    }
+    (void)crypto_kdf_derive_from_key(secret, sizeof(secret), SECRET_SUBKEY, "registry",
+                                     derive->key);
+    sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
+    snprintf(variable, sizeof(variable), "REGISTRY_HTTP_SECRET=%s", hex);
+    registry->secret_derived = texts_add(params->environment, &params->environment_bytes,
+                                         sizeof(params->environment), variable);
+    if (!registry->secret_derived)
+        derive_error(derive, registry->environment,
+                     "leaves no room for the derived REGISTRY_HTTP_SECRET");
+    sodium_memzero(secret, sizeof(secret));
+    sodium_memzero(hex, sizeof(hex));
+    sodium_memzero(variable, sizeof(variable));
+}
+
+static void warn_local_storage(struct derive *derive, const struct settings_registry *registry,
+                               const struct registry_facts *facts)
+{
+    if (strcmp(facts->storage, "filesystem") != 0 && strcmp(facts->storage, "inmemory") != 0)
+        return;
+    derive_warn(derive, registry->params.config,
+                "%s stores in %s, so after a failover images are there only if all nodes share it",
+                registry->params.config, facts->storage);
+}
+
+static const struct registry_facts *find_facts(struct derive *derive,
+                                               struct settings_registry *registry)
+{
+    const struct settings_host *host = derive->host;
+    const char *path = registry->params.config;
+    const struct registry_facts *facts = NULL;
+
+    if (path[0] == '\0')
+        return NULL;
+    const int result = host->find_facts(host->owner, &registry->params, &facts);
+    if (result == 0)
+        return facts;
+    if (result == -EAGAIN) /* not known yet: the daemon reads the settings again when it is */
+        return NULL;
+    const char *reason = host->facts_error ? host->facts_error(host->owner, path) : NULL;
+    reason = reason ? reason : strerror(-result);
+    if (result == -EACCES) {
+        derive_warn(derive, path, "%s %s, so what comes of it is not checked", path, reason);
+        return NULL;
+    }
+    derive_error(derive, path, "%s: %s", path, reason);
+    return NULL;
+}
+
+/* Facts are stored by the path of the configuration, so such registries share one set of them. */
+static void warn_of_shared_config(struct derive *derive, const struct settings_registry *registry)
+{
+    const struct registry_params *params = &registry->params;
+
+    for (const struct settings_registry *other = derive->settings->registries; other < registry;
+         other++) {
+        if (strcmp(other->params.config, params->config) != 0 ||
+            (strcmp(other->params.environment_file, params->environment_file) == 0 &&
+             other->environment_bytes == registry->environment_bytes &&
+             memcmp(other->environment, registry->environment, other->environment_bytes) == 0))
+            continue;
+        derive_warn(
+            derive, params->config,
+            "registry %s uses %s with another environment, so probes and gc cannot distinguish their storage: give each registry its own file",
+            other->params.name, params->config);
+        return;
+    }
+}
+
+static void apply_facts(struct derive *derive, struct settings_registry *registry,
+                        const struct registry_facts *facts)
+{
+    registry->facts_known = true;
+    registry->drains = facts->drain_ns > 0;
+    registry->is_cache = facts->is_proxy;
+    snprintf(registry->params.listen, sizeof(registry->params.listen), "%s", facts->addr);
+    snprintf(registry->params.debug, sizeof(registry->params.debug), "%s", facts->debug);
+    complete_files(derive, registry, facts);
+    if (!facts->has_secret)
+        complete_secret(derive, registry);
+    if (strlen(facts->certificate) < sizeof(registry->params.certificate))
+        memcpy(registry->params.certificate, facts->certificate,
+               sizeof(registry->params.certificate));
+    derive_endpoints_check(derive, registry, facts);
+    derive_files_check(derive, registry, facts);
+    derive_listen_check(derive, registry, facts);
+    warn_local_storage(derive, registry, facts);
+    warn_of_shared_config(derive, registry);
+    derive_probes_add_backends(derive, registry, facts);
+    derive_probes_add_read(derive, registry, facts, derive_store_add(derive, registry, facts));
+    derive_share_registry(derive, registry, facts);
+}
+
+void derive_registry_complete(struct derive *derive, size_t registry_index)
+{
+    struct settings_registry *registry = &derive->settings->registries[registry_index];
+
+    complete_name(derive, registry, registry_index);
+    complete_follows(derive, registry);
+    complete_user(derive, registry);
+    const bool is_default_command = complete_command(derive, registry);
+    check_command(derive, registry);
+    complete_environment(derive, registry);
+    const struct registry_facts *facts = find_facts(derive, registry);
+    complete_drain(derive, registry, facts);
+    complete_handover(derive, registry, facts, is_default_command);
+    if (facts)
+        apply_facts(derive, registry, facts);
+}
+
+static bool is_pending_probe(const struct derive *derive, const char *name)
+{
+    return *name && !derive_has_probe(derive, name) &&
+           derive_probes_may_appear(derive->settings, name);
+}
+
+static void drop_pending_requires(const struct derive *derive, struct settings_router *router)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < router->require_count; i++)
+        if (!is_pending_probe(derive, router->requires[i]))
+            memmove(router->requires[kept++], router -> requires[i], sizeof(router->requires[i]));
+    for (size_t i = kept; i < router->require_count; i++)
+        memset(router->requires[i], 0, sizeof(router->requires[i]));
+    router->require_count = kept;
+}
+
+void derive_registry_drop_pending_probes(struct derive *derive)
+{
+    struct settings *settings = derive->settings;
+
+    for (size_t i = 0; i < settings->router_count; i++)
+        drop_pending_requires(derive, &settings->routers[i]);
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (is_pending_probe(derive, settings->probes[i].depends))
+            memset(settings->probes[i].depends, 0, sizeof(settings->probes[i].depends));
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (is_pending_probe(derive, settings->registries[i].ready))
+            memset(settings->registries[i].ready, 0, sizeof(settings->registries[i].ready));
+}

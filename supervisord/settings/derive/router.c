@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "base/macro.h"
+#include "supervisord/settings/model/router_family.h"
+
+#define VERSION_2 2
+
+/* If no interface has a prefix that holds the address, it goes where this node's own address is. */
+static void use_fallback_interface(struct derive *derive, struct settings_router *router)
+{
+    struct vrrp_params *params = &router->params;
+    char text[ADDRESS_TEXT_BYTES];
+
+    snprintf(params->interface, sizeof(params->interface), "%s", derive->interface);
+    router->interface_guessed = true;
+    derive_record_origin(derive, router, "interface", "this node's own address");
+    derive_warn(
+        derive, params->addresses,
+        "no network of this host holds %s, so it is put on %s, where this node's address is",
+        address_format_host(vrrp_params_client_address(params), text), derive->interface);
+}
+
+/* An interface has one name that everybody shows, and may be configured by another. */
+static void use_primary_name(const struct derive *derive, char interface[IFNAMSIZ])
+{
+    const struct settings_host *host = derive->host;
+    char name[IFNAMSIZ] = "";
+
+    if (host->find_interface && host->find_interface(host->owner, interface, name) == 0)
+        memcpy(interface, name, IFNAMSIZ);
+}
+
+static void complete_interface(struct derive *derive, struct settings_router *router)
+{
+    const struct settings *settings = derive->settings;
+    struct vrrp_params *params = &router->params;
+    char interface[IFNAMSIZ];
+
+    if (params->interface[0] && strcmp(params->interface, "auto") != 0) {
+        use_primary_name(derive, params->interface);
+        return;
+    }
+    memset(params->interface, 0, sizeof(params->interface));
+    if (settings->self == SETTINGS_NO_NODE || params->address_count == 0)
+        return;
+    const struct settings_node *self = &settings->nodes[settings->self];
+    if (self->interface[0]) {
+        memcpy(params->interface, self->interface, sizeof(params->interface));
+        use_primary_name(derive, params->interface);
+        derive_record_origin(derive, router, "interface", "the interface of this node");
+    } else if (derive->host->find_prefix(derive->host->owner, vrrp_params_client_address(params),
+                                         interface) == 0) {
+        snprintf(params->interface, sizeof(params->interface), "%s", interface);
+        derive_record_origin(derive, router, "interface",
+                             "the prefix that holds the first address");
+    } else {
+        use_fallback_interface(derive, router);
+    }
+}
+
+/* Version 2 counts whole seconds, so the usual 100 ms cannot be its default. */
+static void complete_interval(struct derive *derive, struct settings_router *router)
+{
+    int64_t *interval_ns = &router->params.advert_interval_ns;
+
+    if (router->params.version != VERSION_2 ||
+        origin_is_explicit(derive->settings->origins, interval_ns))
+        return;
+    *interval_ns = NS_PER_S;
+    derive_record_origin(derive, router, "advert_interval", "version 2, which counts seconds");
+}
+
+static void complete_password(struct derive *derive, struct settings_router *router)
+{
+    const struct settings_host *host = derive->host;
+    char password[VRRP_PARAMS_PASSWORD + 1] = "";
+    struct err err;
+
+    if (router->legacy_password_file[0] == '\0') {
+        memcpy(password, router->legacy_password, sizeof(password));
+    } else if (host->read_password &&
+               host->read_password(host->owner, router->legacy_password_file, password, &err) < 0) {
+        derive_error(derive, router->legacy_password_file, "%s", err.text);
+    }
+    router->params.password_bytes = (uint8_t)strlen(password);
+    memcpy(router->params.password, password, VRRP_PARAMS_PASSWORD);
+    explicit_bzero(password, sizeof(password));
+}
+
+static int64_t guard_ns(const struct settings_guard *guard, const struct vrrp_params *params)
+{
+    const int64_t derived_ns = SETTINGS_GUARD_INTERVALS * params->advert_interval_ns;
+
+    if (!guard->enabled)
+        return 0;
+    if (guard->timeout_ns > 0)
+        return guard->timeout_ns;
+    return MAX(derived_ns, SETTINGS_GUARD_MIN_NS);
+}
+
+/* Whether each node has an address of the family at all; if not, that is told of the node. */
+static bool all_nodes_have_family(const struct settings *settings, const struct vrrp_params *params,
+                                  uint8_t family)
+{
+    bool has_all = settings->node_count > 1 && router_family_count(params, family) > 0;
+
+    for (size_t i = 0; i < settings->node_count; i++)
+        has_all &=
+            router_family_address(&settings->nodes[i], family, params->transport).family != 0;
+    return has_all;
+}
+
+/* Where an address of a node is not known, any sender has to be taken for that node. */
+static void warn_unknown_peer_address(struct derive *derive, const struct settings_router *router)
+{
+    for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++) {
+        if (derive->settings->self == SETTINGS_NO_NODE ||
+            !all_nodes_have_family(derive->settings, &router->params, router_families[family]) ||
+            router_family_peers_are_known(derive->settings, router, router_families[family]))
+            continue;
+        derive_warn(
+            derive, router->params.interface,
+            "is %s, where not every node's address is known, so that adverts are accepted from "
+            "any sender while a node is silent: name them in the nodes' addresses",
+            router->params.interface);
+        return;
+    }
+}
+
+void derive_router_complete(struct derive *derive, struct settings_router *router)
+{
+    const struct settings *settings = derive->settings;
+    struct vrrp_params *params = &router->params;
+
+    if (!derive_is_set(derive, params->name) && params->vrid != 0) {
+        snprintf(params->name, sizeof(params->name), "vr%u", params->vrid);
+        derive_record_origin(derive, router, "name", "the vrid");
+    }
+    params->family = router_family_count(params, AF_INET) > 0 ? AF_INET : AF_INET6;
+    complete_interval(derive, router);
+    complete_password(derive, router);
+    if (settings->self != SETTINGS_NO_NODE)
+        params->priority =
+            (uint8_t)*router_family_priority(router, &settings->nodes[settings->self]);
+    params->guard_ns = guard_ns(&settings->guard, params);
+    complete_interface(derive, router);
+    warn_unknown_peer_address(derive, router);
+}
+
+static bool has_vrid_clash(const struct settings_router *router,
+                           const struct settings_router *other)
+{
+    return router != other && router->params.vrid == other->params.vrid &&
+           !other->interface_missing &&
+           strcmp(router->params.interface, other->params.interface) == 0;
+}
+
+void derive_router_mark_vrid_clashes(struct settings *settings)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        for (size_t other = 0; other < settings->router_count; other++)
+            settings->routers[i].interface_missing |=
+                settings->routers[i].interface_guessed &&
+                has_vrid_clash(&settings->routers[i], &settings->routers[other]);
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/derive/derive.h"
+
+#include <string.h>
+
+#include "supervisord/settings/model/router_family.h"
+
+static bool is_duplicate(const struct settings *settings, const struct settings_share *share)
+{
+    for (size_t i = 0; i < settings->share_count; i++)
+        if (settings->shares[i].port == share->port &&
+            strcmp(settings->shares[i].router, share->router) == 0)
+            return true;
+    return false;
+}
+
+/* Once for each family of the virtual router. Returns why not; NULL: it is added. */
+static const char *add_share(struct settings *settings, const struct settings_router *router,
+                             struct settings_share *share)
+{
+    const size_t count = settings->share_count;
+
+    memcpy(share->router, router->params.name, sizeof(share->router));
+    if (is_duplicate(settings, share))
+        return "its port is shared out already at this virtual router";
+    for (size_t i = 0; i < ROUTER_FAMILY_COUNT && settings->node_count >= 2; i++) {
+        share->family = (uint8_t)router_families[i];
+        if (router_family_count(&router->params, share->family) == 0)
+            continue;
+        if (settings->share_count == SETTINGS_SHARES_MAX) {
+            settings->share_count = count;
+            return "at most 8 ports are shared out, each family counted";
+        }
+        settings->shares[settings->share_count++] = *share;
+    }
+    return NULL;
+}
+
+/* NULL: any node can answer any request. A folder may be one that all nodes mount, if people say so. */
+static const char *find_share_blocker(const struct registry_facts *facts, bool is_explicit)
+{
+    if (facts->is_proxy)
+        return "it is a pull-through cache, and each of those expires what it fetched by itself";
+    if (strcmp(facts->storage, "inmemory") == 0)
+        return "it stores in its own memory";
+    if (strcmp(facts->storage, "filesystem") == 0 && !is_explicit)
+        return "it stores on a local disk; write share = true if all nodes mount that folder";
+    if (facts->host[0] != '\0' && strcmp(facts->host, "0.0.0.0") != 0 &&
+        strcmp(facts->host, "::") != 0)
+        return "it listens at one address only; leave the host out of its http.addr";
+    return NULL;
+}
+
+static const char *add_registry(struct settings *settings, const struct settings_registry *registry,
+                                uint16_t port)
+{
+    struct settings_share share = {.port = port};
+
+    memcpy(share.registry, registry->params.name, sizeof(share.registry));
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (strcmp(settings->routers[i].params.name, registry->follows) == 0)
+            return add_share(settings, &settings->routers[i], &share);
+    return NULL; /* refused elsewhere */
+}
+
+/* The launcher applies this at the start, so the bundle stays the same as on older nodes. */
+static void disable_cache(struct derive *derive, struct settings_registry *registry)
+{
+    registry->no_cache = true;
+    derive_warn(derive, registry->params.config,
+                "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
+                "would offer blobs deleted through another node: remove storage.cache or use redis",
+                registry->params.config);
+}
+
+void derive_share_registry(struct derive *derive, struct settings_registry *registry,
+                           const struct registry_facts *facts)
+{
+    const bool is_explicit = derive_is_set(derive, &registry->share);
+
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE && registry->share)
+        derive_error(derive, &registry->share, "needs mode = \"active-active\"");
+    if (registry->mode != RUN_MODE_ACTIVE_ACTIVE || (is_explicit && !registry->share) ||
+        derive->settings->node_count < 2)
+        return;
+    const char *reason = find_share_blocker(facts, is_explicit);
+    reason = reason ? reason : add_registry(derive->settings, registry, facts->port);
+    if (reason)
+        derive_warn(derive, registry->params.config,
+                    "%s is not shared out, so the Active node answers all clients: %s",
+                    registry->params.config, reason);
+    else if (facts->has_inmemory_cache)
+        disable_cache(derive, registry);
+    if (is_explicit)
+        return;
+    registry->share = !reason;
+    derive_record_origin(derive, registry, "share", registry->params.config);
+}
+
+/* Returns why this probe cannot say whether this node serves; NULL: it can, or may come yet. */
+static const char *validate_probe(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->probe_count; i++)
+        if (strcmp(settings->probes[i].name, name) == 0)
+            return settings->probes[i].scope == PROBE_SCOPE_LOCAL
+                       ? NULL
+                       : "must have scope = \"local\", for it says whether this node serves";
+    return derive_probes_may_appear(settings, name) ? NULL : "is no probe's name";
+}
+
+static void add_port(struct derive *derive, const struct settings_router *router,
+                     const struct settings_port *port)
+{
+    struct settings_share share = {.port = (uint16_t)port->port};
+
+    if (port->port == 0 || port->probe[0] == '\0') /* refused before */
+        return;
+    const char *reason = validate_probe(derive->settings, port->probe);
+    if (reason)
+        derive_error(derive, port->probe, "\"%s\" %s", port->probe, reason);
+    memcpy(share.probe, port->probe, sizeof(share.probe));
+    reason = add_share(derive->settings, router, &share);
+    if (reason)
+        derive_error(derive, &port->port, "is one too many: %s", reason);
+}
+
+void derive_share_ports(struct derive *derive)
+{
+    const struct settings *settings = derive->settings;
+
+    for (size_t router = 0; router < settings->router_count; router++)
+        for (size_t i = 0; i < settings->routers[router].port_count; i++)
+            add_port(derive, &settings->routers[router], &settings->routers[router].ports[i]);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The probes that use a registry's storage as the registry does: its bucket, or its folder. */
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/url.h"
+#include "supervisord/settings/derive/derive.h"
+
+#define STORAGE_PREFIX "docker/registry/v2/"
+/* The object that the registry itself looks for when it is asked for regha/any:latest. */
+#define READ_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
+/* Beside "blobs" and "repositories", which are all that a registry reads there. */
+#define WRITE_KEY STORAGE_PREFIX "regha/write"
+
+#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* as long as a read from the registry may take */
+#define WRITE_INTERVAL_NS (5 * NS_PER_S)
+
+static const char origin_registry_config[] = "the registry's configuration";
+static const char origin_write_interval[] = "how soon it is told that pushes fail";
+static const char origin_read_timeout[] = "what a read from the registry may take";
+
+/* Amazon's own store has a name in each region. */
+static bool format_storage_url(const struct registry_facts *facts, char url[PROBE_URL_BYTES])
+{
+    const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
+    struct url parsed;
+
+    if (facts->s3_url[0] == '\0')
+        snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", facts->region,
+                 is_china ? ".cn" : "");
+    else
+        snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->s3_url);
+    return url_parse(url, &parsed) == URL_OK && parsed.scheme[0] == 'h';
+}
+
+/* "" and "/" are the bucket itself; other folders end without a slash. */
+static bool format_object_key(const char *root, const char *key, char text[PROBE_VALUE_BYTES])
+{
+    const char *begin = root + strspn(root, "/");
+    size_t root_bytes = strlen(begin);
+
+    while (root_bytes > 0 && begin[root_bytes - 1] == '/')
+        root_bytes--;
+    const int length = snprintf(text, PROBE_VALUE_BYTES, "%.*s%s%s", (int)root_bytes, begin,
+                                root_bytes > 0 ? "/" : "", key);
+    return length > 0 && length < PROBE_VALUE_BYTES;
+}
+
+/* Another registry may store there, too. */
+static const struct probe_params *find_equivalent_probe(const struct derive *derive,
+                                                        const struct probe_params *probe)
+{
+    for (size_t i = 0; i < derive->settings->probe_count; i++) {
+        const struct probe_params *other = &derive->settings->probes[i];
+
+        if (other->type == probe->type && strcmp(other->url, probe->url) == 0 &&
+            strcmp(other->bucket.name, probe->bucket.name) == 0)
+            return other;
+    }
+    return NULL;
+}
+
+static void record_bucket_origins(struct derive *derive, const struct probe_params *added)
+{
+    static const char *const names[] = {"bucket", "region", "read_key", "keys_of"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        derive_record_origin(derive, added, names[i], origin_registry_config);
+    if (added->bucket.write_key[0])
+        derive_record_origin(derive, added, "write_key", origin_registry_config);
+}
+
+/* A value that is not written yet gets its default later. */
+static bool is_valid_probe(const struct probe_params *probe)
+{
+    struct probe_params completed = *probe;
+
+    completed.interval_ns = completed.timeout_ns = NS_PER_S;
+    completed.rise = completed.fall = 1;
+    return probe_request_validate(&completed) == NULL;
+}
+
+/* Distribution 3 needs no region with an endpoint, but the probe's key must have a valid value. */
+static bool is_region_name(const char *region)
+{
+    return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_NULL) != 0;
+}
+
+static bool make_bucket_probe(const struct settings_registry *registry,
+                              const struct registry_facts *facts, struct probe_params *ret_probe)
+{
+    struct probe_params probe = {.name = DERIVE_BUCKET_PROBE,
+                                 .type = PROBE_TYPE_S3,
+                                 .scope = PROBE_SCOPE_SHARED,
+                                 .tls_verify = facts->s3_tls_verify,
+                                 .timeout_ns = READ_TIMEOUT_NS};
+
+    snprintf(probe.bucket.name, sizeof(probe.bucket.name), "%s", facts->bucket);
+    snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%.*s",
+             (int)sizeof(probe.bucket.region) - 1,
+             is_region_name(facts->region) ? facts->region : "us-east-1");
+    snprintf(probe.keys_of, sizeof(probe.keys_of), "%s", registry->params.config);
+    if (!facts->is_accessible || !format_storage_url(facts, probe.url) ||
+        !format_object_key(facts->root, READ_KEY, probe.bucket.read_key) || !is_valid_probe(&probe))
+        return false;
+    *ret_probe = probe;
+    return true;
+}
+
+/* Writes are asked for in a probe of their own, which only the node with the registry runs. */
+static void add_write_probe(struct derive *derive, const struct settings_registry *registry,
+                            const struct registry_facts *facts,
+                            const struct probe_params *read_probe)
+{
+    struct probe_params probe = *read_probe;
+
+    if (facts->readonly || !format_object_key(facts->root, WRITE_KEY, probe.bucket.write_key))
+        return;
+    snprintf(probe.name, sizeof(probe.name), DERIVE_BUCKET_WRITE_PROBE);
+    probe.timeout_ns = 0;
+    probe.interval_ns = WRITE_INTERVAL_NS;
+    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
+    record_bucket_origins(derive, added);
+    derive_record_origin(derive, added, "interval", origin_write_interval);
+}
+
+/* A CA file that only the registry can read must not make the storage look down. */
+static bool can_verify(struct derive *derive, const struct settings_registry *registry,
+                       const struct registry_facts *facts)
+{
+    const struct settings_host *host = derive->host;
+    struct err err;
+
+    if (facts->ca_file[0] == '\0' || !facts->s3_tls_verify || !host->find_file ||
+        strncmp(facts->s3_url, "http://", strlen("http://")) == 0 ||
+        host->find_file(host->owner, facts->ca_file, &err) == 0)
+        return true;
+    derive_warn(derive, registry->params.config, "bucket %s is not probed: CA file %s",
+                facts->bucket, err.text);
+    return false;
+}
+
+static const char *add_bucket_probes(struct derive *derive,
+                                     const struct settings_registry *registry,
+                                     const struct registry_facts *facts)
+{
+    struct probe_params probe;
+
+    if (!make_bucket_probe(registry, facts, &probe) || !can_verify(derive, registry, facts))
+        return "";
+    const struct probe_params *existing = find_equivalent_probe(derive, &probe);
+    if (existing)
+        return existing->name;
+    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
+    record_bucket_origins(derive, added);
+    derive_record_origin(derive, added, "timeout", origin_read_timeout);
+    add_write_probe(derive, registry, facts, &probe);
+    return added->name;
+}
+
+static const char *add_dir_probe(struct derive *derive, const struct settings_registry *registry,
+                                 const struct registry_facts *facts)
+{
+    struct probe_params probe = {.type = PROBE_TYPE_FILE,
+                                 .scope = PROBE_SCOPE_SHARED,
+                                 .tls_verify = true,
+                                 .file.require_space = true,
+                                 .timeout_ns = READ_TIMEOUT_NS,
+                                 .interval_ns = WRITE_INTERVAL_NS,
+                                 .name = DERIVE_DIR_PROBE};
+
+    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root);
+    if (!facts->is_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
+        return "";
+    const struct probe_params *existing = find_equivalent_probe(derive, &probe);
+    if (existing)
+        return existing->name;
+    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
+    derive_record_origin(derive, added, "room", "what a push needs");
+    derive_record_origin(derive, added, "timeout", origin_read_timeout);
+    derive_record_origin(derive, added, "interval", origin_write_interval);
+    return added->name;
+}
+
+/* With a probe of a bucket in the file the operator has chosen how it is watched. */
+static bool has_configured_s3_probe(const struct derive *derive)
+{
+    for (size_t i = 0; i < derive->configured_probe_count; i++)
+        if (derive->settings->probes[i].type == PROBE_TYPE_S3)
+            return true;
+    return false;
+}
+
+const char *derive_store_add(struct derive *derive, const struct settings_registry *registry,
+                             const struct registry_facts *facts)
+{
+    if (has_configured_s3_probe(derive))
+        return "";
+    if (strncmp(facts->storage, "s3", 2) == 0)
+        return add_bucket_probes(derive, registry, facts);
+    return strcmp(facts->storage, "filesystem") == 0 ? add_dir_probe(derive, registry, facts) : "";
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/host_file.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/net/certificate.h"
+#include "base/os/process.h"
+
+#define FILE_BYTES_MAX ((size_t)1024 * 1024)
+
+struct reply {
+    int result;
+    int64_t remaining_s;
+};
+
+struct check_request {
+    const struct passwd *user;
+    const char *path;
+    int reply_fd; /* where the answer goes */
+};
+
+static int check_request(void *argument)
+{
+    const struct check_request *request = argument;
+    struct reply reply = {-ENOSYS, INT64_MAX};
+    struct file file;
+    struct err err;
+
+    if (initgroups(request->user->pw_name, request->user->pw_gid) < 0 ||
+        setgid(request->user->pw_gid) < 0 || setuid(request->user->pw_uid) < 0)
+        return 1;
+    reply.result = file_read(request->path, FILE_BYTES_MAX, &file, &err);
+    const int64_t expiry_s =
+        reply.result == 0 ? certificate_expiry(file.bytes, file.length_bytes) : 0;
+    if (expiry_s != 0)
+        reply.remaining_s = expiry_s - (int64_t)time(NULL);
+    return write(request->reply_fd, &reply, sizeof(reply)) !=
+           sizeof(reply); /* the child ends, and frees */
+}
+
+int host_file_check_as_user(const char *user, const char *path, int64_t *ret_remaining_s)
+{
+    struct reply reply = {-ENOSYS, INT64_MAX};
+    int fds[2];
+
+    *ret_remaining_s = INT64_MAX;
+    struct check_request request = {geteuid() == 0 ? getpwnam(user) : NULL, path, -1};
+    if (!request.user || pipe(fds) < 0)
+        return -ENOSYS;
+    CLEANUP(cleanup_close)
+    int read_fd = fds[0];
+    CLEANUP(cleanup_close)
+    int reply_fd = fds[1];
+    request.reply_fd = reply_fd;
+    const int child = process_child_start(check_request, &request);
+    if (child < 0 || process_child_reap(child) != 0 ||
+        read(read_fd, &reply, sizeof(reply)) != sizeof(reply))
+        return -ENOSYS;
+    *ret_remaining_s = reply.remaining_s;
+    return reply.result;
+}

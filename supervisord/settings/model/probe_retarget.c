@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/model/probe_retarget.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/monotime.h"
+#include "base/net/url.h"
+#include "probes/params.h"
+
+/* A new holder answers within milliseconds; one that does not is asked again at once. */
+#define INTERVAL_NS (100 * NS_PER_MS)
+#define TIMEOUT_NS  NS_PER_S
+
+bool probe_retarget_to(const struct probe_params *source, const struct address *address,
+                       struct probe_params *ret_params)
+{
+    char host[ADDRESS_TEXT_BYTES];
+    struct probe_params params = *source;
+    struct url url;
+
+    if (source->type == PROBE_TYPE_EXEC || source->type == PROBE_TYPE_FILE ||
+        url_parse(source->url, &url) != URL_OK || url.port == 0)
+        return false;
+    const char *path = url_split(source->url).rest;
+    address_format_host(address, host);
+    const int length = snprintf(params.url, sizeof(params.url),
+                                address->family == AF_INET6 ? "%s://[%s]:%u%s" : "%s://%s:%u%s",
+                                url.scheme, host, url.port, path);
+    if (length < 0 || (size_t)length >= sizeof(params.url))
+        return false;
+    if (strcmp(url.scheme, "https") == 0 && params.server_name[0] == '\0' && !url.is_ipv6 &&
+        strspn(url.host, "0123456789.") != strlen(url.host))
+        snprintf(params.server_name, sizeof(params.server_name), "%s", url.host);
+    memset(params.debug_url, 0, sizeof(params.debug_url)); /* of this node's process, if at all */
+    memset(params.depends, 0, sizeof(params.depends));
+    params.interval_ns = INTERVAL_NS;
+    params.timeout_ns = TIMEOUT_NS;
+    params.rise = params.fall = 1;
+    *ret_params = params;
+    return true;
+}

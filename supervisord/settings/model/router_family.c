@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/model/router_family.h"
+
+const uint8_t router_families[ROUTER_FAMILY_COUNT] = {AF_INET, AF_INET6};
+
+size_t router_family_count(const struct vrrp_params *params, uint8_t family)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < params->address_count; i++)
+        count += params->addresses[i].family == family;
+    return count;
+}
+
+const int *router_family_priority(const struct settings_router *router,
+                                  const struct settings_node *node)
+{
+    for (size_t i = 0; i < router->priority_count; i++)
+        if (strcmp(router->priorities[i].node, node->name) == 0)
+            return &router->priorities[i].priority;
+    return &node->priority;
+}
+
+/* Multicast over IPv6 is sent from the link-local address: RFC 9568 section 5.1.2.1. */
+static bool is_usable(const struct address *address, uint8_t family, uint8_t transport)
+{
+    return address->family == family && (family == AF_INET || transport == VRRP_TRANSPORT_UNICAST ||
+                                         address_is_link_local(address));
+}
+
+struct address router_family_address(const struct settings_node *node, uint8_t family,
+                                     uint8_t transport)
+{
+    if (is_usable(&node->link_local, family, transport))
+        return node->link_local;
+    if (is_usable(&node->address, family, transport))
+        return node->address;
+    for (size_t i = 0; i < node->address_count; i++)
+        if (is_usable(&node->addresses[i], family, transport))
+            return node->addresses[i];
+    return (struct address){0};
+}
+
+bool router_family_node_has_address(const struct settings_node *node, const struct address *address)
+{
+    bool is_known =
+        address_is_same(&node->address, address) || address_is_same(&node->link_local, address);
+
+    for (size_t i = 0; i < node->address_count; i++)
+        is_known |= address_is_same(&node->addresses[i], address);
+    return address->family != 0 && is_known;
+}
+
+/* Its address in `network`, or on the virtual router's interface; NULL: not known. */
+static const struct settings_attachment *find_attachment(const struct settings_node *node,
+                                                         const struct vrrp_params *params,
+                                                         const char *network)
+{
+    for (size_t i = 0; i < node->attachment_count; i++) {
+        const struct settings_attachment *attachment = &node->attachments[i];
+        if (is_usable(&attachment->address, params->family, params->transport) &&
+            (strcmp(attachment->network, network) == 0 ||
+             strcmp(attachment->interface, params->interface) == 0))
+            return attachment;
+    }
+    return NULL;
+}
+
+static const struct settings_attachment *find_own_attachment(const struct settings *settings,
+                                                             const struct vrrp_params *params)
+{
+    return settings->self == SETTINGS_NO_NODE
+               ? NULL
+               : find_attachment(&settings->nodes[settings->self], params, params->interface);
+}
+
+/* Set the node's own address and those of its peers there. Returns whether all are known. */
+static bool find_peers(const struct settings *settings, struct vrrp_params *params)
+{
+    const struct settings_attachment *own = find_own_attachment(settings, params);
+    bool all_known = own || settings->node_count < 2;
+
+    params->source = own ? own->address : (struct address){0};
+    params->peer_count = 0;
+    for (size_t i = 0; own && i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+        const struct settings_attachment *attachment = find_attachment(node, params, own->network);
+        if ((int)i == settings->self)
+            continue;
+        if (attachment && params->peer_count < VRRP_PARAMS_PEERS)
+            params->peers[params->peer_count++] = attachment->address;
+        all_known &= attachment || node->witness;
+    }
+    return all_known;
+}
+
+/* Add an address for each node whose sending address in this network is not known. */
+static void add_fallback_peers(const struct settings *settings, struct vrrp_params *params)
+{
+    const struct settings_attachment *own = find_own_attachment(settings, params);
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        if (own && find_attachment(&settings->nodes[i], params, own->network))
+            continue;
+        const struct address address =
+            router_family_address(&settings->nodes[i], params->family, params->transport);
+        if ((int)i != settings->self && address.family != 0 &&
+            params->peer_count < VRRP_PARAMS_PEERS)
+            params->peers[params->peer_count++] = address;
+    }
+}
+
+/* fe80::200:5eff:fe00:2XX, of the virtual MAC address 00-00-5E-00-02-XX: RFC 9568 section 7.4. */
+static struct address virtual_link_local(uint8_t vrid)
+{
+    return (struct address){
+        AF_INET6, 128, {0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0x02, 0, 0x5e, 0xff, 0xfe, 0, 0x02, vrid}};
+}
+
+static void filter_addresses(const struct vrrp_params *from, struct vrrp_params *params)
+{
+    params->address_count = params->foreign_count = 0;
+    memset(params->addresses, 0, sizeof(params->addresses));
+    memset(params->foreign, 0, sizeof(params->foreign));
+    for (size_t i = 0; i < from->address_count; i++) {
+        const struct address *address = &from->addresses[i];
+        if (address->family != params->family)
+            continue;
+        if (params->address_count == 0 && params->family == AF_INET6 &&
+            !address_is_link_local(address))
+            params->addresses[params->address_count++] = virtual_link_local(params->vrid);
+        if (params->address_count < VRRP_PARAMS_ADDRESSES)
+            params->addresses[params->address_count++] = *address;
+    }
+    for (size_t i = 0; i < from->foreign_count; i++)
+        if (from->foreign[i].family == params->family)
+            params->foreign[params->foreign_count++] = from->foreign[i];
+}
+
+bool router_family_peers_are_known(const struct settings *settings,
+                                   const struct settings_router *router, uint8_t family)
+{
+    struct vrrp_params params = router->params;
+
+    params.family = family;
+    return find_peers(settings, &params);
+}
+
+bool router_family_extract(const struct settings *settings, const struct settings_router *router,
+                           uint8_t family, struct settings_router *ret_router)
+{
+    if (router_family_count(&router->params, family) == 0)
+        return false;
+    *ret_router = *router;
+    ret_router->params.family = family;
+    filter_addresses(&router->params, &ret_router->params);
+    ret_router->params.hears_anybody = !find_peers(settings, &ret_router->params);
+    if (ret_router->params.hears_anybody)
+        add_fallback_peers(settings, &ret_router->params);
+    return true;
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/syntax/diagnostic.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+
+struct diagnostic {
+    struct source_location location;
+    size_t file_rank;   /* files in the order in which they first came up */
+    size_t sequence;    /* to keep the order within a line */
+    size_t text_offset; /* where its line begins in `texts` */
+};
+
+int diagnostic_init(struct diagnostics *diagnostics)
+{
+    *diagnostics = (struct diagnostics){.list = NULL};
+    diagnostics->out = open_memstream(&diagnostics->messages, &diagnostics->messages_bytes);
+    return diagnostics->out ? 0 : -ENOMEM;
+}
+
+void diagnostic_fini(struct diagnostics *diagnostics)
+{
+    if (diagnostics->out)
+        fclose(diagnostics->out);
+    free(diagnostics->messages);
+    free(diagnostics->list);
+    *diagnostics = (struct diagnostics){.list = NULL};
+}
+
+static size_t rank_of(const struct diagnostics *diagnostics, const char *file)
+{
+    size_t next = 0;
+
+    for (size_t i = 0; i < diagnostics->count; i++) {
+        const struct diagnostic *other = &diagnostics->list[i];
+        if (strcmp(other->location.file, file) == 0)
+            return other->file_rank;
+        if (other->file_rank >= next)
+            next = other->file_rank + 1;
+    }
+    return next;
+}
+
+/* A mistake counts even if there is no memory to keep its place: the settings must be refused. */
+static void record_diagnostic(struct diagnostics *diagnostics, struct source_location location)
+{
+    if (diagnostics->count < diagnostics->capacity) {
+        diagnostics->list[diagnostics->count] = (struct diagnostic){
+            .location = location,
+            .file_rank = rank_of(diagnostics, location.file),
+            .sequence = diagnostics->count,
+            .text_offset = (size_t)ftell(diagnostics->out),
+        };
+    }
+    diagnostics->count++;
+}
+
+static void grow_list(struct diagnostics *diagnostics)
+{
+    const size_t capacity = diagnostics->capacity + 64;
+
+    if (diagnostics->count < diagnostics->capacity || capacity > DIAGNOSTIC_LINES_MAX + 64)
+        return;
+    struct diagnostic *list = realloc(diagnostics->list, capacity * sizeof(*list));
+    if (!list)
+        return;
+    diagnostics->list = list;
+    diagnostics->capacity = capacity;
+}
+
+FILE *diagnostic_begin(struct diagnostics *diagnostics, struct source_location location,
+                       const char *path)
+{
+    grow_list(diagnostics);
+    if (diagnostics->count >= diagnostics->capacity)
+        (void)fseek(diagnostics->out, diagnostics->stored_bytes,
+                    SEEK_SET); /* of memory: cannot fail */
+    record_diagnostic(diagnostics, location);
+    fputs(location.file, diagnostics->out);
+    if (location.line > 0)
+        fprintf(diagnostics->out, ":%u", location.line);
+    fprintf(diagnostics->out, ": %s%s", path, *path ? ": " : "");
+    return diagnostics->out;
+}
+
+void diagnostic_end(struct diagnostics *diagnostics)
+{
+    fputc('\0', diagnostics->out);
+    if (diagnostics->count <= diagnostics->capacity)
+        diagnostics->stored_bytes = ftell(diagnostics->out);
+}
+
+static int compare_diagnostics(const void *left, const void *right)
+{
+    const struct diagnostic *a = left, *b = right;
+
+    if (a->file_rank != b->file_rank)
+        return a->file_rank < b->file_rank ? -1 : 1;
+    if (a->location.line != b->location.line)
+        return a->location.line < b->location.line ? -1 : 1;
+    return a->sequence < b->sequence ? -1 : 1;
+}
+
+void diagnostic_write(struct diagnostics *diagnostics, FILE *out)
+{
+    const size_t stored = MIN(diagnostics->count, diagnostics->capacity);
+    const size_t shown = MIN(stored, DIAGNOSTIC_LINES_MAX);
+
+    if (fflush(diagnostics->out) != 0)
+        fputs("no memory to say what is wrong\n", out);
+    else if (stored > 0) {
+        qsort(diagnostics->list, stored, sizeof(*diagnostics->list), compare_diagnostics);
+        for (size_t i = 0; i < shown; i++)
+            fprintf(out, "%s\n", diagnostics->messages + diagnostics->list[i].text_offset);
+    }
+    if (diagnostics->count > shown)
+        fprintf(out, "... and %zu more\n", diagnostics->count - shown);
+}

@@ -1,0 +1,429 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/syntax/key.h"
+
+#include <inttypes.h>
+#include <regex.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/duration.h"
+#include "base/edit.h"
+#include "base/integer.h"
+
+/*
+ * kinds of values that have a form of their own.
+ */
+
+/* An extended regular expression without \1 to \9, for which time has no bound. */
+static bool key_value_is_pattern(const char *text)
+{
+    regex_t pattern;
+
+    for (const char *p = text; *p; p += p[0] == '\\' && p[1] ? 2 : 1)
+        if (p[0] == '\\' && p[1] >= '1' && p[1] <= '9')
+            return false;
+    if (regcomp(&pattern, text, REG_EXTENDED | REG_NOSUB) != 0)
+        return false;
+    regfree(&pattern);
+    return true;
+}
+
+/* "200-299" or "401" within the key's range, as two uint16_t; false, and nothing stored, else. */
+static bool key_value_store_range(const struct key *key, const char *text, void *field)
+{
+    char *end;
+    const long min = strtol(text, &end, 10);
+    const long max = *end == '-' ? strtol(end + 1, &end, 10) : min;
+
+    if (*text < '0' || *text > '9' || *end != '\0' || min < key->min || max > key->max || min > max)
+        return false;
+    const uint16_t range[] = {(uint16_t)min, (uint16_t)max};
+    memcpy(field, range, sizeof(range));
+    return true;
+}
+
+static void key_value_write_range(const struct key *key, const void *field, FILE *out)
+{
+    uint16_t range[2];
+
+    (void)key;
+    memcpy(range, field, sizeof(range));
+    if (range[0] == range[1])
+        fprintf(out, "%u", range[0]);
+    else
+        fprintf(out, "\"%u-%u\"", range[0], range[1]);
+}
+
+/* Reading and writing values by their rows. */
+
+#define PREFIX_BYTES 128
+/* One wrong letter in so many may be a typing error; with more it is another word. */
+#define LETTERS_PER_TYPO 4
+
+const char *const key_bool_names[] = {"false", "true"};
+
+const struct key *key_find(const struct key *keys, const char *name)
+{
+    for (const struct key *key = keys; key->name; key++)
+        if (strcmp(key->name, name) == 0)
+            return key;
+    return NULL;
+}
+
+static const struct key *find_nearest(const struct key *keys, const char *name)
+{
+    const struct key *nearest = keys;
+
+    for (const struct key *key = keys; key->name; key++)
+        if (edit_distance(name, key->name) < edit_distance(name, nearest->name))
+            nearest = key;
+    return nearest;
+}
+
+/* A key below `keys` that is less than `distance` away, and its path. */
+static size_t find_elsewhere(const struct key *keys, const char *name, size_t distance,
+                             const char *prefix, char path[PREFIX_BYTES])
+{
+    for (const struct key *key = keys; key->name; key++) {
+        const size_t this_distance = edit_distance(name, key->name);
+        char members[PREFIX_BYTES];
+        if (this_distance < distance) {
+            distance = this_distance;
+            snprintf(path, PREFIX_BYTES, "%s%s", prefix, key->name);
+        }
+        snprintf(members, sizeof(members), "%s%s.", prefix, key->name);
+        if (key->members)
+            distance = find_elsewhere(key->members, name, distance, members, path);
+    }
+    return distance;
+}
+
+void key_write_nearest(const struct key *keys, const struct key *root, const char *name, FILE *out)
+{
+    const struct key *nearest = find_nearest(keys, name);
+    const size_t max_typos = strlen(name) / LETTERS_PER_TYPO;
+    char path[PREFIX_BYTES] = "";
+
+    if (edit_distance(name, nearest->name) > max_typos)
+        (void)find_elsewhere(root, name, max_typos + 1, "", path);
+    fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
+            *path ? path : nearest->name);
+}
+
+/* Letters, digits and what interfaces, users and units have beside them; never an option's dash. */
+static bool is_name(const char *text)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+    return text[0] != '-' && text[0] != '.' && text[strspn(text, allowed)] == '\0';
+}
+
+static bool is_printable(const char *text)
+{
+    for (; *text; text++)
+        if ((unsigned char)*text < ' ' || *text == '\x7f')
+            return false;
+    return true;
+}
+
+static bool is_text_allowed(const struct key *key, const char *text)
+{
+    const int64_t length_bytes = (int64_t)strlen(text);
+
+    if (length_bytes < key->min || length_bytes > key->max || !is_printable(text))
+        return false;
+    if (length_bytes == 0)
+        return true;
+    if (key->kind == KEY_KIND_NAME)
+        return is_name(text);
+    if (key->kind == KEY_KIND_PATTERN)
+        return key_value_is_pattern(text);
+    return key->kind != KEY_KIND_PATH || text[0] == '/';
+}
+
+/* The value of `text`, to be compared with min and max; INT64_MIN if it is none of the kind. */
+static int64_t parse_numeric(const struct key *key, const char *text)
+{
+    int64_t value = INT64_MIN;
+
+    if (key->kind == KEY_KIND_INT)
+        return strtoll(text, NULL, 10);
+    if (key->kind == KEY_KIND_DURATION) {
+        (void)duration_parse(text, &value); /* failed, it leaves the value alone */
+        return value;
+    }
+    for (int64_t i = key->min; i <= key->max; i++)
+        if (strcmp(text, key->choices[i]) == 0)
+            return i;
+    return value;
+}
+
+static bool store_numeric(const struct key *key, const char *text, void *field)
+{
+    const int64_t value = parse_numeric(key, text);
+
+    if (value < key->min || value > key->max)
+        return false;
+    integer_store(field, key->size_bytes, (uint64_t)value);
+    return true;
+}
+
+static bool store_address(const struct key *key, const char *text, void *field)
+{
+    struct address address;
+
+    if ((key->kind == KEY_KIND_HOST && strchr(text, '/')) || address_parse(text, &address) < 0)
+        return false;
+    memcpy(field, &address, sizeof(address));
+    return true;
+}
+
+static bool store_text(const struct key *key, const char *text, void *field)
+{
+    if (!is_text_allowed(key, text))
+        return false;
+    memcpy(field, text, strlen(text) + 1);
+    return true;
+}
+
+static void write_quoted(const struct key *key, const void *field, FILE *out)
+{
+    (void)key;
+    fputc('"', out);
+    for (const char *text = field; *text; text++)
+        fprintf(out, "%s%c", *text == '"' || *text == '\\' ? "\\" : "", *text);
+    fputc('"', out);
+}
+
+static void write_number(const struct key *key, int64_t value, FILE *out)
+{
+    const struct duration duration = duration_of(value);
+
+    if (key->kind == KEY_KIND_DURATION && value == 0)
+        fputs("\"0s\"", out);
+    else if (key->kind == KEY_KIND_DURATION)
+        fprintf(out, "\"%" PRId64 "%s\"", duration.count, duration.unit);
+    else if (key->kind == KEY_KIND_ENUM)
+        fprintf(out, "\"%s\"", key->choices[value]);
+    else if (key->kind == KEY_KIND_BOOL)
+        fputs(key->choices[value], out);
+    else
+        fprintf(out, "%" PRId64, value);
+}
+
+static void write_numeric(const struct key *key, const void *field, FILE *out)
+{
+    write_number(key, (int64_t)integer_load(field, key->size_bytes), out);
+}
+
+static void write_address(const struct key *key, const void *field, FILE *out)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    struct address address;
+
+    (void)key;
+    memcpy(&address, field, sizeof(address));
+    fprintf(out, "\"%s\"", address_format(&address, text));
+}
+
+/* Groups have no value of their own. */
+static const struct {
+    bool (*store_value)(const struct key *key, const char *text, void *field);
+    void (*write)(const struct key *key, const void *field, FILE *out);
+} converters[KEY_KIND_COUNT] = {
+    [KEY_KIND_BOOL] = {store_numeric, write_numeric},
+    [KEY_KIND_INT] = {store_numeric, write_numeric},
+    [KEY_KIND_DURATION] = {store_numeric, write_numeric},
+    [KEY_KIND_ENUM] = {store_numeric, write_numeric},
+    [KEY_KIND_RANGE] = {key_value_store_range, key_value_write_range},
+    [KEY_KIND_TEXT] = {store_text, write_quoted},
+    [KEY_KIND_NAME] = {store_text, write_quoted},
+    [KEY_KIND_PATH] = {store_text, write_quoted},
+    [KEY_KIND_PATTERN] = {store_text, write_quoted},
+    [KEY_KIND_HOST] = {store_address, write_address},
+    [KEY_KIND_ADDRESS] = {store_address, write_address},
+};
+
+static bool store_value(const struct key *key, const char *text, void *field)
+{
+    return converters[key->kind].store_value && converters[key->kind].store_value(key, text, field);
+}
+
+bool key_store(const struct key *key, const char *text, void *base)
+{
+    return store_value(key, text, (char *)base + key->offset);
+}
+
+/* The counter of an array counts values, that of packed texts their bytes. */
+static size_t load_counter(const struct key *key, const void *base)
+{
+    return (size_t)integer_load((const char *)base + key->count_offset, key->count_bytes);
+}
+
+void key_set_count(const struct key *key, size_t count, void *base)
+{
+    integer_store((char *)base + key->count_offset, key->count_bytes, count);
+}
+
+bool key_has_space(const struct key *key, size_t text_bytes, const void *base)
+{
+    return key->arity != KEY_ARITY_PACKED || text_bytes < key->size_bytes - load_counter(key, base);
+}
+
+bool key_append(const struct key *key, const char *text, void *base)
+{
+    const size_t used = load_counter(key, base);
+    const size_t step = key->arity == KEY_ARITY_PACKED ? 1 : key->element_bytes;
+
+    if (!store_value(key, text, (char *)base + key->offset + used * step))
+        return false;
+    key_set_count(key, used + (key->arity == KEY_ARITY_PACKED ? strlen(text) + 1 : 1), base);
+    return true;
+}
+
+size_t key_count(const struct key *key, const void *base)
+{
+    const size_t used = load_counter(key, base);
+    const char *bytes = (const char *)base + key->offset;
+    size_t count = 0;
+
+    if (key->arity != KEY_ARITY_PACKED)
+        return used;
+    for (size_t i = 0; i < used; i += strlen(bytes + i) + 1)
+        count++;
+    return count;
+}
+
+/* The field of GROUPS points to its structs; other lists hold their elements themselves. */
+static const char *list_of(const struct key *key, const void *base)
+{
+    const char *field = (const char *)base + key->offset;
+    const char *elements;
+
+    if (key->kind != KEY_KIND_GROUPS)
+        return field;
+    memcpy(&elements, field, sizeof(elements));
+    return elements;
+}
+
+const void *key_element(const struct key *key, size_t position, const void *base)
+{
+    const char *bytes = list_of(key, base);
+
+    if (key->arity != KEY_ARITY_PACKED)
+        return bytes + position * key->element_bytes;
+    for (; position > 0; position--)
+        bytes += strlen(bytes) + 1;
+    return bytes;
+}
+
+void key_write_value(const struct key *key, const void *field, FILE *out)
+{
+    if (key->secret)
+        fputs("\"********\"", out);
+    else if (converters[key->kind].write)
+        converters[key->kind].write(key, field, out);
+}
+
+static void write_choices(const struct key *key, FILE *out)
+{
+    for (int64_t i = key->min; i <= key->max; i++) {
+        fputs(i > key->min ? " or " : "", out);
+        write_number(key, i, out);
+    }
+}
+
+static void write_range(const struct key *key, FILE *out)
+{
+    write_number(key, key->min, out);
+    if (key->max > key->min) {
+        fputs(" to ", out);
+        write_number(key, key->max, out);
+    }
+}
+
+static void write_allowed_one(const struct key *key, FILE *out)
+{
+    switch (key->kind) {
+    case KEY_KIND_GROUP:
+    case KEY_KIND_GROUPS:
+    case KEY_KIND_COUNT:
+        fputs("a group", out);
+        break;
+    case KEY_KIND_BOOL:
+    case KEY_KIND_ENUM:
+        write_choices(key, out);
+        break;
+    case KEY_KIND_INT:
+    case KEY_KIND_DURATION:
+        write_range(key, out);
+        break;
+    case KEY_KIND_RANGE:
+        fprintf(out,
+                "%" PRId64 " to %" PRId64 ", or a range of these as in \"%" PRId64 "-%" PRId64 "\"",
+                key->min, key->max, key->min * 2, key->min * 3 - 1);
+        break;
+    case KEY_KIND_PATTERN:
+        fprintf(out,
+                "an extended regular expression of %" PRId64 " to %" PRId64
+                " characters without back-references",
+                key->min, key->max);
+        break;
+    case KEY_KIND_TEXT:
+        fprintf(out, "a text of %" PRId64 " to %" PRId64 " characters", key->min, key->max);
+        break;
+    case KEY_KIND_NAME:
+        fprintf(out, "a name of %" PRId64 " to %" PRId64 " letters, digits, '.', '_' and '-'",
+                key->min, key->max);
+        break;
+    case KEY_KIND_PATH:
+        fprintf(out, "an absolute path of at most %" PRId64 " characters", key->max);
+        break;
+    case KEY_KIND_HOST:
+        fputs("an address as in \"10.0.0.11\"", out);
+        break;
+    case KEY_KIND_ADDRESS:
+        fputs("an address as in \"10.0.0.100\" or \"10.0.0.100/24\"", out);
+        break;
+    }
+}
+
+void key_write_allowed(const struct key *key, FILE *out)
+{
+    if (key->arity != KEY_ARITY_ONE && key->count_min == key->count_max)
+        fprintf(out, "a list of %zu, each ", key->count_min);
+    else if (key->arity != KEY_ARITY_ONE)
+        fprintf(out, "a list of %zu to %zu, each ", key->count_min, key->count_max);
+    write_allowed_one(key, out);
+    if (key->group_form)
+        fputs(" or a group", out);
+}
+
+static void describe_one(const struct key *key, const char *prefix, FILE *out)
+{
+    const bool quoted = key->kind != KEY_KIND_BOOL && key->kind != KEY_KIND_INT;
+    const char *quote = quoted ? "\"" : "";
+
+    fprintf(out, "%s%s: %s; ", prefix, key->name, key->help);
+    key_write_allowed(key, out);
+    if (key->default_rule)
+        fprintf(out, "; default: %s\n", key->default_rule);
+    else if (key->default_text)
+        fprintf(out, "; default %s%s%s\n", quote, key->default_text, quote);
+    else
+        fputs("; required\n", out);
+}
+
+void key_describe(const struct key *keys, const char *prefix, FILE *out)
+{
+    for (const struct key *key = keys; key->name; key++) {
+        if (key->kind != KEY_KIND_GROUP)
+            describe_one(key, prefix, out);
+        if (key->members) {
+            char path[PREFIX_BYTES];
+            snprintf(path, sizeof(path), "%s%s.", prefix, key->name);
+            key_describe(key->members, path, out);
+        }
+    }
+}

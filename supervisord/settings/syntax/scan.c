@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/syntax/scan.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+__attribute__((format(printf, 3, 4))) static enum settings_scan_result
+set_syntax_error(struct settings_scan *scan, struct source_location location, const char *format,
+                 ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(scan->error, sizeof(scan->error), format, args);
+    va_end(args);
+    scan->error_location = location;
+    return SETTINGS_SCAN_ERROR;
+}
+
+static char innermost_bracket(const struct settings_scan *scan)
+{
+    return scan->depth > 0 ? scan->brackets[scan->depth - 1] : '{';
+}
+
+/* Before a value, quoted or not, or an opening bracket. */
+static enum settings_scan_result expect_value(struct settings_scan *scan,
+                                              struct source_location location)
+{
+    if (scan->last_token == SETTINGS_SCAN_NAME)
+        return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
+                                scan->name);
+    if (innermost_bracket(scan) == '{' && scan->last_token != SETTINGS_SCAN_EQUALS)
+        return set_syntax_error(scan, location,
+                                "syntax error: a name and \"=\" are missing before this value");
+    if (innermost_bracket(scan) != '{' &&
+        (scan->last_token == SETTINGS_SCAN_VALUE || scan->last_token == SETTINGS_SCAN_QUOTED))
+        return set_syntax_error(scan, location, "syntax error: a comma is missing before this");
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+/* "51", "-1", "0x33", "51L"; how large it is does not matter. */
+static bool is_integer(const char *word)
+{
+    const bool is_hex = word[0] == '0' && (word[1] == 'x' || word[1] == 'X');
+    const char *digits = word + (*word == '-' || *word == '+');
+
+    digits += is_hex ? 2 : 0;
+    const size_t count = strspn(digits, is_hex ? "0123456789abcdefABCDEF" : "0123456789");
+    return count > 0 && digits[count + strspn(digits + count, "L")] == '\0';
+}
+
+/* libconfig would wrap it to another one. */
+static bool is_too_big(const char *word)
+{
+    const char *digits = word + (*word == '-' || *word == '+');
+    const int base = strpbrk(word, "xX") ? 16 : 10;
+
+    errno = 0;
+    return strtoull(digits, NULL, base) > INT32_MAX || errno == ERANGE;
+}
+
+static bool is_bool_or_float(const char *word)
+{
+    char *end;
+
+    if (strcasecmp(word, "true") == 0 || strcasecmp(word, "false") == 0)
+        return true;
+    if (word[strspn(word, "0123456789+-.eE")] != '\0' || !strpbrk(word, "0123456789"))
+        return false;
+    (void)strtod(word, &end);
+    return *end == '\0';
+}
+
+static enum settings_scan_result end_value(struct settings_scan *scan, FILE *out)
+{
+    if (expect_value(scan, scan->token_location) == SETTINGS_SCAN_ERROR)
+        return SETTINGS_SCAN_ERROR;
+    scan->last_token = SETTINGS_SCAN_VALUE;
+    if (is_integer(scan->word) && is_too_big(scan->word))
+        fprintf(out, "\"%c%s\"", SETTINGS_SCAN_NUMBER_MARK, scan->word);
+    else if (is_integer(scan->word) || is_bool_or_float(scan->word))
+        fputs(scan->word, out);
+    else
+        return set_syntax_error(scan, scan->token_location,
+                                "syntax error: %s needs quotes, as in \"%s\"", scan->word,
+                                scan->word);
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result end_name(struct settings_scan *scan, FILE *out)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_*";
+
+    if (scan->last_token == SETTINGS_SCAN_NAME)
+        return set_syntax_error(scan, scan->token_location,
+                                "syntax error: \"=\" is missing after %s", scan->name);
+    if (!isalpha((unsigned char)scan->word[0]) || scan->word[strspn(scan->word, allowed)] != '\0')
+        return set_syntax_error(scan, scan->token_location,
+                                "syntax error: %s is out of place, a name is due", scan->word);
+    if (++scan->name_counts[scan->depth] > SETTINGS_SCAN_NAMES_MAX)
+        return set_syntax_error(scan, scan->token_location,
+                                "has too many settings in one group, at most %d",
+                                SETTINGS_SCAN_NAMES_MAX);
+    scan->last_token = SETTINGS_SCAN_NAME;
+    memcpy(scan->name, scan->word, sizeof(scan->name));
+    fputs(scan->word, out);
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result end_word(struct settings_scan *scan, FILE *out)
+{
+    scan->word[scan->word_bytes] = '\0';
+    scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    if (scan->word[0] != '@') {
+        const bool is_value =
+            scan->last_token == SETTINGS_SCAN_EQUALS || innermost_bracket(scan) != '{';
+        return is_value ? end_value(scan, out) : end_name(scan, out);
+    }
+    if (strcmp(scan->word, "@include") != 0)
+        return set_syntax_error(scan, scan->token_location,
+                                "syntax error: %s is unknown, there is @include", scan->word);
+    scan->state = SETTINGS_SCAN_INCLUDE_BLANK;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result open_bracket(struct settings_scan *scan, char byte,
+                                              struct source_location location)
+{
+    if (expect_value(scan, location) == SETTINGS_SCAN_ERROR)
+        return SETTINGS_SCAN_ERROR;
+    if (innermost_bracket(scan) == '[')
+        return set_syntax_error(scan, location,
+                                "syntax error: a list of lists or groups is written in ( )");
+    if (scan->depth >= SETTINGS_SCAN_NESTING_MAX)
+        return set_syntax_error(scan, location, "syntax error: nested too deep");
+    scan->brackets[scan->depth] = byte;
+    scan->bracket_locations[scan->depth++] = location;
+    scan->name_counts[scan->depth] = 0;
+    scan->last_token = SETTINGS_SCAN_OPENED;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+/* Before a separator or a closing bracket: is something begun that has no value yet? */
+static enum settings_scan_result expect_end(struct settings_scan *scan,
+                                            struct source_location location)
+{
+    if (scan->last_token == SETTINGS_SCAN_EQUALS)
+        return set_syntax_error(scan, location,
+                                "syntax error: a value is missing after %s =", scan->name);
+    if (scan->last_token == SETTINGS_SCAN_NAME)
+        return set_syntax_error(scan, location, "syntax error: \"=\" is missing after %s",
+                                scan->name);
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static char opening_of(char closing)
+{
+    return closing == ')' ? '(' : closing == ']' ? '[' : '{';
+}
+
+static enum settings_scan_result close_bracket(struct settings_scan *scan, char byte,
+                                               struct source_location location)
+{
+    if (expect_end(scan, location) == SETTINGS_SCAN_ERROR)
+        return SETTINGS_SCAN_ERROR;
+    if (scan->depth == 0)
+        return set_syntax_error(scan, location, "syntax error: this %c closes nothing", byte);
+    if (innermost_bracket(scan) != opening_of(byte))
+        return set_syntax_error(
+            scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
+    if (byte != '}' && scan->last_token == SETTINGS_SCAN_COMMA)
+        return set_syntax_error(scan, location, "syntax error: the comma before %c is one too many",
+                                byte);
+    scan->depth--;
+    scan->last_token = SETTINGS_SCAN_VALUE;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_equals(struct settings_scan *scan, char byte,
+                                             struct source_location location)
+{
+    if (scan->last_token != SETTINGS_SCAN_NAME)
+        return set_syntax_error(scan, location, "syntax error: \"%c\" is out of place", byte);
+    scan->last_token = SETTINGS_SCAN_EQUALS;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_separator(struct settings_scan *scan, char byte,
+                                                struct source_location location)
+{
+    const bool in_list = innermost_bracket(scan) != '{';
+
+    if (expect_end(scan, location) == SETTINGS_SCAN_ERROR)
+        return SETTINGS_SCAN_ERROR;
+    if (byte == ';' && in_list)
+        return set_syntax_error(
+            scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
+            innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
+    if (scan->last_token != SETTINGS_SCAN_VALUE && scan->last_token != SETTINGS_SCAN_QUOTED)
+        return set_syntax_error(scan, location, "syntax error: this %c is one too many", byte);
+    scan->last_token = in_list ? SETTINGS_SCAN_COMMA : SETTINGS_SCAN_NOTHING;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result begin_string(struct settings_scan *scan,
+                                              struct source_location location)
+{
+    if (scan->last_token == SETTINGS_SCAN_QUOTED)
+        return set_syntax_error(scan, location,
+                                "syntax error: nothing between two texts; a comma is missing");
+    if (expect_value(scan, location) == SETTINGS_SCAN_ERROR)
+        return SETTINGS_SCAN_ERROR;
+    scan->token_location = location;
+    scan->state = SETTINGS_SCAN_STRING;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result begin_word(struct settings_scan *scan, char byte,
+                                            struct source_location location)
+{
+    if (byte == '@' && scan->line_has_content)
+        return set_syntax_error(scan, location,
+                                "syntax error: @include must be the first on its line");
+    scan->token_location = location;
+    scan->word[0] = byte;
+    scan->word_bytes = 1;
+    scan->state = SETTINGS_SCAN_WORD;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static bool is_word_char(char byte)
+{
+    return isalnum((unsigned char)byte) || (byte != '\0' && strchr("_*+-.@%", byte));
+}
+
+/* Blanks and all that is no word, no text and no comment; `out` gets it. */
+static enum settings_scan_result scan_punctuation(struct settings_scan *scan, char byte,
+                                                  struct source_location location)
+{
+    switch (byte) {
+    case '(':
+    case '[':
+    case '{':
+        return open_bracket(scan, byte, location);
+    case ')':
+    case ']':
+    case '}':
+        return close_bracket(scan, byte, location);
+    case '=':
+    case ':':
+        return scan_equals(scan, byte, location);
+    case ',':
+    case ';':
+        return scan_separator(scan, byte, location);
+    case ' ':
+    case '\t':
+    case '\n':
+    case '\f':
+        return SETTINGS_SCAN_CONTINUE;
+    default:
+        return set_syntax_error(
+            scan, location,
+            isprint((unsigned char)byte)
+                ? "syntax error: \"%c\" is out of place"
+                : "syntax error: a strange character (byte %#04x) outside of quotes",
+            (unsigned char)byte);
+    }
+}
+
+static enum settings_scan_result scan_between_tokens(struct settings_scan *scan, char byte,
+                                                     struct source_location location, FILE *out)
+{
+    enum settings_scan_result result = SETTINGS_SCAN_CONTINUE;
+
+    if (byte == '#')
+        scan->state = SETTINGS_SCAN_LINE_COMMENT;
+    else if (byte == '/')
+        scan->state = SETTINGS_SCAN_SLASH;
+    else if (is_word_char(byte))
+        result = begin_word(scan, byte, location);
+    else {
+        result =
+            byte == '"' ? begin_string(scan, location) : scan_punctuation(scan, byte, location);
+        fputc(byte, out);
+    }
+    scan->line_has_content =
+        byte != '\n' && (scan->line_has_content || !isblank((unsigned char)byte));
+    return result;
+}
+
+static enum settings_scan_result fail_unterminated_string(struct settings_scan *scan)
+{
+    return set_syntax_error(scan, scan->token_location,
+                            "syntax error: the text that begins here has no closing quote");
+}
+
+static enum settings_scan_result scan_escape(struct settings_scan *scan, char byte, FILE *out)
+{
+    if (byte == '\n')
+        return fail_unterminated_string(scan);
+    fputc(byte, out);
+    scan->state = SETTINGS_SCAN_STRING;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_string(struct settings_scan *scan, char byte, FILE *out)
+{
+    if (byte == '\n')
+        return fail_unterminated_string(scan);
+    fputc(byte, out);
+    if (byte == '\\')
+        scan->state = SETTINGS_SCAN_ESCAPE;
+    if (byte == '"') {
+        scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+        scan->last_token = SETTINGS_SCAN_QUOTED;
+    }
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_word(struct settings_scan *scan, char byte,
+                                           struct source_location location, FILE *out)
+{
+    if (is_word_char(byte)) {
+        if (scan->word_bytes >= sizeof(scan->word) - 1)
+            return set_syntax_error(scan, scan->token_location, "syntax error: a word is too long");
+        scan->word[scan->word_bytes++] = byte;
+        return SETTINGS_SCAN_CONTINUE;
+    }
+    const enum settings_scan_result result = end_word(scan, out);
+    if (result != SETTINGS_SCAN_CONTINUE)
+        return result;
+    return settings_scan_feed(scan, byte, location, out);
+}
+
+static enum settings_scan_result scan_after_slash(struct settings_scan *scan, char byte,
+                                                  struct source_location location)
+{
+    scan->token_location = location;
+    if (byte == '/')
+        scan->state = SETTINGS_SCAN_LINE_COMMENT;
+    else if (byte == '*')
+        scan->state = SETTINGS_SCAN_COMMENT;
+    else
+        return set_syntax_error(scan, location,
+                                "syntax error: \"/\" is out of place; a path needs quotes");
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_comment(struct settings_scan *scan, char byte, FILE *out)
+{
+    if (byte == '\n' || (byte == '/' && scan->state == SETTINGS_SCAN_COMMENT_STAR))
+        fputc(byte == '\n' ? '\n' : ' ', out);
+    if (scan->state == SETTINGS_SCAN_LINE_COMMENT)
+        scan->state = byte == '\n' ? SETTINGS_SCAN_BETWEEN_TOKENS : SETTINGS_SCAN_LINE_COMMENT;
+    else if (scan->state == SETTINGS_SCAN_COMMENT_STAR && byte == '/')
+        scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    else
+        scan->state = byte == '*' ? SETTINGS_SCAN_COMMENT_STAR : SETTINGS_SCAN_COMMENT;
+    if (byte == '\n')
+        scan->line_has_content = false;
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+static enum settings_scan_result scan_include(struct settings_scan *scan, char byte,
+                                              struct source_location location)
+{
+    if (scan->state == SETTINGS_SCAN_INCLUDE_BLANK && isblank((unsigned char)byte))
+        return SETTINGS_SCAN_CONTINUE;
+    if (scan->state == SETTINGS_SCAN_INCLUDE_BLANK && byte == '"') {
+        scan->state = SETTINGS_SCAN_INCLUDE_NAME;
+        scan->word_bytes = 0;
+        return SETTINGS_SCAN_CONTINUE;
+    }
+    if (iscntrl((unsigned char)byte) || scan->state == SETTINGS_SCAN_INCLUDE_BLANK ||
+        scan->word_bytes >= sizeof(scan->include) - 1)
+        return set_syntax_error(scan, location,
+                                "syntax error: @include takes one file name in quotes");
+    if (byte != '"') {
+        scan->include[scan->word_bytes++] = byte;
+        return SETTINGS_SCAN_CONTINUE;
+    }
+    scan->include[scan->word_bytes] = '\0';
+    scan->state = SETTINGS_SCAN_BETWEEN_TOKENS;
+    scan->line_has_content = true;
+    return SETTINGS_SCAN_INCLUDE;
+}
+
+enum settings_scan_result settings_scan_feed(struct settings_scan *scan, char byte,
+                                             struct source_location location, FILE *out)
+{
+    if (byte == '\r')
+        return SETTINGS_SCAN_CONTINUE;
+    switch (scan->state) {
+    case SETTINGS_SCAN_BETWEEN_TOKENS:
+        return scan_between_tokens(scan, byte, location, out);
+    case SETTINGS_SCAN_WORD:
+        return scan_word(scan, byte, location, out);
+    case SETTINGS_SCAN_STRING:
+        return scan_string(scan, byte, out);
+    case SETTINGS_SCAN_ESCAPE:
+        return scan_escape(scan, byte, out);
+    case SETTINGS_SCAN_SLASH:
+        return scan_after_slash(scan, byte, location);
+    case SETTINGS_SCAN_LINE_COMMENT:
+    case SETTINGS_SCAN_COMMENT:
+    case SETTINGS_SCAN_COMMENT_STAR:
+        return scan_comment(scan, byte, out);
+    case SETTINGS_SCAN_INCLUDE_BLANK:
+    case SETTINGS_SCAN_INCLUDE_NAME:
+        return scan_include(scan, byte, location);
+    }
+    return SETTINGS_SCAN_CONTINUE;
+}
+
+enum settings_scan_result settings_scan_end(struct settings_scan *scan)
+{
+    if (scan->state == SETTINGS_SCAN_COMMENT || scan->state == SETTINGS_SCAN_COMMENT_STAR)
+        return set_syntax_error(scan, scan->token_location,
+                                "syntax error: this comment is never closed");
+    if (scan->depth > 0)
+        return set_syntax_error(scan, scan->bracket_locations[scan->depth - 1],
+                                "syntax error: this %c is never closed", innermost_bracket(scan));
+    if (scan->last_token == SETTINGS_SCAN_EQUALS || scan->last_token == SETTINGS_SCAN_NAME)
+        return set_syntax_error(scan, scan->token_location, "syntax error: %s has no value",
+                                scan->name);
+    return SETTINGS_SCAN_CONTINUE;
+}
