@@ -5,8 +5,8 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   distribution/registry_key distribution/registry_endpoint settings/model/router_family
   distribution/yaml_value policy/breaker policy/handover policy/run_policy policy/role
   policy/role_store policy/operator policy/share policy/hook_state settings/check/check
-  settings/check/environment settings/check/probe import/token setup/setup_answers
-  setup/setup_config gc/key gc/manifest gc/plan)
+  settings/check/environment settings/check/probe import/token setup/answers setup/config gc/key
+  gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
@@ -19,7 +19,7 @@ target_link_libraries(import_reader PUBLIC base supervisord_pure)
 # regha_floor(FOLDER LIBRARY...): all that is in the folder and in no other library.
 get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/setup_reach.c)
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/reach.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/message.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
 set(more_settings distribution/*.c)
@@ -34,7 +34,7 @@ endfunction()
 regha_floor(settings probe_credential PkgConfig::LIBCONFIG PkgConfig::YAML PkgConfig::SODIUM)
 regha_floor(cluster settings PkgConfig::SODIUM)
 # All of setup/ that is in reghad.
-add_library(setup_reach STATIC setup/setup_reach.c)
+add_library(setup_reach STATIC setup/reach.c)
 target_link_libraries(setup_reach PUBLIC base)
 # All of gc/ that is in reghad.
 add_library(gc_message STATIC gc/message.c)

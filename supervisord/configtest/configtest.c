@@ -9,7 +9,7 @@
 #include "supervisord/configtest/store.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/setup_reach.h"
+#include "supervisord/setup/reach.h"
 
 #define PROBED_ADDRESSES_MAX 4 /* each may take half a second */
 
@@ -70,7 +70,7 @@ static bool is_any_peer_listening(const struct settings *settings)
 {
     for (int i = 0; i < (int)settings->node_count; i++)
         if (i != settings->self &&
-            setup_reach_ask(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
+            setup_reach_check(&settings->nodes[i].address, (uint16_t)settings->cluster.port) ==
                 SETUP_REACH_LISTENS)
             return true;
     return false;
@@ -85,7 +85,7 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
     return !address_is_link_local(address) &&
            host->find_address(host->owner, address, interface) < 0 &&
            host->find_prefix(host->owner, address, interface) == 0 &&
-           setup_reach_ask(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NOBODY;
+           setup_reach_check(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NO_RESPONSE;
 }
 
 /* Where another node runs regha it may be the one that answers, and should. */

@@ -7,7 +7,7 @@
 #include "base/net/url.h"
 #include "probes/message.h"
 #include "supervisord/settings/host.h"
-#include "supervisord/setup/setup_reach.h"
+#include "supervisord/setup/reach.h"
 
 static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
 {
@@ -77,7 +77,7 @@ static void warn_of_store(const struct settings *settings, const struct settings
         url_parse(facts->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_address(host->owner, &address, interface) < 0)
         return;
-    if (setup_reach_ask(&address, url.port) == SETUP_REACH_LISTENS)
+    if (setup_reach_check(&address, url.port) == SETUP_REACH_LISTENS)
         warn_of_bucket(settings, registry, err);
     else
         fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",

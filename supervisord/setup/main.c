@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "supervisord/setup/nodes.h"
 #include "supervisord/setup/setup.h"
-#include "supervisord/setup/setup_nodes.h"
 
 #define EXIT_USAGE      2
 #define SECRET_VARIABLE "REGHA_SECRET_KEY"
@@ -50,119 +50,119 @@ enum long_option {
     OPTION_JOIN,
 };
 
-static int complain(const char *text)
+static int usage_error(const char *text)
 {
     fprintf(stderr, "reghactl setup: %s\n", text);
     return EXIT_USAGE;
 }
 
-static int take_text(const char *value, char *field, size_t size_bytes)
+static int copy_argument(const char *value, char *field, size_t size_bytes)
 {
     if (strlen(value) >= size_bytes || value[0] == '\0')
-        return complain(value[0] ? "a value is too long; see --help"
-                                 : "a value is empty; see --help");
+        return usage_error(value[0] ? "a value is too long; see --help"
+                                    : "a value is empty; see --help");
     memcpy(field, value, strlen(value) + 1);
     return 0;
 }
 
-static int take_secret(const char *text, struct setup_answers *answers)
+static int store_secret(const char *text, struct setup_answers *answers)
 {
     const size_t length = strcspn(text, "\r\n");
 
     if (length == 0 || length >= sizeof(answers->secret_key))
-        return complain("the secret key is empty or too long");
+        return usage_error("the secret key is empty or too long");
     memcpy(answers->secret_key, text, length);
     return 0;
 }
 
 static int read_secret(const char *path, struct setup_answers *answers)
 {
-    char line[SETUP_ANSWERS_SECRET + 1] = "";
+    char line[SETUP_ANSWERS_SECRET_BYTES + 1] = "";
     struct file file = {.bytes = NULL};
     struct err err;
     int status;
 
     if (strcmp(path, "-") == 0)
-        return take_secret(fgets(line, sizeof(line), stdin) ? line : "", answers);
+        return store_secret(fgets(line, sizeof(line), stdin) ? line : "", answers);
     if (file_read(path, SECRET_BYTES, &file, &err) < 0) {
         fprintf(stderr, "reghactl setup: %s %s\n", path, err.text);
         return EXIT_FAILURE;
     }
     if (file.stat.st_mode & (S_IRWXG | S_IRWXO))
-        status = complain("others may read the file of the secret key: chmod 600 it first");
+        status = usage_error("others may read the file of the secret key: chmod 600 it first");
     else
-        status = take_secret(file.bytes, answers);
+        status = store_secret(file.bytes, answers);
     file_free(&file);
     return status;
 }
 
-static int take_nodes(const char *value, struct setup_answers *answers)
+static int parse_nodes(const char *value, struct setup_answers *answers)
 {
     struct err err;
 
-    return setup_nodes_parse(value, answers, &err) < 0 ? complain(err.text) : 0;
+    return setup_nodes_parse(value, answers, &err) < 0 ? usage_error(err.text) : 0;
 }
 
 /* Those that name files. */
-static int take_file(int option, struct setup_wish *wish)
+static int handle_file_option(int option, struct setup_options *options)
 {
     switch (option) {
     case 'f':
-        return read_secret(optarg, &wish->answers);
+        return read_secret(optarg, &options->answers);
     case OPTION_CERTIFICATE:
-        wish->certificate = optarg;
+        options->certificate = optarg;
         return 0;
     case OPTION_PRIVATE_KEY:
-        wish->private_key = optarg;
+        options->private_key = optarg;
         return 0;
     case OPTION_JOIN:
-        wish->join = optarg;
+        options->join = optarg;
         return 0;
     default:
-        return complain("see --help");
+        return usage_error("see --help");
     }
 }
 
 /* Returns 0 to go on, -1 if all is said, or an exit status. */
-static int take_option(int option, struct setup_wish *wish)
+static int handle_option(int option, struct setup_options *options)
 {
-    struct setup_answers *answers = &wish->answers;
+    struct setup_answers *answers = &options->answers;
 
     switch (option) {
     case 'a':
-        return take_text(optarg, answers->address, sizeof(answers->address));
+        return copy_argument(optarg, answers->address, sizeof(answers->address));
     case 'n':
-        return take_nodes(optarg, answers);
+        return parse_nodes(optarg, answers);
     case 'k':
-        return take_text(optarg, answers->access_key, sizeof(answers->access_key));
+        return copy_argument(optarg, answers->access_key, sizeof(answers->access_key));
     case 'm':
-        return take_text(optarg, answers->endpoint, sizeof(answers->endpoint));
+        return copy_argument(optarg, answers->endpoint, sizeof(answers->endpoint));
     case 'b':
-        return take_text(optarg, answers->bucket, sizeof(answers->bucket));
+        return copy_argument(optarg, answers->bucket, sizeof(answers->bucket));
     case 'p':
-        return take_text(optarg, answers->port, sizeof(answers->port));
+        return copy_argument(optarg, answers->port, sizeof(answers->port));
     case OPTION_REGION:
-        return take_text(optarg, answers->region, sizeof(answers->region));
+        return copy_argument(optarg, answers->region, sizeof(answers->region));
     case OPTION_VRID:
-        return take_text(optarg, answers->vrid, sizeof(answers->vrid));
+        return copy_argument(optarg, answers->vrid, sizeof(answers->vrid));
     case OPTION_DRY_RUN:
-        wish->dry_run = true;
+        options->dry_run = true;
         return 0;
     case 'y':
-        wish->yes = true;
+        options->assume_yes = true;
         return 0;
     case 'h':
     case 'V':
         fputs(option == 'h' ? usage : "regha-setup " REGHA_VERSION "\n", stdout);
         return -1;
     default:
-        return take_file(option, wish);
+        return handle_file_option(option, options);
     }
 }
 
-static int take_options(int argc, char **argv, struct setup_wish *wish)
+static int parse_options(int argc, char **argv, struct setup_options *options)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"address", required_argument, NULL, 'a'},
         {"nodes", required_argument, NULL, 'n'},
         {"access-key", required_argument, NULL, 'k'},
@@ -183,29 +183,30 @@ static int take_options(int argc, char **argv, struct setup_wish *wish)
     };
     int option, status = 0;
 
-    while (status == 0 && (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yhV", names, NULL)) >= 0)
-        status = take_option(option, wish);
+    while (status == 0 &&
+           (option = getopt_long(argc, argv, "a:n:k:f:m:b:p:yhV", long_options, NULL)) >= 0)
+        status = handle_option(option, options);
     if (status == 0 && optind < argc)
-        status = complain("it takes options alone; see --help");
+        status = usage_error("it takes options alone; see --help");
     return status;
 }
 
 int main(int argc, char **argv)
 {
-    struct setup_wish wish = {.yes = false};
+    struct setup_options options = {.assume_yes = false};
     struct err err;
-    int status = take_options(argc, argv, &wish);
+    int status = parse_options(argc, argv, &options);
     const char *secret = getenv(SECRET_VARIABLE);
 
-    if (status == 0 && secret && wish.answers.secret_key[0] == '\0')
-        status = take_secret(secret, &wish.answers);
+    if (status == 0 && secret && options.answers.secret_key[0] == '\0')
+        status = store_secret(secret, &options.answers);
     unsetenv(SECRET_VARIABLE); /* not for the programs that we run */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     if (geteuid() != 0)
-        return complain("be root: it writes to /etc, and reads secrets there") - 1;
+        return usage_error("be root: it writes to /etc, and reads secrets there") - 1;
     umask(022);
-    if (setup_run(&wish, &err) == 0)
+    if (setup_run(&options, &err) == 0)
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
     fflush(stdout);
     fprintf(stderr, "reghactl setup: %s\n", err.text);

@@ -11,7 +11,7 @@
 
 #include "base/file.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/setup/setup_config.h"
+#include "supervisord/setup/config.h"
 
 static const struct setup_answers four = {
     .node_count = 2,
@@ -57,7 +57,7 @@ static void test_registry(void **state)
 {
     struct setup_answers answers = four;
     struct registry_facts facts;
-    char found[SETUP_ANSWERS_SECRET];
+    char found[SETUP_ANSWERS_SECRET_BYTES];
     struct err err;
 
     (void)state;
@@ -119,16 +119,17 @@ static void test_words(void **state)
     struct strbuf text = strbuf_from(words, sizeof(words));
 
     (void)state;
-    setup_config_copies(&answers, 2, "/run/join", "", &text); /* this machine is no node */
+    setup_config_join_instructions(&answers, 2, "/run/join", "",
+                                   &text); /* this machine is no node */
     assert_string_equal(words, "");
-    setup_config_copies(&answers, 0, "/run/join", "sudo ", &text);
+    setup_config_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
     assert_non_null(
         strstr(words, "\n  scp 10.0.0.11:/run/join . && sudo reghactl setup --join join\n"));
-    setup_config_clients(&answers, false, &text);
+    setup_config_client_instructions(&answers, false, &text);
     assert_non_null(strstr(words, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
     snprintf(answers.address, sizeof(answers.address), "%s", "fd00::100");
     text = strbuf_from(words, sizeof(words));
-    setup_config_clients(&answers, true, &text);
+    setup_config_client_instructions(&answers, true, &text);
     assert_null(strstr(words, "insecure"));
     assert_non_null(strstr(words, "docker pull [fd00::100]:5000/library/debian"));
     text = strbuf_from(words, 8);
@@ -147,13 +148,13 @@ static void test_answers(void **state)
     assert_string_equal(answers.secret_key, ""); /* it belongs to the other access key */
     assert_true(setup_answers_same_cluster(&answers, &four));
     assert_false(setup_answers_same_store(&answers, &four));
-    assert_null(setup_answers_judge_bucket("registry"));
-    assert_non_null(setup_answers_judge_bucket("Registry"));
-    assert_non_null(setup_answers_judge_bucket("ab"));
-    assert_non_null(setup_answers_judge_bucket("images-"));
-    assert_null(setup_answers_judge_key("a:b/c+d="));
-    assert_non_null(setup_answers_judge_key("a b"));
-    assert_non_null(setup_answers_judge_key(""));
+    assert_null(setup_answers_validate_bucket("registry"));
+    assert_non_null(setup_answers_validate_bucket("Registry"));
+    assert_non_null(setup_answers_validate_bucket("ab"));
+    assert_non_null(setup_answers_validate_bucket("images-"));
+    assert_null(setup_answers_validate_key("a:b/c+d="));
+    assert_non_null(setup_answers_validate_key("a b"));
+    assert_non_null(setup_answers_validate_key(""));
 }
 
 static void test_hosts(void **state)

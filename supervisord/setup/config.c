@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_config.h"
+#include "supervisord/setup/config.h"
 
 #include <string.h>
 
@@ -66,10 +66,10 @@ void setup_config_regha(const struct setup_answers *answers, struct strbuf *text
                    "# `reghad -t` checks it; `reghad -t --dump` prints what it comes to.\n"
                    "nodes = (\n",
                    NULL);
-    for (size_t at = 0; at < answers->node_count; at++)
-        strbuf_add_all(text, "    { name = \"", answers->nodes[at].name, "\"; address = \"",
-                       answers->nodes[at].address,
-                       at + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
+    for (size_t i = 0; i < answers->node_count; i++)
+        strbuf_add_all(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
+                       answers->nodes[i].address,
+                       i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
     strbuf_add_all(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
                    answers->address,
                    "\" ); } );\n"
@@ -78,16 +78,16 @@ void setup_config_regha(const struct setup_answers *answers, struct strbuf *text
                    NULL);
 }
 
-static void take_value(const char *from, size_t length, char *ret_value, size_t size_bytes)
+static void copy_unquoted(const char *from, size_t length, char *ret_value, size_t size_bytes)
 {
     const char quote = length > 1 && strchr("'\"", from[0]) ? from[0] : '\0';
     size_t used = 0;
 
     if (quote != '\0' && from[length - 1] != quote)
         return;
-    for (size_t at = quote != '\0'; at < length - (quote != '\0') && used + 1 < size_bytes; at++) {
-        at += quote == '\'' && from[at] == '\'';
-        ret_value[used++] = from[at];
+    for (size_t i = quote != '\0'; i < length - (quote != '\0') && used + 1 < size_bytes; i++) {
+        i += quote == '\'' && from[i] == '\'';
+        ret_value[used++] = from[i];
     }
     ret_value[used] = '\0';
 }
@@ -98,27 +98,27 @@ void setup_config_find(const char *yaml, const char *key, char *ret_value, size_
 
     memset(ret_value, 0, size_bytes);
     for (const char *line = yaml; *line; line += strcspn(line, "\n"), line += *line == '\n') {
-        const char *at = line + strspn(line, " ");
-        if (strncmp(at, key, key_length) != 0 || at[key_length] != ':')
+        const char *p = line + strspn(line, " ");
+        if (strncmp(p, key, key_length) != 0 || p[key_length] != ':')
             continue;
-        at += key_length + 1;
-        at += strspn(at, " ");
-        take_value(at, strcspn(at, strchr("'\"", *at) ? "\r\n" : " \r\n"), ret_value, size_bytes);
+        p += key_length + 1;
+        p += strspn(p, " ");
+        copy_unquoted(p, strcspn(p, strchr("'\"", *p) ? "\r\n" : " \r\n"), ret_value, size_bytes);
         return;
     }
 }
 
 /* host:port as clients write it. */
-static void add_place(const struct setup_answers *answers, char place[80])
+static void format_host_port(const struct setup_answers *answers, char host_port[80])
 {
-    struct strbuf text = strbuf_from(place, 80);
+    struct strbuf text = strbuf_from(host_port, 80);
     const bool is_ipv6 = strchr(answers->address, ':') != NULL;
 
     strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->address, is_ipv6 ? "]:" : ":", answers->port,
                    NULL);
 }
 
-static void add_insecure(const char *place, struct strbuf *text)
+static void add_insecure_instructions(const char *host_port, struct strbuf *text)
 {
     strbuf_add_all(
         text,
@@ -127,25 +127,25 @@ static void add_insecure(const char *place, struct strbuf *text)
         "\n"
         "  docker: in /etc/docker/daemon.json, and then systemctl restart docker\n"
         "    { \"insecure-registries\": [ \"",
-        place,
+        host_port,
         "\" ] }\n"
         "\n"
         "  podman, skopeo: in /etc/containers/registries.conf.d/regha.conf\n"
         "    [[registry]]\n"
         "    location = \"",
-        place,
+        host_port,
         "\"\n"
         "    insecure = true\n"
         "\n"
         "  containerd: in /etc/containerd/certs.d/",
-        place,
+        host_port,
         "/hosts.toml, where config_path names certs.d\n"
         "    [host.\"http://",
-        place, "\"]\n\n", NULL);
+        host_port, "\"]\n\n", NULL);
 }
 
 /* A CA that everybody knows needs nothing. */
-static void add_authority(const char *place, struct strbuf *text)
+static void add_ca_instructions(const char *host_port, struct strbuf *text)
 {
     strbuf_add_all(
         text,
@@ -153,31 +153,33 @@ static void add_authority(const char *place, struct strbuf *text)
         "for; where\na CA of your own has signed it, each client needs the CA's certificate:\n"
         "\n"
         "  docker:         /etc/docker/certs.d/",
-        place, "/ca.crt\n  podman, skopeo: /etc/containers/certs.d/", place, "/ca.crt\n\n", NULL);
+        host_port, "/ca.crt\n  podman, skopeo: /etc/containers/certs.d/", host_port, "/ca.crt\n\n",
+        NULL);
 }
 
-void setup_config_clients(const struct setup_answers *answers, bool tls, struct strbuf *text)
+void setup_config_client_instructions(const struct setup_answers *answers, bool tls,
+                                      struct strbuf *text)
 {
-    char place[80];
+    char host_port[80];
 
-    add_place(answers, place);
-    (tls ? add_authority : add_insecure)(place, text);
+    format_host_port(answers, host_port);
+    (tls ? add_ca_instructions : add_insecure_instructions)(host_port, text);
     strbuf_add_all(text,
                    "Then, from any of them:\n"
                    "\n"
                    "  docker pull debian:stable-slim\n"
                    "  docker tag debian:stable-slim ",
-                   place, "/library/debian\n  docker push ", place,
-                   "/library/debian\n  docker pull ", place, "/library/debian\n", NULL);
+                   host_port, "/library/debian\n  docker push ", host_port,
+                   "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
 }
 
-void setup_config_copies(const struct setup_answers *answers, size_t self, const char *carrier,
-                         const char *sudo, struct strbuf *text)
+void setup_config_join_instructions(const struct setup_answers *answers, size_t self,
+                                    const char *join_path, const char *sudo, struct strbuf *text)
 {
     if (answers->node_count < 2 || self == answers->node_count)
         return;
     strbuf_add_all(text, "On each of the other nodes, where regha is installed, too:\n\n  scp ",
-                   answers->nodes[self].address, ":", carrier, " . && ", sudo,
+                   answers->nodes[self].address, ":", join_path, " . && ", sudo,
                    "reghactl setup --join join\n\n"
                    "(That file holds secrets. It is gone with the next start of this machine.)\n\n",
                    NULL);

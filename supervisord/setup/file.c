@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_file.h"
+#include "supervisord/setup/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,17 +10,17 @@
 
 #include "base/file.h"
 
-#define COPIES_MAX 1000
+#define BACKUPS_MAX 1000
 
 /* A name beside the file, linked to what is there now: the former file is never away. */
-static int keep_copy(const char *path, char ret_copy[PATH_MAX], struct err *err)
+static int make_backup(const char *path, char ret_backup[PATH_MAX], struct err *err)
 {
-    ret_copy[0] = '\0';
+    ret_backup[0] = '\0';
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return 0;
-    for (int number = 1; number < COPIES_MAX; number++) {
-        snprintf(ret_copy, PATH_MAX, "%s.before-setup%.0d", path, number > 1 ? number : 0);
-        if (link(path, ret_copy) == 0)
+    for (int number = 1; number < BACKUPS_MAX; number++) {
+        snprintf(ret_backup, PATH_MAX, "%s.before-setup%.0d", path, number > 1 ? number : 0);
+        if (link(path, ret_backup) == 0)
             return 0;
         if (errno != EEXIST)
             break;
@@ -28,38 +28,38 @@ static int keep_copy(const char *path, char ret_copy[PATH_MAX], struct err *err)
     return err_errno(err, "cannot keep a copy of %s", path);
 }
 
-static int make_folders(const char *path, struct err *err)
+static int make_parent_dirs(const char *path, struct err *err)
 {
-    char folder[PATH_MAX];
+    char dir[PATH_MAX];
 
-    snprintf(folder, sizeof(folder), "%s", path);
-    for (char *at = strchr(folder + 1, '/'); at; at = strchr(at + 1, '/')) {
-        *at = '\0';
-        if (mkdir(folder, 0755) < 0 && errno != EEXIST)
-            return err_errno(err, "cannot make the folder %s", folder);
-        *at = '/';
+    snprintf(dir, sizeof(dir), "%s", path);
+    for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        if (mkdir(dir, 0755) < 0 && errno != EEXIST)
+            return err_errno(err, "cannot make the folder %s", dir);
+        *slash = '/';
     }
     return 0;
 }
 
-int setup_file_write(const struct setup_file *file, char ret_copy[PATH_MAX], struct err *err)
+int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], struct err *err)
 {
     const struct file_target target = {.path = file->path,
                                        .mode = file->mode,
                                        .flags = FILE_SYNC | FILE_SET_OWNER | FILE_IGNORE_UMASK,
                                        .owner = file->owner,
                                        .group = file->group};
-    int r = make_folders(file->path, err);
+    int r = make_parent_dirs(file->path, err);
 
     if (r == 0)
-        r = keep_copy(file->path, ret_copy, err);
+        r = make_backup(file->path, ret_backup, err);
     if (r < 0)
         return r;
     r = file_replace(AT_FDCWD, &target, file->text, strlen(file->text));
     if (r == 0)
         return 0;
-    if (ret_copy[0])
-        (void)unlink(ret_copy); /* the old file is still in place */
-    ret_copy[0] = '\0';
+    if (ret_backup[0])
+        (void)unlink(ret_backup); /* the old file is still in place */
+    ret_backup[0] = '\0';
     return err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r));
 }

@@ -8,7 +8,7 @@
 #define SUPERVISORD_SETUP_STORE_H
 
 #include "base/err.h"
-#include "supervisord/setup/setup_answers.h"
+#include "supervisord/setup/answers.h"
 
 /* Is there a MinIO? Needs no keys. */
 int setup_store_find(const struct setup_answers *answers, struct err *err);
@@ -22,7 +22,7 @@ int setup_store_make_bucket(const struct setup_answers *answers, struct err *err
 int setup_store_write(const struct setup_answers *answers, struct err *err);
 
 /* Whether the registry at `url` answers an HTTP request at all; its certificate is not judged. */
-bool setup_store_answers(const char *url);
+bool setup_store_registry_responds(const char *url);
 
 /*
  * Push an empty image there that regha's probe can read: while there is none the registry logs an

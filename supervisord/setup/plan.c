@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_plan.h"
+#include "supervisord/setup/plan.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,14 +8,14 @@
 
 #include "base/os/confine.h"
 #include "base/os/process.h"
-#include "supervisord/setup/setup_command.h"
-#include "supervisord/setup/setup_file.h"
-#include "supervisord/setup/setup_store.h"
+#include "supervisord/setup/command.h"
+#include "supervisord/setup/file.h"
+#include "supervisord/setup/store.h"
 
 #define REGISTRY_UNIT "docker-registry.service"
 #define REGHAD_UNIT   "reghad.service"
 
-static int validate_registry(const struct setup_here *here, const char *yaml, struct err *err)
+static int validate_registry(const struct setup_machine *here, const char *yaml, struct err *err)
 {
     struct registry_facts facts;
 
@@ -27,7 +27,8 @@ static int validate_registry(const struct setup_here *here, const char *yaml, st
 }
 
 /* A generated regha.conf would drop the variables, and they would override a generated config.yml. */
-static bool conflicts_with_environment(const struct setup_here *here, const struct setup_plan *plan)
+static bool conflicts_with_environment(const struct setup_machine *here,
+                                       const struct setup_plan *plan)
 {
     const bool writes_regha =
         plan->parts[SETUP_PART_REGHA].write && !here->given->texts[SETUP_PART_REGHA];
@@ -38,94 +39,93 @@ static bool conflicts_with_environment(const struct setup_here *here, const stru
 }
 
 /* By the same code that will read them. */
-static int judge_files(const struct setup_here *here, const struct setup_plan *plan,
-                       struct err *err)
+static int validate_files(const struct setup_machine *machine, const struct setup_plan *plan,
+                          struct err *err)
 {
     const char *const registry = plan->parts[SETUP_PART_REGISTRY].text;
-    char *mistakes = NULL;
-    size_t mistakes_bytes = 0;
-    FILE *out = open_memstream(&mistakes, &mistakes_bytes);
+    char *errors = NULL;
+    size_t errors_bytes = 0;
+    FILE *out = open_memstream(&errors, &errors_bytes);
 
     if (!out)
         return err_set(err, ENOMEM, "no memory");
-    settings_validate_text(plan->parts[SETUP_PART_REGHA].text, &here->questions, out);
+    settings_validate_text(plan->parts[SETUP_PART_REGHA].text, &machine->host_ops, out);
     fclose(out);
-    const int result = mistakes_bytes > 0
+    const int result = errors_bytes > 0
                            ? err_set(err, EINVAL, "reghad would refuse these answers: %.*s",
-                                     (int)strcspn(mistakes, "\n"), mistakes)
-                           : validate_registry(here, registry, err);
-    free(mistakes);
+                                     (int)strcspn(errors, "\n"), errors)
+                           : validate_registry(machine, registry, err);
+    free(errors);
     return result;
 }
 
-static void choose_text(struct setup_plan *plan, enum setup_part part, const char *text,
-                        bool is_same)
+static void plan_file(struct setup_plan *plan, enum setup_part part, const char *text, bool is_same)
 {
-    const bool is_there = setup_parts_is_here(part);
+    const bool exists = setup_parts_exists(part);
 
     plan->parts[part] =
-        (struct setup_plan_part){.text = text, .write = !is_same, .replace = !is_same && is_there};
+        (struct setup_plan_part){.text = text, .write = !is_same, .replace = !is_same && exists};
 }
 
 /* A file that is given is written as it is; the rest follows from the answers. */
-static void choose_texts(const struct setup_here *here, const struct setup_answers *answers,
-                         struct setup_plan *plan)
+static void plan_files(const struct setup_machine *machine, const struct setup_answers *answers,
+                       struct setup_plan *plan)
 {
-    struct strbuf registry = strbuf_from(plan->registry, sizeof(plan->registry));
-    struct strbuf regha = strbuf_from(plan->regha, sizeof(plan->regha));
+    struct strbuf registry = strbuf_from(plan->registry_config, sizeof(plan->registry_config));
+    struct strbuf regha = strbuf_from(plan->regha_config, sizeof(plan->regha_config));
 
     setup_config_registry(answers, &registry);
     setup_config_regha(answers, &regha);
     /* A file that says the same in other words, or more, is left as it is. */
-    choose_text(plan, SETUP_PART_REGISTRY, plan->registry,
-                setup_answers_same_store(answers, &here->configured));
-    choose_text(plan, SETUP_PART_REGHA, plan->regha,
-                setup_answers_same_cluster(answers, &here->configured));
-    for (enum setup_part part = 0; part < SETUP_PARTS; part++) {
-        const char *const given = here->given->texts[part];
+    plan_file(plan, SETUP_PART_REGISTRY, plan->registry_config,
+              setup_answers_same_store(answers, &machine->configured));
+    plan_file(plan, SETUP_PART_REGHA, plan->regha_config,
+              setup_answers_same_cluster(answers, &machine->configured));
+    for (enum setup_part part = 0; part < SETUP_PART_COUNT; part++) {
+        const char *const given = machine->given->texts[part];
         if (given)
-            choose_text(plan, part, given, setup_parts_is_same(part, given));
+            plan_file(plan, part, given, setup_parts_has_content(part, given));
     }
 }
 
 void setup_plan_choose_reghad(struct setup_plan *plan, bool is_active, bool is_join)
 {
-    const bool registry = plan->parts[SETUP_PART_REGISTRY].write ||
-                          plan->parts[SETUP_PART_CERTIFICATE].write ||
-                          plan->parts[SETUP_PART_PRIVATE_KEY].write;
+    const bool registry_changes = plan->parts[SETUP_PART_REGISTRY].write ||
+                                  plan->parts[SETUP_PART_CERTIFICATE].write ||
+                                  plan->parts[SETUP_PART_PRIVATE_KEY].write;
 
-    plan->reghad = NULL;
+    plan->reghad_action = NULL;
     if (!is_active)
-        plan->reghad = setup_command_has_systemd() ? "enable --now" : NULL;
+        plan->reghad_action = setup_command_has_systemd() ? "enable --now" : NULL;
     else if (plan->make_key || plan->parts[SETUP_PART_CLUSTER_KEY].write)
-        plan->reghad = "restart"; /* the key comes with the start; no address moves */
-    else if (registry || plan->parts[SETUP_PART_REGHA].write)
-        plan->reghad = "reload";
-    plan->publish = is_active && registry && !is_join;
+        plan->reghad_action = "restart"; /* the key comes with the start; no address moves */
+    else if (registry_changes || plan->parts[SETUP_PART_REGHA].write)
+        plan->reghad_action = "reload";
+    plan->publish = is_active && registry_changes && !is_join;
 }
 
-int setup_plan_make(const struct setup_here *here, const struct setup_answers *answers,
+int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
                     bool has_bucket, struct setup_plan *ret_plan, struct err *err)
 {
-    const bool is_active = setup_command_is("is-active", REGHAD_UNIT);
+    const bool is_active = setup_command_query_unit("is-active", REGHAD_UNIT);
 
-    choose_texts(here, answers, ret_plan);
+    plan_files(machine, answers, ret_plan);
     ret_plan->make_bucket = !has_bucket;
-    ret_plan->make_key = !setup_parts_is_here(SETUP_PART_CLUSTER_KEY) && !here->given->is_join;
-    ret_plan->disable_registry = setup_command_is("is-enabled", REGISTRY_UNIT) ||
-                                 setup_command_is("is-active", REGISTRY_UNIT);
-    ret_plan->push = ret_plan->make_bucket || !is_active;
-    setup_plan_choose_reghad(ret_plan, is_active, here->given->is_join);
-    if (conflicts_with_environment(here, ret_plan))
+    ret_plan->make_key = !setup_parts_exists(SETUP_PART_CLUSTER_KEY) && !machine->given->is_join;
+    ret_plan->disable_registry = setup_command_query_unit("is-enabled", REGISTRY_UNIT) ||
+                                 setup_command_query_unit("is-active", REGISTRY_UNIT);
+    ret_plan->push_image = ret_plan->make_bucket || !is_active;
+    setup_plan_choose_reghad(ret_plan, is_active, machine->given->is_join);
+    if (conflicts_with_environment(machine, ret_plan))
         return err_set(err, ENOTSUP,
                        "the registry gets storage settings from environment or environment_file in "
                        "regha.conf, which setup does not write: edit the files by hand");
-    return judge_files(here, ret_plan, err);
+    return validate_files(machine, ret_plan, err);
 }
 
 static size_t list_parts(const struct setup_plan *plan, FILE *out)
 {
-    static const char *const contents[SETUP_PARTS] = {
+    static const char *const descriptions[SETUP_PART_COUNT] = {
         [SETUP_PART_CERTIFICATE] = "the registry's certificate",
         [SETUP_PART_PRIVATE_KEY] = "its private key",
         [SETUP_PART_REGISTRY] = "the registry's configuration, with MinIO's secret",
@@ -134,18 +134,19 @@ static size_t list_parts(const struct setup_plan *plan, FILE *out)
     };
     size_t count = 0;
 
-    for (enum setup_part part = 0; part < SETUP_PARTS; part++) {
-        const struct setup_plan_part *at = &plan->parts[part];
-        if (!at->write)
+    for (enum setup_part part = 0; part < SETUP_PART_COUNT; part++) {
+        const struct setup_plan_part *entry = &plan->parts[part];
+        if (!entry->write)
             continue;
         count++;
-        fprintf(out, "  %s %s, %s%s\n", at->replace ? "replace" : "write", setup_parts_path(part),
-                contents[part], at->replace ? "; a copy of what is there now stays beside it" : "");
+        fprintf(out, "  %s %s, %s%s\n", entry->replace ? "replace" : "write",
+                setup_parts_path(part), descriptions[part],
+                entry->replace ? "; a copy of what is there now stays beside it" : "");
     }
     return count;
 }
 
-size_t setup_plan_list(const struct setup_plan *plan, const struct setup_here *here,
+size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine *machine,
                        const struct setup_answers *answers, FILE *out)
 {
     const bool write_registry = plan->parts[SETUP_PART_REGISTRY].write;
@@ -158,24 +159,24 @@ size_t setup_plan_list(const struct setup_plan *plan, const struct setup_here *h
     if (plan->make_key)
         fprintf(out, "  make " SETUP_CONFIG_KEY ", the secret that the nodes share\n");
     const size_t files = list_parts(plan, out);
-    if (write_registry && here->has_images)
+    if (write_registry && machine->has_local_images)
         fprintf(out,
                 "    images that are in a folder of this machine are not served from then on\n");
     if (plan->disable_registry)
         fprintf(out, "  systemctl disable --now " REGISTRY_UNIT
                      ": regha starts the registry from now on\n");
-    if (plan->reghad)
-        fprintf(out, "  systemctl %s " REGHAD_UNIT "\n", plan->reghad);
+    if (plan->reghad_action)
+        fprintf(out, "  systemctl %s " REGHAD_UNIT "\n", plan->reghad_action);
     if (plan->publish)
         fprintf(
             out,
             "  reghactl bundle publish: the nodes agree on the registry's configuration, and it "
             "is restarted, once\n");
-    if (plan->push)
+    if (plan->push_image)
         fprintf(out, "  push regha/any:latest, an empty image for regha's probe, where it is "
                      "missing\n");
     return files + plan->make_bucket + plan->make_key + plan->disable_registry +
-           (plan->reghad != NULL) + plan->publish;
+           (plan->reghad_action != NULL) + plan->publish;
 }
 
 /* The registry's group reads its secrets; the cluster's key is reghad's. */
@@ -203,19 +204,19 @@ static struct setup_file file_of(enum setup_part part, const char *text)
 
 static int write_file(const struct setup_file *file, FILE *out, struct err *err)
 {
-    char copy[PATH_MAX];
-    const int failed = setup_file_write(file, copy, err);
+    char backup_path[PATH_MAX];
+    const int r = setup_file_write(file, backup_path, err);
 
-    if (failed < 0)
-        return failed;
+    if (r < 0)
+        return r;
     fprintf(out, "  wrote %s\n", file->path);
-    if (copy[0] != '\0')
-        fprintf(out, "    the former one is kept as %s\n", copy);
+    if (backup_path[0] != '\0')
+        fprintf(out, "    the former one is kept as %s\n", backup_path);
     return 0;
 }
 
-static int change_store(const struct setup_plan *plan, const struct setup_answers *answers,
-                        FILE *out, struct err *err)
+static int apply_storage_changes(const struct setup_plan *plan, const struct setup_answers *answers,
+                                 FILE *out, struct err *err)
 {
     int result = plan->make_bucket ? setup_store_make_bucket(answers, err) : 0;
 
@@ -228,11 +229,11 @@ static int change_store(const struct setup_plan *plan, const struct setup_answer
     return result;
 }
 
-static int change_files(const struct setup_plan *plan, FILE *out, struct err *err)
+static int apply_file_changes(const struct setup_plan *plan, FILE *out, struct err *err)
 {
     int result = 0;
 
-    for (enum setup_part part = 0; result == 0 && part < SETUP_PARTS; part++) {
+    for (enum setup_part part = 0; result == 0 && part < SETUP_PART_COUNT; part++) {
         const struct setup_file file = file_of(part, plan->parts[part].text);
         if (plan->parts[part].write)
             result = write_file(&file, out, err);
@@ -244,17 +245,17 @@ static int change_files(const struct setup_plan *plan, FILE *out, struct err *er
     return result;
 }
 
-int setup_plan_do(const struct setup_plan *plan, const struct setup_answers *answers, FILE *out,
-                  struct err *err)
+int setup_plan_apply(const struct setup_plan *plan, const struct setup_answers *answers, FILE *out,
+                     struct err *err)
 {
-    int result = change_store(plan, answers, out, err);
+    int result = apply_storage_changes(plan, answers, out, err);
 
     if (result == 0)
-        result = change_files(plan, out, err);
+        result = apply_file_changes(plan, out, err);
     if (result == 0 && plan->disable_registry)
         result = setup_command_systemctl("disable --now", REGISTRY_UNIT, err);
-    if (result == 0 && plan->reghad)
-        result = setup_command_systemctl(plan->reghad, REGHAD_UNIT, err);
+    if (result == 0 && plan->reghad_action)
+        result = setup_command_systemctl(plan->reghad_action, REGHAD_UNIT, err);
     if (result == 0 && plan->publish)
         result = setup_command_reghactl("bundle publish", err);
     return result;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_store.h"
+#include "supervisord/setup/store.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,24 +9,24 @@
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
 
-#define PATIENCE_S 20L
-#define CONNECT_S  5L
-#define BODY       "regha setup\n"
-#define OBJECT     "regha/setup"
+#define TIMEOUT_S         20L
+#define CONNECT_TIMEOUT_S 5L
+#define TEST_BODY         "regha setup\n"
+#define TEST_OBJECT       "regha/setup"
 
 /* The smallest image with a blob for probes that pull: no layers, an empty configuration. */
-#define CONFIG        "{}"
+#define IMAGE_CONFIG  "{}"
 #define CONFIG_DIGEST "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 #define UPLOAD_PATH   "v2/regha/any/blobs/uploads/"
 #define BLOB_HEADER   "Content-Type: application/octet-stream"
 #define IMAGE_TYPE    "application/vnd.oci.image.manifest.v1+json"
 #define IMAGE_PATH    "v2/regha/any/manifests/latest"
 #define INDEX_TYPE    "application/vnd.oci.image.index.v1+json"
-#define IMAGE                                                                                      \
+#define IMAGE_MANIFEST                                                                             \
     "{\"schemaVersion\":2,\"mediaType\":\"" IMAGE_TYPE "\",\"layers\":[],\"config\":{\"size\":2,"  \
     "\"mediaType\":\"application/vnd.oci.image.config.v1+json\",\"digest\":\"" CONFIG_DIGEST       \
     "\"}}"
-#define ACCEPT                                                                                     \
+#define ACCEPT_HEADER                                                                              \
     "Accept: " INDEX_TYPE ", application/vnd.oci.image.manifest.v1+json, "                         \
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \
     "application/vnd.docker.distribution.manifest.v2+json"
@@ -42,7 +42,8 @@ struct reply {
     long status;
     size_t used_bytes;
     char body[4096];
-    char upload[1024]; /* the path in Location, with the digest that ends the upload; "": none */
+    char upload_path
+        [1024]; /* the path in Location, with the digest that ends the upload; "": none */
 };
 
 /* Only the path counts: its host is http.host, which may have no address yet. */
@@ -55,19 +56,19 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
     line[strcspn(line, "\r\n")] = '\0';
     const char *path = strstr(line, UPLOAD_PATH);
     if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
-        snprintf(reply->upload, sizeof(reply->upload), "%s%cdigest=" CONFIG_DIGEST, path,
+        snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" CONFIG_DIGEST, path,
                  strchr(path, '?') ? '&' : '?');
     return size * count;
 }
 
-static size_t receive(const char *bytes, size_t size, size_t count, void *owner)
+static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct reply *reply = owner;
-    const size_t room = sizeof(reply->body) - 1 - reply->used_bytes;
-    const size_t taken = MIN(size * count, room);
+    const size_t free_bytes = sizeof(reply->body) - 1 - reply->used_bytes;
+    const size_t copy_bytes = MIN(size * count, free_bytes);
 
-    memcpy(reply->body + reply->used_bytes, bytes, taken);
-    reply->used_bytes += taken;
+    memcpy(reply->body + reply->used_bytes, bytes, copy_bytes);
+    reply->used_bytes += copy_bytes;
     return size * count;
 }
 
@@ -117,10 +118,10 @@ static int perform(CURL *easy, const char *endpoint, struct reply *reply, struct
 
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT, PATIENCE_S);
+    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_S);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, reply);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, reply);
@@ -134,7 +135,7 @@ static int perform(CURL *easy, const char *endpoint, struct reply *reply, struct
                    detail[0] ? detail : curl_easy_strerror(code));
 }
 
-static int ask(const struct request *request, struct reply *ret_reply, struct err *err)
+static int perform_request(const struct request *request, struct reply *ret_reply, struct err *err)
 {
     CURL *easy = curl_easy_init();
     struct curl_slist *headers = NULL;
@@ -153,13 +154,14 @@ static int ask(const struct request *request, struct reply *ret_reply, struct er
 
 static bool has_code(const struct reply *reply, const char *code)
 {
-    const char *at = strstr(reply->body, "<Code>");
+    const char *tag = strstr(reply->body, "<Code>");
 
-    return at && strncmp(at + 6, code, strlen(code)) == 0 && at[6 + strlen(code)] == '<';
+    return tag && strncmp(tag + 6, code, strlen(code)) == 0 && tag[6 + strlen(code)] == '<';
 }
 
 /* Why a signed request was refused. */
-static int explain(const struct request *request, const struct reply *reply, struct err *err)
+static int explain_refusal(const struct request *request, const struct reply *reply,
+                           struct err *err)
 {
     const struct setup_answers *answers = request->answers;
 
@@ -194,10 +196,10 @@ int setup_store_find(const struct setup_answers *answers, struct err *err)
 {
     const struct request request = {answers, "GET", "minio/health/live", NULL, NULL, NULL};
     struct reply reply;
-    const int failed = ask(&request, &reply, err);
+    const int r = perform_request(&request, &reply, err);
 
-    if (failed < 0 || reply.status == 200)
-        return failed;
+    if (r < 0 || reply.status == 200)
+        return r;
     return err_set(err, EPROTO,
                    "the server at %s is no MinIO, or not its API's port: status %ld for "
                    "/minio/health/live",
@@ -212,12 +214,12 @@ int setup_store_read(const struct setup_answers *answers, struct err *err)
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s?list-type=2&max-keys=1", answers->bucket);
-    const int failed = ask(&request, &reply, err);
-    if (failed < 0)
-        return failed;
+    const int r = perform_request(&request, &reply, err);
+    if (r < 0)
+        return r;
     if (reply.status == 200 || has_code(&reply, "NoSuchBucket"))
         return reply.status == 200;
-    return explain(&request, &reply, err);
+    return explain_refusal(&request, &reply, err);
 }
 
 int setup_store_make_bucket(const struct setup_answers *answers, struct err *err)
@@ -225,70 +227,78 @@ int setup_store_make_bucket(const struct setup_answers *answers, struct err *err
     const struct s3_request create = {.method = "PUT"};
     const struct request request = {answers, create.method, answers->bucket, .s3 = &create};
     struct reply reply;
-    const int failed = ask(&request, &reply, err);
+    const int r = perform_request(&request, &reply, err);
 
-    if (failed < 0 || reply.status == 200 || has_code(&reply, "BucketAlreadyOwnedByYou"))
-        return failed;
-    return explain(&request, &reply, err);
+    if (r < 0 || reply.status == 200 || has_code(&reply, "BucketAlreadyOwnedByYou"))
+        return r;
+    return explain_refusal(&request, &reply, err);
 }
 
 int setup_store_write(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct s3_request put = {"PUT", OBJECT, .body = BODY}, del = {"DELETE", .key = OBJECT};
-    const struct request write = {answers, put.method, path, .s3 = &put};
-    const struct request removal = {answers, del.method, path, .s3 = &del};
+    const struct s3_request put = {"PUT", TEST_OBJECT, .body = TEST_BODY},
+                            del = {"DELETE", .key = TEST_OBJECT};
+    const struct request put_request = {answers, put.method, path, .s3 = &put};
+    const struct request delete_request = {answers, del.method, path, .s3 = &del};
     struct reply reply;
 
-    snprintf(path, sizeof(path), "%s/" OBJECT, answers->bucket);
-    int failed = ask(&write, &reply, err);
-    if (failed == 0 && reply.status != 200)
-        failed = explain(&write, &reply, err);
-    if (failed == 0)
-        failed = ask(&removal, &reply, err);
-    if (failed == 0 && reply.status != 204)
-        failed = explain(&removal, &reply, err);
-    return failed;
+    snprintf(path, sizeof(path), "%s/" TEST_OBJECT, answers->bucket);
+    int r = perform_request(&put_request, &reply, err);
+    if (r == 0 && reply.status != 200)
+        r = explain_refusal(&put_request, &reply, err);
+    if (r == 0)
+        r = perform_request(&delete_request, &reply, err);
+    if (r == 0 && reply.status != 204)
+        r = explain_refusal(&delete_request, &reply, err);
+    return r;
 }
 
 /* The status of the answer of the registry at `url`; 0: none came. */
-static long ask_registry(const char *url, struct request request, struct reply *ret_reply)
+static long request_registry(const char *url, struct request request, struct reply *ret_reply)
 {
     struct setup_answers answers = {.node_count = 0};
     struct err unused;
 
     request.answers = &answers;
     snprintf(answers.endpoint, sizeof(answers.endpoint), "%s", url);
-    return ask(&request, ret_reply, &unused) == 0 ? ret_reply->status : 0;
+    return perform_request(&request, ret_reply, &unused) == 0 ? ret_reply->status : 0;
 }
 
-bool setup_store_answers(const char *url)
+bool setup_store_registry_responds(const char *url)
 {
     struct reply reply;
 
-    return ask_registry(url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT},
-                        &reply) > 0;
+    return request_registry(
+               url, (struct request){.method = "GET", .path = "v2/", .header = ACCEPT_HEADER},
+               &reply) > 0;
 }
 
 static bool push_config(const char *url)
 {
-    struct reply begun = {.status = 0}, ended;
-    const struct request begin = {
+    struct reply start_reply = {.status = 0}, finish_reply;
+    const struct request start_upload = {
         .method = "POST", .path = UPLOAD_PATH, .body = "", .header = BLOB_HEADER};
-    const struct request end = {
-        .method = "PUT", .path = begun.upload, .body = CONFIG, .header = BLOB_HEADER};
+    const struct request finish_upload = {.method = "PUT",
+                                          .path = start_reply.upload_path,
+                                          .body = IMAGE_CONFIG,
+                                          .header = BLOB_HEADER};
 
-    return ask_registry(url, begin, &begun) == 202 && ask_registry(url, end, &ended) == 201;
+    return request_registry(url, start_upload, &start_reply) == 202 &&
+           request_registry(url, finish_upload, &finish_reply) == 201;
 }
 
 int setup_store_push(const char *url)
 {
-    const struct request read = {.method = "GET", .path = IMAGE_PATH, .header = ACCEPT};
-    const struct request write = {
-        .method = "PUT", .path = IMAGE_PATH, .body = IMAGE, .header = "Content-Type: " IMAGE_TYPE};
+    const struct request get_request = {
+        .method = "GET", .path = IMAGE_PATH, .header = ACCEPT_HEADER};
+    const struct request put_request = {.method = "PUT",
+                                        .path = IMAGE_PATH,
+                                        .body = IMAGE_MANIFEST,
+                                        .header = "Content-Type: " IMAGE_TYPE};
     struct reply reply;
 
-    if (ask_registry(url, read, &reply) == 200)
+    if (request_registry(url, get_request, &reply) == 200)
         return 0;
-    return push_config(url) && ask_registry(url, write, &reply) == 201 ? 1 : -EACCES;
+    return push_config(url) && request_registry(url, put_request, &reply) == 201 ? 1 : -EACCES;
 }

@@ -19,6 +19,6 @@ struct setup_file {
  * `ret_copy` is where the former file is now, "" if there was none. Returns 0, or a negative errno
  * with all as it was.
  */
-int setup_file_write(const struct setup_file *file, char ret_copy[PATH_MAX], struct err *err);
+int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], struct err *err);
 
 #endif

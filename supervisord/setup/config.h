@@ -9,7 +9,7 @@
 #define SUPERVISORD_SETUP_CONFIG_H
 
 #include "base/strbuf.h"
-#include "supervisord/setup/setup_answers.h"
+#include "supervisord/setup/answers.h"
 
 #define SETUP_CONFIG_REGHA    "/etc/regha/regha.conf"
 #define SETUP_CONFIG_KEY      "/etc/regha/cluster.key"
@@ -30,13 +30,14 @@ void setup_config_regha(const struct setup_answers *answers, struct strbuf *text
 void setup_config_find(const char *yaml, const char *key, char *ret_value, size_t size_bytes);
 
 /* Words on what clients need; `tls`: the registry has certificates. */
-void setup_config_clients(const struct setup_answers *answers, bool tls, struct strbuf *text);
+void setup_config_client_instructions(const struct setup_answers *answers, bool tls,
+                                      struct strbuf *text);
 
 /*
  * Words on what the nodes other than `self` need, which fetch the file `carrier` from here; `sudo` is
  * "sudo " for a person who becomes root by it. Nothing if there are none.
  */
-void setup_config_copies(const struct setup_answers *answers, size_t self, const char *carrier,
-                         const char *sudo, struct strbuf *text);
+void setup_config_join_instructions(const struct setup_answers *answers, size_t self,
+                                    const char *join_path, const char *sudo, struct strbuf *text);
 
 #endif

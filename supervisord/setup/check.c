@@ -1,55 +1,58 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_check.h"
+#include "supervisord/setup/check.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/net/url.h"
-#include "supervisord/setup/setup_nodes.h"
-#include "supervisord/setup/setup_reach.h"
+#include "supervisord/setup/nodes.h"
+#include "supervisord/setup/reach.h"
 
-static bool is_here(const struct setup_here *here, const char *text)
+static bool is_local_address(const struct setup_machine *machine, const char *text)
 {
     char interface[IFNAMSIZ];
     struct address address;
 
     return address_parse(text, &address) == 0 &&
-           here->questions.find_address(here->questions.owner, &address, interface) == 0;
+           machine->host_ops.find_address(machine->host_ops.owner, &address, interface) == 0;
 }
 
-size_t setup_check_self(const struct setup_here *here, const struct setup_answers *answers)
+size_t setup_check_self(const struct setup_machine *machine, const struct setup_answers *answers)
 {
-    size_t at = 0;
+    size_t i = 0;
 
-    while (at < answers->node_count && !is_here(here, answers->nodes[at].address))
-        at++;
-    return at;
+    while (i < answers->node_count && !is_local_address(machine, answers->nodes[i].address))
+        i++;
+    return i;
 }
 
-int setup_check_nodes(const struct setup_here *here, struct setup_answers *answers, struct err *err)
+int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                      struct err *err)
 {
-    setup_nodes_name(answers, &here->configured);
-    if (setup_check_self(here, answers) < answers->node_count)
+    setup_nodes_assign_names(answers, &machine->configured);
+    if (setup_check_self(machine, answers) < answers->node_count)
         return 0;
     return err_set(err, EADDRNOTAVAIL,
                    "none of the nodes is this machine, whose address is %s: the list must have the "
                    "addresses of all nodes, and of this one",
-                   here->guessed.nodes[0].address);
+                   machine->guessed.nodes[0].address);
 }
 
 /* One that regha.conf has already may be answered for by this node or another one. */
-static int check_free(const struct setup_here *here, const struct setup_answers *answers,
-                      const struct address *address, struct err *err)
+static int check_address_unused(const struct setup_machine *machine,
+                                const struct setup_answers *answers, const struct address *address,
+                                struct err *err)
 {
-    if (strcmp(here->configured.address, answers->address) == 0)
+    if (strcmp(machine->configured.address, answers->address) == 0)
         return 0;
-    if (is_here(here, answers->address))
+    if (is_local_address(machine, answers->address))
         return err_set(err, EADDRINUSE,
                        "%s is an address of this machine already: the one that clients use must be "
                        "free, for it moves from node to node",
                        answers->address);
-    if (setup_reach_ask(address, (uint16_t)strtoul(answers->port, NULL, 10)) == SETUP_REACH_NOBODY)
+    if (setup_reach_check(address, (uint16_t)strtoul(answers->port, NULL, 10)) ==
+        SETUP_REACH_NO_RESPONSE)
         return 0;
     return err_set(err, EADDRINUSE,
                    "%s answers already, so another host has it: choose a free one, or, where "
@@ -57,7 +60,7 @@ static int check_free(const struct setup_here *here, const struct setup_answers 
                    answers->address);
 }
 
-int setup_check_address(const struct setup_here *here, struct setup_answers *answers,
+int setup_check_address(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err)
 {
     char interface[IFNAMSIZ];
@@ -67,30 +70,31 @@ int setup_check_address(const struct setup_here *here, struct setup_answers *ans
         return err_set(err, EINVAL, "\"%.60s\" is no address; it must be one as in 10.0.0.100",
                        answers->address);
     address_format_host(&address, answers->address);
-    for (size_t at = 0; at < answers->node_count; at++)
-        if (strcmp(answers->nodes[at].address, answers->address) == 0)
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (strcmp(answers->nodes[i].address, answers->address) == 0)
             return err_set(
                 err, EINVAL,
                 "%s is node %s's own address: the one that clients use must be free, for "
                 "it moves from node to node",
-                answers->address, answers->nodes[at].name);
-    if (here->questions.find_prefix(here->questions.owner, &address, interface) < 0)
+                answers->address, answers->nodes[i].name);
+    if (machine->host_ops.find_prefix(machine->host_ops.owner, &address, interface) < 0)
         return err_set(
             err, ENETUNREACH,
             "%s is in no network of this machine, whose address is %s: nobody would find "
             "it here",
-            answers->address, here->guessed.nodes[0].address);
-    return check_free(here, answers, &address, err);
+            answers->address, machine->guessed.nodes[0].address);
+    return check_address_unused(machine, answers, &address, err);
 }
 
 /* All that has a default, and is said by options alone. */
-int setup_check_rest(const struct setup_here *here, struct setup_answers *answers, struct err *err)
+int setup_check_rest(const struct setup_machine *machine, struct setup_answers *answers,
+                     struct err *err)
 {
-    const char *fault = setup_answers_judge_bucket(answers->bucket);
+    const char *fault = setup_answers_validate_bucket(answers->bucket);
     const unsigned long vrid = strtoul(answers->vrid, NULL, 10);
     struct url url;
 
-    (void)here;
+    (void)machine;
     if (fault)
         return err_set(err, EINVAL, "the bucket's name \"%s\" %s", answers->bucket, fault);
     if (url_parse_port(answers->port, strlen(answers->port)) == 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_command.h"
+#include "supervisord/setup/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,41 +11,41 @@
 
 #include "base/os/process.h"
 
-#define WORDS_MAX 8
+#define ARGS_MAX 8
 
 /*
  * The words of `line`, which has no quotes. Returns the exit status, or a negative errno. The output
  * on the descriptor `unheard` is not shown.
  */
-static int run(const char *line, int unheard)
+static int run_command(const char *line, int silenced_fd)
 {
-    char text[PATH_MAX + 128], *words[WORDS_MAX + 1] = {NULL}, *rest = text;
+    char text[PATH_MAX + 128], *args[ARGS_MAX + 1] = {NULL}, *rest = text;
     posix_spawn_file_actions_t actions;
     size_t count = 0;
     pid_t child;
     int status;
 
     snprintf(text, sizeof(text), "%s", line);
-    for (char *word = strsep(&rest, " "); word && count < WORDS_MAX; word = strsep(&rest, " "))
-        words[count++] = word;
+    for (char *arg = strsep(&rest, " "); arg && count < ARGS_MAX; arg = strsep(&rest, " "))
+        args[count++] = arg;
     fflush(stdout);
-    int failed = posix_spawn_file_actions_init(&actions);
-    if (failed == 0)
-        failed = posix_spawn_file_actions_addopen(&actions, unheard, "/dev/null", O_WRONLY, 0);
-    if (failed == 0)
-        failed = posix_spawnp(&child, words[0], &actions, NULL, words, environ);
+    int r = posix_spawn_file_actions_init(&actions);
+    if (r == 0)
+        r = posix_spawn_file_actions_addopen(&actions, silenced_fd, "/dev/null", O_WRONLY, 0);
+    if (r == 0)
+        r = posix_spawnp(&child, args[0], &actions, NULL, args, environ);
     posix_spawn_file_actions_destroy(&actions);
-    if (failed != 0)
-        return -failed;
+    if (r != 0)
+        return -r;
     while (waitpid(child, &status, 0) < 0)
         if (errno != EINTR)
             return -errno;
     return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
 }
 
-static int run_or_say(const char *line, struct err *err)
+static int run_checked(const char *line, struct err *err)
 {
-    const int status = run(line, STDOUT_FILENO);
+    const int status = run_command(line, STDOUT_FILENO);
 
     if (status == 0)
         return 0;
@@ -59,15 +59,15 @@ int setup_command_systemctl(const char *verb, const char *unit, struct err *err)
     char line[128];
 
     snprintf(line, sizeof(line), "systemctl --quiet %s %s", verb, unit);
-    return run_or_say(line, err);
+    return run_checked(line, err);
 }
 
-bool setup_command_is(const char *question, const char *unit)
+bool setup_command_query_unit(const char *query, const char *unit)
 {
     char line[128];
 
-    snprintf(line, sizeof(line), "systemctl --quiet %s %s", question, unit);
-    return setup_command_has_systemd() && run(line, STDERR_FILENO) == 0;
+    snprintf(line, sizeof(line), "systemctl --quiet %s %s", query, unit);
+    return setup_command_has_systemd() && run_command(line, STDERR_FILENO) == 0;
 }
 
 bool setup_command_has_systemd(void)
@@ -75,13 +75,13 @@ bool setup_command_has_systemd(void)
     return access("/run/systemd/system", F_OK) == 0; /* sd_booted(3) */
 }
 
-int setup_command_reghactl(const char *words, struct err *err)
+int setup_command_reghactl(const char *args, struct err *err)
 {
     char program[PATH_MAX], line[PATH_MAX + 64];
-    const int failed = process_find_program("", "reghactl", program, err);
+    const int r = process_find_program("", "reghactl", program, err);
 
-    if (failed < 0)
-        return failed;
-    snprintf(line, sizeof(line), "%s %s", program, words);
-    return run_or_say(line, err);
+    if (r < 0)
+        return r;
+    snprintf(line, sizeof(line), "%s %s", program, args);
+    return run_checked(line, err);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_here.h"
+#include "supervisord/setup/machine.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -11,48 +11,48 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
-#include "supervisord/setup/setup_config.h"
-#include "supervisord/setup/setup_nodes.h"
+#include "supervisord/setup/config.h"
+#include "supervisord/setup/nodes.h"
 
 #define MINIO_FILE  "/etc/default/minio" /* of MinIO's packages, for its unit */
 #define MINIO_BYTES 65536
 
-static void take_settings(const struct settings *settings, struct setup_answers *answers)
+static void copy_from_settings(const struct settings *settings, struct setup_answers *answers)
 {
     const struct vrrp_params *router = &settings->routers[0].params;
 
     if (settings->registry_count == 0)
         return; /* it keeps no registry reachable yet */
     answers->node_count = settings->node_count;
-    for (size_t at = 0; at < settings->node_count; at++) {
-        struct setup_answers_node *node = &answers->nodes[at];
-        snprintf(node->name, sizeof(node->name), "%s", settings->nodes[at].name);
-        address_format_host(&settings->nodes[at].address, node->address);
+    for (size_t i = 0; i < settings->node_count; i++) {
+        struct setup_answers_node *node = &answers->nodes[i];
+        snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
+        address_format_host(&settings->nodes[i].address, node->address);
     }
     address_format_host(vrrp_params_client_address(router), answers->address);
     snprintf(answers->vrid, sizeof(answers->vrid), "%u", router->vrid);
 }
 
 /* Its mistakes are told by reghad -t; one with any counts as another file. */
-static void look_at_regha(struct setup_here *here)
+static void read_regha_config(struct setup_machine *machine)
 {
-    const char *const given = here->given->texts[SETUP_PART_REGHA];
+    const char *const given = machine->given->texts[SETUP_PART_REGHA];
     struct settings *settings;
-    FILE *unread = fopen("/dev/null", "w");
+    FILE *discard = fopen("/dev/null", "w");
     char path[64] = SETUP_CONFIG_REGHA;
 
     CLEANUP(cleanup_close)
     int fd = given ? memfd_create("regha.conf", MFD_CLOEXEC) : -1;
     if (given && write(fd, given, strlen(given)) == (ssize_t)strlen(given))
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    if (unread && settings_read(path, &here->questions, unread, unread, &settings) == 0) {
-        take_settings(settings, &here->configured);
+    if (discard && settings_read(path, &machine->host_ops, discard, discard, &settings) == 0) {
+        copy_from_settings(settings, &machine->configured);
         if (settings->registry_count > 0)
-            here->registry = settings->registries[0].params;
+            machine->registry = settings->registries[0].params;
         settings_free(settings);
     }
-    if (unread)
-        fclose(unread);
+    if (discard)
+        fclose(discard);
 }
 
 /* A value that does not fit is left empty, so that setup prompts for it. */
@@ -91,11 +91,11 @@ static bool is_overridden(const char *yaml, const struct s3_config *s3)
     return differs;
 }
 
-static void look_at_registry(struct setup_here *here)
+static void read_registry_config(struct setup_machine *machine)
 {
-    const struct registry_params *params = &here->registry;
-    const char *const given = here->given->texts[SETUP_PART_REGISTRY];
-    struct setup_answers *answers = &here->configured;
+    const struct registry_params *params = &machine->registry;
+    const char *const given = machine->given->texts[SETUP_PART_REGISTRY];
+    struct setup_answers *answers = &machine->configured;
     struct registry_storage storage;
     struct registry_facts facts;
     struct err unused;
@@ -104,27 +104,28 @@ static void look_at_registry(struct setup_here *here)
 
     if (file_read(SETUP_CONFIG_REGISTRY, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
         host_resolve_registry(params, file.bytes, &facts, NULL, &unused) >= 0)
-        here->has_images = strcmp(facts.storage, "filesystem") == 0;
+        machine->has_local_images = strcmp(facts.storage, "filesystem") == 0;
     const char *const yaml = given ? given : file.bytes;
     if (!yaml || host_resolve_registry(params, yaml, &facts, &storage, &unused) < 0)
         return;
-    here->has_tls = facts.tls;
+    machine->has_tls = facts.tls;
     if (storage.driver != REGISTRY_STORAGE_S3)
         return;
     snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.s3_url);
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
     take_s3(&storage.s3, answers);
-    here->has_storage_overrides = is_overridden(yaml, &storage.s3);
+    machine->has_storage_overrides = is_overridden(yaml, &storage.s3);
     explicit_bzero(&storage, sizeof(storage));
     setup_config_find(yaml, "certificate", answers->certificate, sizeof(answers->certificate));
     setup_config_find(yaml, "key", answers->private_key, sizeof(answers->private_key));
 }
 
 /* A MinIO of several nodes names them all. */
-static void look_at_minio(struct setup_answers *answers)
+static void read_minio_config(struct setup_answers *answers)
 {
-    char hosts[SETUP_ANSWERS_NODES][64], words[SETUP_ANSWERS_NODES * 64] = "", line[4096] = "";
+    char hosts[SETUP_ANSWERS_NODES_MAX][64], node_list[SETUP_ANSWERS_NODES_MAX * 64] = "",
+                                                                                 line[4096] = "";
     struct err unused;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
@@ -137,11 +138,11 @@ static void look_at_minio(struct setup_answers *answers)
     if (!volumes)
         return;
     snprintf(line, sizeof(line), "%.*s", (int)strcspn(volumes + 1, "\n"), volumes + 1);
-    const size_t count = setup_answers_hosts(line, hosts, SETUP_ANSWERS_NODES);
-    struct strbuf text = strbuf_from(words, sizeof(words));
-    for (size_t at = 0; at < count; at++)
-        strbuf_add_all(&text, hosts[at], " ", NULL);
-    (void)setup_nodes_parse(words, answers, &unused); /* names of hosts are no addresses */
+    const size_t count = setup_answers_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
+    struct strbuf text = strbuf_from(node_list, sizeof(node_list));
+    for (size_t i = 0; i < count; i++)
+        strbuf_add_all(&text, hosts[i], " ", NULL);
+    (void)setup_nodes_parse(node_list, answers, &unused); /* names of hosts are no addresses */
 }
 
 /* The first address of this machine that others can reach. */
@@ -151,20 +152,23 @@ static void guess_self(struct setup_answers *answers)
 
     if (getifaddrs(&list) < 0)
         return;
-    for (const struct ifaddrs *at = list; at && answers->node_count == 0; at = at->ifa_next) {
-        if (!at->ifa_addr || at->ifa_addr->sa_family != AF_INET || at->ifa_flags & IFF_LOOPBACK)
+    for (const struct ifaddrs *entry = list; entry && answers->node_count == 0;
+         entry = entry->ifa_next) {
+        if (!entry->ifa_addr || entry->ifa_addr->sa_family != AF_INET ||
+            entry->ifa_flags & IFF_LOOPBACK)
             continue;
-        const struct sockaddr_in *own = (const struct sockaddr_in *)(const void *)at->ifa_addr;
-        inet_ntop(AF_INET, &own->sin_addr, answers->nodes[0].address,
+        const struct sockaddr_in *ipv4 = (const struct sockaddr_in *)(const void *)entry->ifa_addr;
+        inet_ntop(AF_INET, &ipv4->sin_addr, answers->nodes[0].address,
                   sizeof(answers->nodes[0].address));
         answers->node_count = 1;
     }
     freeifaddrs(list);
 }
 
-int setup_here_look(struct setup_here *here, const struct setup_parts *given, struct err *err)
+int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,
+                          struct err *err)
 {
-    *here = (struct setup_here){
+    *machine = (struct setup_machine){
         .given = given,
         .guessed = {.vrid = "51",
                     .port = "5000",
@@ -172,19 +176,19 @@ int setup_here_look(struct setup_here *here, const struct setup_parts *given, st
                     .region = "us-east-1",
                     .bucket = "registry"},
     };
-    const int failed = host_new(&here->host, err);
-    if (failed < 0)
-        return failed;
-    here->questions = host_settings(here->host);
-    here->questions.find_facts = host_no_facts;
-    look_at_regha(here);
-    look_at_registry(here);
-    look_at_minio(&here->guessed);
-    guess_self(&here->guessed);
+    const int r = host_new(&machine->host, err);
+    if (r < 0)
+        return r;
+    machine->host_ops = host_settings(machine->host);
+    machine->host_ops.find_facts = host_no_facts;
+    read_regha_config(machine);
+    read_registry_config(machine);
+    read_minio_config(&machine->guessed);
+    guess_self(&machine->guessed);
     return 0;
 }
 
-void setup_here_free(struct setup_here *here)
+void setup_machine_free(struct setup_machine *machine)
 {
-    host_free(here->host);
+    host_free(machine->host);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/setup/setup_answers.h"
+#include "supervisord/setup/answers.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #define LOWER  "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
 
-static void complete(char *text, const char *other, size_t size_bytes)
+static void fill_if_empty(char *text, const char *other, size_t size_bytes)
 {
     if (text[0] == '\0')
         memcpy(text, other, size_bytes);
@@ -21,16 +21,16 @@ void setup_answers_complete(struct setup_answers *answers, const struct setup_an
     }
     /* A secret belongs to its access key: that of another one would only be refused. */
     if (answers->access_key[0] == '\0' || strcmp(answers->access_key, other->access_key) == 0)
-        complete(answers->secret_key, other->secret_key, sizeof(answers->secret_key));
-    complete(answers->access_key, other->access_key, sizeof(answers->access_key));
-    complete(answers->address, other->address, sizeof(answers->address));
-    complete(answers->vrid, other->vrid, sizeof(answers->vrid));
-    complete(answers->port, other->port, sizeof(answers->port));
-    complete(answers->endpoint, other->endpoint, sizeof(answers->endpoint));
-    complete(answers->region, other->region, sizeof(answers->region));
-    complete(answers->bucket, other->bucket, sizeof(answers->bucket));
-    complete(answers->certificate, other->certificate, sizeof(answers->certificate));
-    complete(answers->private_key, other->private_key, sizeof(answers->private_key));
+        fill_if_empty(answers->secret_key, other->secret_key, sizeof(answers->secret_key));
+    fill_if_empty(answers->access_key, other->access_key, sizeof(answers->access_key));
+    fill_if_empty(answers->address, other->address, sizeof(answers->address));
+    fill_if_empty(answers->vrid, other->vrid, sizeof(answers->vrid));
+    fill_if_empty(answers->port, other->port, sizeof(answers->port));
+    fill_if_empty(answers->endpoint, other->endpoint, sizeof(answers->endpoint));
+    fill_if_empty(answers->region, other->region, sizeof(answers->region));
+    fill_if_empty(answers->bucket, other->bucket, sizeof(answers->bucket));
+    fill_if_empty(answers->certificate, other->certificate, sizeof(answers->certificate));
+    fill_if_empty(answers->private_key, other->private_key, sizeof(answers->private_key));
 }
 
 bool setup_answers_same_cluster(const struct setup_answers *a, const struct setup_answers *b)
@@ -38,9 +38,9 @@ bool setup_answers_same_cluster(const struct setup_answers *a, const struct setu
     if (a->node_count != b->node_count || strcmp(a->address, b->address) != 0 ||
         strcmp(a->vrid, b->vrid) != 0)
         return false;
-    for (size_t at = 0; at < a->node_count; at++)
-        if (strcmp(a->nodes[at].name, b->nodes[at].name) != 0 ||
-            strcmp(a->nodes[at].address, b->nodes[at].address) != 0)
+    for (size_t i = 0; i < a->node_count; i++)
+        if (strcmp(a->nodes[i].name, b->nodes[i].name) != 0 ||
+            strcmp(a->nodes[i].address, b->nodes[i].address) != 0)
             return false;
     return true;
 }
@@ -54,7 +54,7 @@ bool setup_answers_same_store(const struct setup_answers *a, const struct setup_
            strcmp(a->private_key, b->private_key) == 0;
 }
 
-const char *setup_answers_judge_bucket(const char *name)
+const char *setup_answers_validate_bucket(const char *name)
 {
     const size_t length = strlen(name);
 
@@ -67,7 +67,7 @@ const char *setup_answers_judge_bucket(const char *name)
     return NULL;
 }
 
-const char *setup_answers_judge_key(const char *key)
+const char *setup_answers_validate_key(const char *key)
 {
     if (key[0] == '\0')
         return "is empty";
@@ -77,7 +77,7 @@ const char *setup_answers_judge_key(const char *key)
     return NULL;
 }
 
-static unsigned number_of(const char *digits, size_t *ret_length)
+static unsigned parse_number(const char *digits, size_t *ret_length)
 {
     unsigned number = 0;
 
@@ -87,44 +87,46 @@ static unsigned number_of(const char *digits, size_t *ret_length)
     return number;
 }
 
-static void write_host(char host[64], const char *from, size_t head, unsigned number)
+static void write_host(char host[64], const char *from, size_t prefix_bytes, unsigned number)
 {
     const char *tail = strchr(from, '}') + 1;
 
-    snprintf(host, 64, "%.*s%u%.*s", (int)head, from, number, (int)strcspn(tail, ":/ "), tail);
+    snprintf(host, 64, "%.*s%u%.*s", (int)prefix_bytes, from, number, (int)strcspn(tail, ":/ "),
+             tail);
 }
 
 /* One server, or a range of them: "10.0.0.{11...14}". */
-static size_t take_hosts(const char *from, size_t length, char hosts[][64], size_t most)
+static size_t expand_hosts(const char *from, size_t length, char hosts[][64], size_t max_count)
 {
-    const size_t head = strcspn(from, "{");
-    size_t digits, more;
+    const size_t prefix_bytes = strcspn(from, "{");
+    size_t digits, last_digits;
 
-    if (length == 0 || length >= 64 || most == 0)
+    if (length == 0 || length >= 64 || max_count == 0)
         return 0;
-    if (head >= length) {
+    if (prefix_bytes >= length) {
         memset(hosts[0], 0, 64);
         memcpy(hosts[0], from, length);
         return 1;
     }
-    const unsigned first = number_of(from + head + 1, &digits);
-    if (digits == 0 || strncmp(from + head + 1 + digits, "...", 3) != 0)
+    const unsigned first = parse_number(from + prefix_bytes + 1, &digits);
+    if (digits == 0 || strncmp(from + prefix_bytes + 1 + digits, "...", 3) != 0)
         return 0;
-    const unsigned last = number_of(from + head + 4 + digits, &more);
-    if (more == 0 || from[head + 4 + digits + more] != '}' || last < first || last - first >= most)
+    const unsigned last = parse_number(from + prefix_bytes + 4 + digits, &last_digits);
+    if (last_digits == 0 || from[prefix_bytes + 4 + digits + last_digits] != '}' || last < first ||
+        last - first >= max_count)
         return 0;
     for (unsigned number = first; number <= last; number++)
-        write_host(hosts[number - first], from, head, number);
+        write_host(hosts[number - first], from, prefix_bytes, number);
     return last - first + 1;
 }
 
-size_t setup_answers_hosts(const char *volumes, char hosts[][64], size_t most)
+size_t setup_answers_hosts(const char *volumes, char hosts[][64], size_t max_count)
 {
     size_t count = 0;
 
-    for (const char *at = strstr(volumes, "://"); at; at = strstr(at, "://")) {
-        at += 3;
-        count += take_hosts(at, strcspn(at, ":/ "), hosts + count, most - count);
+    for (const char *p = strstr(volumes, "://"); p; p = strstr(p, "://")) {
+        p += 3;
+        count += expand_hosts(p, strcspn(p, ":/ "), hosts + count, max_count - count);
     }
     return count;
 }

@@ -8,11 +8,11 @@
 #include "base/net/address.h"
 
 enum setup_reach {
-    SETUP_REACH_NOBODY, /* or a host that drops such packets */
+    SETUP_REACH_NO_RESPONSE, /* or a host that drops such packets */
     SETUP_REACH_REFUSED,
     SETUP_REACH_LISTENS,
 };
 
-enum setup_reach setup_reach_ask(const struct address *address, uint16_t port);
+enum setup_reach setup_reach_check(const struct address *address, uint16_t port);
 
 #endif

@@ -11,12 +11,12 @@
 int setup_command_systemctl(const char *verb, const char *unit, struct err *err);
 
 /* The answer of systemctl is-active, is-enabled; false where there is no systemd. */
-bool setup_command_is(const char *question, const char *unit);
+bool setup_command_query_unit(const char *query, const char *unit);
 
 /* Whether systemd runs this machine. */
 bool setup_command_has_systemd(void);
 
 /* reghactl WORDS. */
-int setup_command_reghactl(const char *words, struct err *err);
+int setup_command_reghactl(const char *args, struct err *err);
 
 #endif

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/setup/nodes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/address.h"
+
+#define SEPARATORS ", "
+
+static int parse_node(const char *token, size_t length, struct setup_answers_node *node,
+                      struct err *err)
+{
+    const size_t name_length = strcspn(token, "=") < length ? strcspn(token, "=") : 0;
+    const char *host = token + name_length + (name_length > 0);
+    const size_t host_length = length - name_length - (name_length > 0);
+    struct address address;
+    char text[64] = "";
+
+    if (name_length >= sizeof(node->name))
+        return err_set(err, EINVAL, "the name of node %.*s is too long", (int)name_length, token);
+    if (host_length < sizeof(text))
+        memcpy(text, host, host_length);
+    if (address_parse(text, &address) < 0)
+        return err_set(err, EINVAL,
+                       "node \"%.*s\" must be an address as in 10.0.0.11, or n1=10.0.0.11",
+                       (int)MIN(length, 80), token);
+    snprintf(node->name, sizeof(node->name), "%.*s", (int)name_length, token);
+    address_format_host(&address, node->address);
+    return 0;
+}
+
+int setup_nodes_parse(const char *text, struct setup_answers *answers, struct err *err)
+{
+    struct setup_answers_node nodes[SETUP_ANSWERS_NODES_MAX] = {{.name = ""}};
+    size_t count = 0;
+
+    for (const char *p = text + strspn(text, SEPARATORS); *p; p += strspn(p, SEPARATORS)) {
+        const size_t length = strcspn(p, SEPARATORS);
+        if (count == SETUP_ANSWERS_NODES_MAX)
+            return err_set(err, EINVAL, "there are more than %d nodes", SETUP_ANSWERS_NODES_MAX);
+        const int r = parse_node(p, length, &nodes[count++], err);
+        if (r < 0)
+            return r;
+        p += length;
+    }
+    if (count == 0)
+        return err_set(err, EINVAL, "there must be a node at least");
+    memcpy(answers->nodes, nodes, sizeof(nodes));
+    answers->node_count = count;
+    return 0;
+}
+
+void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes)
+{
+    size_t used = 0;
+
+    text[0] = '\0';
+    for (size_t i = 0; i < answers->node_count && used < size_bytes; i++)
+        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", i ? " " : "",
+                                 answers->nodes[i].address);
+}
+
+static const char *known_name(const struct setup_answers *known, const char *address)
+{
+    for (size_t i = 0; i < known->node_count; i++)
+        if (strcmp(known->nodes[i].address, address) == 0)
+            return known->nodes[i].name;
+    return "";
+}
+
+void setup_nodes_assign_names(struct setup_answers *answers, const struct setup_answers *known)
+{
+    for (size_t i = 0; i < answers->node_count; i++) {
+        struct setup_answers_node *node = &answers->nodes[i];
+        if (node->name[0] == '\0')
+            snprintf(node->name, sizeof(node->name), "%s", known_name(known, node->address));
+        if (node->name[0] == '\0')
+            snprintf(node->name, sizeof(node->name), "n%zu", i + 1);
+    }
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/setup/prompt.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+bool setup_prompt_is_possible(void)
+{
+    return isatty(STDIN_FILENO);
+}
+
+/* Not by stdio, whose buffer would keep a secret. */
+static bool read_line(char *line, size_t size_bytes)
+{
+    size_t used = 0;
+    char byte = '\0';
+
+    while (used < size_bytes && read(STDIN_FILENO, &byte, 1) == 1 && byte != '\n')
+        line[used++] = byte;
+    if (byte != '\n' || used == size_bytes)
+        return false;
+    line[used] = '\0';
+    return true;
+}
+
+bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes)
+{
+    char line[2048];
+
+    if (answer[0])
+        printf("%s [%s]: ", prompt, answer);
+    else
+        printf("%s: ", prompt);
+    fflush(stdout);
+    if (!read_line(line, sizeof(line)) || strlen(line) >= size_bytes)
+        return false;
+    if (line[0] != '\0')
+        memcpy(answer, line, strlen(line) + 1);
+    return true;
+}
+
+static void handle_interrupt(int signal_number)
+{
+    (void)signal_number; /* it ends the read, which is all that is wanted */
+}
+
+bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
+{
+    const struct sigaction action = {.sa_handler = handle_interrupt}; /* no SA_RESTART */
+    struct sigaction old_action;
+    struct termios saved, no_echo;
+
+    if (tcgetattr(STDIN_FILENO, &saved) < 0)
+        return false;
+    no_echo = saved;
+    no_echo.c_lflag &= ~(tcflag_t)ECHO;
+    sigaction(SIGINT, &action, &old_action);
+    /* Before the question: this drops what is typed too early. */
+    const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo) == 0;
+    printf("%s: ", prompt);
+    fflush(stdout);
+    const bool is_read = echo_disabled && read_line(answer, size_bytes);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved);
+    sigaction(SIGINT, &old_action, NULL);
+    putchar('\n');
+    return is_read;
+}
+
+bool setup_prompt_confirm(const char *prompt)
+{
+    char answer[8] = "";
+
+    return setup_prompt_text(prompt, answer, sizeof(answer)) &&
+           (strcmp(answer, "y") == 0 || strcmp(answer, "yes") == 0);
+}
