@@ -122,7 +122,7 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
     memmove(&state->history[1], &state->history[0],
             (WORLD_BUNDLE_KEPT - 1) * sizeof(state->history[0]));
     state->history[0] =
-        (struct world_bundle_former){.generation = current->generation, .wall_ns = wall_ns};
+        (struct world_bundle_history_entry){.generation = current->generation, .wall_ns = wall_ns};
     memcpy(state->history[0].digest, current->digest, DIGEST_TEXT_BYTES);
     if (state->history_count < WORLD_BUNDLE_KEPT)
         state->history_count++;
@@ -298,14 +298,14 @@ void agreement_end_proposal(struct agreement *agreement, bool succeeded, const c
                             struct monotime now)
 {
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
-    const bool is_repeat = strcmp(attempt->words, message) == 0; /* it is tried again and again */
+    const bool is_repeat = strcmp(attempt->message, message) == 0; /* it is tried again and again */
 
     agreement->state.is_proposing = false;
     agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);
     agreement->is_dirty = true;
     attempt->is_running = false;
     attempt->succeeded = succeeded;
-    snprintf(attempt->words, sizeof(attempt->words), "%s", message);
+    snprintf(attempt->message, sizeof(attempt->message), "%s", message);
     if (!succeeded && !is_repeat)
         agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu is not published: %s",
                       (unsigned long long)attempt->generation, message);

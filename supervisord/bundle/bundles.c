@@ -356,7 +356,7 @@ static struct bundle_step_evidence gather_evidence(const struct agreement *agree
             settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE && !lacks_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
         .has_error = registry->facts_error[0] != '\0',
-        .should_run = registry->wanted,
+        .should_run = registry->should_run,
         .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
         .settle_ns = bundles->settle_ns,
         .restart_delay_ns = settings->mode == RUN_MODE_ACTIVE_ACTIVE

@@ -112,7 +112,7 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
     if (!agreement->state.own_report.lacks_vote_record)
         return err_set(err, EALREADY, "this node knows what it acknowledged");
     if (agreement->bundles->blocked_reason || agreement->state.is_disk_broken)
-        return err_set(err, EPERM, "%s", registry->bundle.trouble);
+        return err_set(err, EPERM, "%s", registry->bundle.issue);
     const int r = check_majority(order, err);
     if (r < 0)
         return r;

@@ -6,7 +6,7 @@
 
 #include "base/bundle.h"
 #include "supervisord/bundle/diff.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 /* The registry has answered, though not as one that serves. */
 static bool has_errors(const struct probe_state *probe)
@@ -59,9 +59,9 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_ready_probe(world, registry);
     const bool was_probed = probe && probe->started.ns > status->started_ns;
-    const struct probe_state *bucket = world_ready_bucket(world, registry);
+    const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
     struct bundle_trial_evidence evidence = {
-        .is_known = registry->known && world->processes[WORLD_LAUNCHER].connected,
+        .is_known = registry->is_reported && world->processes[WORLD_LAUNCHER].connected,
         .serves = status->pid != 0 && world_ready_is_alive(registry) &&
                   world_ready_serves(world, registry),
         .has_errors = status->pid != 0 && was_probed && has_errors(probe),
@@ -82,7 +82,7 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
 static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {
-    const struct probe_state *bucket = world_ready_bucket(world, registry);
+    const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
 
     return bucket && world_ready_serves(world, registry) ? bucket
                                                          : world_ready_probe(world, registry);

@@ -9,13 +9,15 @@ static void show_binaries(const struct agreement *agreement, struct world_bundle
 {
     const struct bundle_order *order = &agreement->state.order;
 
-    memcpy(view->binary, agreement->registry->status.binary_digest, sizeof(view->binary));
+    memcpy(view->binary_digest, agreement->registry->status.binary_digest,
+           sizeof(view->binary_digest));
     view->other_binaries = 0;
     for (size_t i = 0; i < order->count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
         if (i == order->self || !report->is_reachable || report->binary_digest[0] == '\0' ||
-            view->binary[0] == '\0' || strcmp(report->binary_digest, view->binary) == 0)
+            view->binary_digest[0] == '\0' ||
+            strcmp(report->binary_digest, view->binary_digest) == 0)
             continue;
         view->other_binaries++;
         snprintf(view->other_node, sizeof(view->other_node), "%s",
@@ -80,19 +82,19 @@ void bundle_show_update(struct agreement *agreement)
     view->is_confirmed = state->is_confirmed;
     view->generation = state->active.generation;
     memcpy(view->digest, state->active.digest, sizeof(view->digest));
-    memcpy(view->files, state->own_report.files_digest, sizeof(view->files));
-    view->differs =
-        view->digest[0] != '\0' && view->files[0] != '\0' && strcmp(view->digest, view->files) != 0;
+    memcpy(view->files_digest, state->own_report.files_digest, sizeof(view->files_digest));
+    view->differs = view->digest[0] != '\0' && view->files_digest[0] != '\0' &&
+                    strcmp(view->digest, view->files_digest) != 0;
     show_binaries(agreement, view);
-    view->is_blank = state->own_report.lacks_vote_record;
+    view->lacks_vote_record = state->own_report.lacks_vote_record;
     view->undecided = bundle_order_undecided(&state->order).generation;
-    view->heard = bundle_order_count_reachable(&state->order);
+    view->reachable = bundle_order_count_reachable(&state->order);
     view->nodes = state->order.count;
-    view->strangers = 0;
+    view->mismatched_nodes = 0;
     for (size_t i = 0; i < state->order.count; i++)
-        view->strangers += agreement->bundles->peers[i].node_list_differs;
+        view->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
     view->trial = state->own_report.trial;
     view->trial.state = (uint8_t)bundle_trial_state(&state->own_report);
     view->is_unwritable = agreement->disk_message[0] != '\0';
-    show_issue(agreement, view->trouble, sizeof(view->trouble));
+    show_issue(agreement, view->issue, sizeof(view->issue));
 }

@@ -21,10 +21,10 @@
 #define NAME_BYTES     (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
 
 static const struct wire_field entry_fields[] = {
-    WIRE_INT(world_bundle_former, generation),
-    WIRE_TEXT(world_bundle_former, digest),
-    WIRE_UPTO(world_bundle_former, wall_ns, INT64_MAX),
-    WIRE_TEXT(world_bundle_former, node),
+    WIRE_INT(world_bundle_history_entry, generation),
+    WIRE_TEXT(world_bundle_history_entry, digest),
+    WIRE_UPTO(world_bundle_history_entry, wall_ns, INT64_MAX),
+    WIRE_TEXT(world_bundle_history_entry, node),
     WIRE_END,
 };
 

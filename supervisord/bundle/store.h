@@ -20,7 +20,7 @@
 struct bundle_store_state {
     struct bundle_order_report own; /* but what a reghad finds out anew: files, binary, is_heard */
     uint8_t history_count;          /* the newest first */
-    struct world_bundle_former history[WORLD_BUNDLE_KEPT];
+    struct world_bundle_history_entry history[WORLD_BUNDLE_KEPT];
 };
 
 /*

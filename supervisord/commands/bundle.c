@@ -74,7 +74,7 @@ static int poll_published(struct command_call *call)
         return COMMAND_PENDING;
     if (!attempt->succeeded)
         return command_call_end(call, WORLD_FAILED, "generation %llu is not published: %s",
-                                generation, attempt->words);
+                                generation, attempt->message);
     return command_call_end(call, WORLD_DONE, "generation %llu is current", generation);
 }
 

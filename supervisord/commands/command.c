@@ -146,14 +146,14 @@ static void count_result(struct command_context *context, size_t row, int result
     struct world *world = &context->core->world;
 
     assert(result >= 0 && result < WORLD_RESULTS && row < WORLD_COMMANDS_MAX);
-    world->commands[result != WORLD_DONE]++;
+    world->command_counts[result != WORLD_DONE]++;
     world->command_results[row][result]++;
 }
 
 void command_register_names(struct world *world)
 {
     for (size_t i = 0; i < command_table_count; i++)
-        world->command_words[i] = command_table_rows[i].name;
+        world->command_names[i] = command_table_rows[i].name;
 }
 
 void command_count_error(struct command_context *context)

@@ -3,7 +3,7 @@
 
 #include "base/duration.h"
 #include "supervisord/commands/table.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 /* A client that went away without a word keeps its connection for so long. */
 #define WAIT_MAX_NS (600 * NS_PER_S)
@@ -23,8 +23,8 @@ static const char *check_router(const struct world *world, const char *name, enu
 
         if (strcmp(router->settings.params.name, name) != 0 || !*ret_met)
             continue;
-        current = router->known ? vrrp_message_state_name(router->status.state) : "unknown";
-        *ret_met = router->known && router->status.state == state;
+        current = router->is_reported ? vrrp_message_state_name(router->status.state) : "unknown";
+        *ret_met = router->is_reported && router->status.state == state;
     }
     return current;
 }
@@ -45,9 +45,9 @@ static const char *check_ready(const struct world *world, const char *name, bool
 
     if (!registry)
         return NULL;
-    *ret_met =
-        registry->known && world_ready_is_alive(registry) && world_ready_serves(world, registry);
-    return registry->known ? registry_message_state_name(registry->status.state) : "unknown";
+    *ret_met = registry->is_reported && world_ready_is_alive(registry) &&
+               world_ready_serves(world, registry);
+    return registry->is_reported ? registry_message_state_name(registry->status.state) : "unknown";
 }
 
 static const char *check_up(const struct world *world, const char *name, bool *ret_met)

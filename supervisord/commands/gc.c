@@ -98,13 +98,13 @@ static int write_result(struct command_call *call, int result, const char *text,
 static int poll_collection(struct command_call *call)
 {
     struct gc_options options = {.registry = NULL};
-    char summary[WORLD_GC_WORDS_BYTES];
+    char summary[WORLD_GC_SUMMARY_BYTES];
 
     (void)parse_options(call, &options);
     const struct world_registry *registry = command_call_find_registry(call, options.registry);
     if (!registry)
         return WORLD_FAILED;
-    world_gc_words(&registry->gc, summary);
+    world_gc_summary(&registry->gc, summary);
     if (registry->gc.is_running) {
         snprintf(call->wait.description, sizeof(call->wait.description), "%.127s", summary);
         return COMMAND_PENDING;
@@ -138,7 +138,7 @@ int command_gc_run(struct command_call *call)
     if (options.stop) {
         gc_coordinator_stop(core);
     } else if (gc_coordinator_start(core, registry, job, call->now, &err) < 0) {
-        char text[WORLD_GC_WORDS_BYTES];
+        char text[WORLD_GC_SUMMARY_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
         return write_result(call, WORLD_PRECONDITION, text, NULL);

@@ -113,7 +113,8 @@ static bool can_drain(struct command_call *call)
     for (size_t i = 0; i < core->world.router_count; i++) {
         const struct world_router *router = core->world.routers[i];
 
-        if (router->lead != router || !router->known || router->status.state != VRRP_ACTIVE ||
+        if (router->leader != router || !router->is_reported ||
+            router->status.state != VRRP_ACTIVE ||
             core_handover_choose(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
             continue;
         fprintf(call->out,
@@ -128,8 +129,9 @@ static bool can_drain(struct command_call *call)
 static const struct world_router *find_active_router(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++)
-        if (world->routers[i]->known && (world->routers[i]->status.state == VRRP_ACTIVE ||
-                                         handover_is_in_progress(&world->routers[i]->handover)))
+        if (world->routers[i]->is_reported &&
+            (world->routers[i]->status.state == VRRP_ACTIVE ||
+             handover_is_in_progress(&world->routers[i]->handover)))
             return world->routers[i];
     return NULL;
 }
@@ -138,7 +140,7 @@ static const struct world_router *find_active_router(const struct world *world)
 static const struct world_registry *find_draining(const struct world *world)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world->registries[i]->known && world->registries[i]->status.pid != 0)
+        if (world->registries[i]->is_reported && world->registries[i]->status.pid != 0)
             return world->registries[i];
     return NULL;
 }
@@ -160,7 +162,7 @@ static int report_drained(struct command_call *call)
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;
-        if (world->routers[i]->known)
+        if (world->routers[i]->is_reported)
             fprintf(call->out, "virtual router %s is held by %s\n", status->name,
                     status->active.family != 0 ? address_format_host(&status->active, address)
                                                : "nobody that is heard");
@@ -249,25 +251,25 @@ int command_node_drain(struct command_call *call)
 
 static int poll_maint_query(struct command_call *call)
 {
-    const struct maint_answer *reply = &call->context->core->world.maint;
+    const struct maint_result *reply = &call->context->core->world.maint_result;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MAINT_ANSWER_PENDING && !monotime_reached(call->wait.deadline, call->now))
+    if (reply->kind == MAINT_RESULT_PENDING && !monotime_reached(call->wait.deadline, call->now))
         return COMMAND_PENDING;
-    if (reply->kind == MAINT_ANSWER_NEEDED)
+    if (reply->kind == MAINT_RESULT_QUORUM_NEEDED)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "MinIO needs this node for its quorum (%s); --force goes on",
                                 detail);
-    if (reply->kind == MAINT_ANSWER_HEALING)
+    if (reply->kind == MAINT_RESULT_HEALING)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "MinIO heals drives, and until they are whole no node should leave "
                                 "(%s); --force goes on",
                                 detail);
-    if (reply->kind == MAINT_ANSWER_NOBODY)
+    if (reply->kind == MAINT_RESULT_NO_SERVER)
         fputs("MinIO was not asked: no probe of it is configured\n", call->out);
-    else if (reply->kind == MAINT_ANSWER_ABSENT)
+    else if (reply->kind == MAINT_RESULT_ABSENT)
         fprintf(call->out, "MinIO was not asked: it is not on this node (%s)\n", detail);
-    else if (reply->kind == MAINT_ANSWER_MAY)
+    else if (reply->kind == MAINT_RESULT_ALLOWED)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
         return command_call_end(

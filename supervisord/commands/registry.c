@@ -3,7 +3,7 @@
 
 #include "supervisord/commands/table.h"
 #include "supervisord/core/operator.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 #define RESTART_MARGIN_NS      (5 * NS_PER_S)
 #define STATE_CHANGE_MARGIN_NS (45 * NS_PER_S)
@@ -22,7 +22,7 @@ static int keep_waiting(struct command_call *call, const struct world_registry *
     snprintf(call->wait.description, sizeof(call->wait.description), "registry %s is %s%s",
              registry->settings.params.name,
              registry_message_state_name((enum registry_state)registry->status.state),
-             registry->wanted ? ", not ready" : "");
+             registry->should_run ? ", not ready" : "");
     return COMMAND_PENDING;
 }
 
@@ -33,7 +33,7 @@ static int poll_restarted(struct command_call *call)
     const struct world_registry *registry = world_find_registry(world, name);
     char duration[DISPLAY_DURATION_BYTES];
 
-    if (!registry || !registry->wanted)
+    if (!registry || !registry->should_run)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "registry %s is no longer to run on this node", name);
     if (registry->status.state == REGISTRY_FAILED)
@@ -55,10 +55,10 @@ static int restart_registry(struct command_call *call, const struct world_regist
     if (!core->world.processes[WORLD_LAUNCHER].connected)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "regha-launcher is away; see journalctl -u regha-launcher");
-    if (!registry->wanted)
+    if (!registry->should_run)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "registry %s is not to run on this node: %s",
-                                registry->settings.params.name, registry->why);
+                                registry->settings.params.name, registry->reason);
     if (core_operator_restart(core, registry->settings.params.name, &err) < 0)
         return command_call_end(call, WORLD_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
@@ -73,7 +73,7 @@ static int poll_state_change(struct command_call *call)
 
     if (!registry)
         return command_call_end(call, WORLD_FAILED, "registry %s is gone", call->arguments[0]);
-    const bool is_reached = registry->wanted
+    const bool is_reached = registry->should_run
                                 ? registry->status.state == REGISTRY_RUNNING &&
                                       registry->status.readonly == registry->readonly &&
                                       world_ready_serves(world, registry)
@@ -82,8 +82,8 @@ static int poll_state_change(struct command_call *call)
         return keep_waiting(call, registry);
     return command_call_end(
         call, WORLD_DONE, "registry %s is %s%s after %s (%s)", registry->settings.params.name,
-        registry->wanted ? "running" : "stopped", registry->readonly ? ", read-only" : "",
-        command_call_elapsed(call, duration), registry->why);
+        registry->should_run ? "running" : "stopped", registry->readonly ? ", read-only" : "",
+        command_call_elapsed(call, duration), registry->reason);
 }
 
 int command_registry_run(struct command_call *call)

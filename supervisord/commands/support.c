@@ -4,8 +4,8 @@
 
 #include "supervisord/commands/table.h"
 #include "supervisord/console/metrics.h"
+#include "supervisord/world/event.h"
 #include "supervisord/world/redact.h"
-#include "supervisord/world/world_event.h"
 
 static void write_show(const struct command_call *call, const struct command_row *row,
                        const char *argument, FILE *out)

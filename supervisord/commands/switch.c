@@ -6,8 +6,8 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_taker.h"
+#include "supervisord/world/candidate.h"
+#include "supervisord/world/leader.h"
 
 /* From the end of the hand-over until the target says that it serves. */
 #define CONFIRM_NS (5 * NS_PER_S)
@@ -60,7 +60,7 @@ static struct world_router *find_router(const struct world *world, const char *n
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
 
-    return router ? router->lead : NULL;
+    return router ? router->leader : NULL;
 }
 
 /* The rest of its group, in words behind the name. */
@@ -71,7 +71,7 @@ static const char *group_suffix(const struct world *world, const struct world_ro
 
     text[0] = '\0';
     for (size_t i = 0; i < world->router_count; i++)
-        if (world->routers[i]->lead == router &&
+        if (world->routers[i]->leader == router &&
             strcmp(world->routers[i]->settings.params.name, params->name) != 0)
             snprintf(text, GROUP_SUFFIX_BYTES, ", with its group %s,", params->group);
     return text;
@@ -109,10 +109,10 @@ static const char *blocked_reason(const struct command_call *call,
                                   bool is_forced)
 {
     const struct world *world = &call->context->core->world;
-    const char *reason = world_taker_objection(world, router, node, is_forced, call->now);
+    const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
 
     /* Not for a node that is to be empty: else it would go there all the same, and unprepared. */
-    return !reason && !is_forced && world_taker_differs(world, router, node)
+    return !reason && !is_forced && world_candidate_config_differs(world, router, node)
                ? "its registry would run with another configuration"
                : reason;
 }
@@ -149,7 +149,7 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
 {
     int64_t delay_ns;
 
-    return world_lead_preempts(world, router, &delay_ns) &&
+    return world_leader_preempts(world, router, &delay_ns) &&
            router->settings.params.priority > priority_of(router, world->nodes[target]);
 }
 
@@ -265,7 +265,7 @@ static bool is_confirmed_by(const struct world *world, const struct world_router
     const int active_node = find_active_node(world, router);
 
     return active_node >= 0 && world->nodes[active_node] == node &&
-           (router->handover.is_forced || world_taker_is_ready(world, router, node));
+           (router->handover.is_forced || world_candidate_is_ready(world, router, node));
 }
 
 static int report_failed(struct command_call *call, const struct world_router *router)

@@ -106,7 +106,7 @@ static int run_nagios(struct command_call *call)
 
     health_list_issues(world, call->now, keep_worst, &first);
     for (size_t i = 0; i < world->router_count; i++)
-        active += world->routers[i]->known && world->routers[i]->status.state == VRRP_ACTIVE;
+        active += world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
                             state_names[health], world_role(world), first.message[0] ? ": " : "",
                             first.message, active, world->router_count);
@@ -137,7 +137,7 @@ static int run_reload(struct command_call *call)
 
     if (core_reload(core, call->now, &err) == 0)
         return command_call_end(call, WORLD_DONE, "the configuration has been read and applied");
-    const char *errors = core->world.reload.mistakes;
+    const char *errors = core->world.reload.errors;
     if (errors && errors[0])
         fputs(errors, call->out);
     else

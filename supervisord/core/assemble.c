@@ -10,7 +10,7 @@
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 
 /* Free the objects of `world` that `kept` has not. A registry's environment may hold its secret. */
 static void free_unused_objects(const struct world *world, const struct world *kept)
@@ -30,7 +30,7 @@ static void free_unused_objects(const struct world *world, const struct world *k
         if (world_find_registry(kept, registry->settings.params.name) == registry)
             continue;
         for (size_t router = 0; router < kept->router_count; router++)
-            role_remove_registry(&kept->routers[router]->memory, &registry->past);
+            role_remove_registry(&kept->routers[router]->memory, &registry->recovery);
         agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
@@ -176,8 +176,8 @@ static void copy_leader_state(const struct world *next)
     for (size_t i = 0; i < next->router_count; i++) {
         struct world_router *router = next->routers[i];
 
-        if (router->lead && router->lead != router)
-            router->memory = router->lead->memory;
+        if (router->leader && router->leader != router)
+            router->memory = router->leader->memory;
         router->memory.failure_expired = false;
         router->memory.last_verdict.cause_index = -1; /* it may be another one now */
     }
@@ -193,14 +193,14 @@ static void set_routers(const struct settings *settings, struct world *next, boo
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
                                       &configured))
                 next->routers[count++]->settings = configured;
-    world_lead_find(next);
+    world_leader_assign(next);
     assign_aliases(next);
     for (size_t i = 0; i < next->router_count; i++) {
         struct world_router *router = next->routers[i];
 
         if (nodes_changed)
             abort_handover(router, "the configuration names other nodes now");
-        if (router->lead != router)
+        if (router->leader != router)
             abort_handover(router, "the configuration has it in another group now");
     }
 }

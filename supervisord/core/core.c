@@ -106,8 +106,8 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
 
 static void save_errors(struct world_reload *reload, struct collected *errors)
 {
-    free(reload->mistakes);
-    reload->mistakes = errors->text;
+    free(reload->errors);
+    reload->errors = errors->text;
     errors->text = NULL;
 }
 
@@ -256,7 +256,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     store_watch_tick(core, now);
     gc_coordinator_tick(core, now);
     other_daemon_poll(core, now);
-    saved_rules_look(&core->world.saved_rules, now);
+    saved_rules_poll(&core->world.saved_rules, now);
     reports_expire(core, now);
     core->is_dirty = true; /* what the other nodes are told grows old */
     notify_status(core);
@@ -443,7 +443,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
         settings_free(settings);
         return r;
     }
-    maint_query_init(&core->maint_query, loop, &core->world.maint);
+    maint_query_init(&core->maint_query, loop, &core->world.maint_result);
     saved_rules_init(&core->world.saved_rules, loop);
     core_operator_open(core, PROCESS_STATE_DIR "/operator");
     peers_read_key(core);
@@ -480,6 +480,6 @@ void core_close(struct core *core)
     explicit_bzero(core->keys, sizeof(core->keys));
     explicit_bzero(&core->facts, sizeof(core->facts));
     explicit_bzero(&core->cluster_sent, sizeof(core->cluster_sent));
-    free(core->world.reload.mistakes);
+    free(core->world.reload.errors);
     free(core->world.events);
 }

@@ -79,7 +79,7 @@ static bool make_goal(const struct core *core, const struct world_router *router
 
     memset(ret_goal, 0, sizeof(*ret_goal)); /* compared as a whole */
     fill_router_fields(&core->world, router, ret_goal);
-    set_hook_state(ret_goal, &router->hooks.turn);
+    set_hook_state(ret_goal, &router->hooks.state);
     append_programs(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
     append_programs(ret_goal, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", router->settings.params.name);
@@ -98,7 +98,7 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
     if (router)
         fill_router_fields(world, router, ret_goal);
     ret_goal->is_registry = true;
-    set_hook_state(ret_goal, &registry->hooks.turn);
+    set_hook_state(ret_goal, &registry->hooks.state);
     append_programs(ret_goal, settings->on_transition, settings->on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
@@ -110,13 +110,13 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
 static int send_goal(struct core *core, const struct registry_hook_goal *goal,
                      struct world_hooks *hooks, bool all)
 {
-    if (!all && hooks->is_sent && memcmp(goal, &hooks->sent, sizeof(*goal)) == 0)
+    if (!all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
     if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) <
         0)
         return -1;
-    hooks->sent = *goal;
-    hooks->is_sent = true;
+    hooks->last_goal = *goal;
+    hooks->is_goal_sent = true;
     return 1;
 }
 
@@ -129,8 +129,8 @@ static int send_registries(struct core *core, bool all)
         struct world_hooks *hooks = &registry->hooks;
         struct registry_hook_goal goal;
 
-        if (registry->known)
-            hook_state_update_registry(&hooks->turn, (enum registry_state)registry->status.state,
+        if (registry->is_reported)
+            hook_state_update_registry(&hooks->state, (enum registry_state)registry->status.state,
                                        registry->status.started_ns);
         const int added = make_registry_goal(&core->world, registry, &goal)
                               ? send_goal(core, &goal, hooks, all)
@@ -153,7 +153,7 @@ int hooks_send(struct core *core, bool all)
 
         if (is_second_family(router, &core->world))
             continue; /* it moves with the first, and they are told as one */
-        hook_state_update_router(&hooks->turn, router->status.state, router->status.since_ns,
+        hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
                                  router->is_decided);
         const int added = make_goal(core, router, &goal) ? send_goal(core, &goal, hooks, all) : 0;
         sent = added < 0 ? -1 : sent + added;

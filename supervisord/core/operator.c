@@ -13,7 +13,7 @@ static void handle_saved(void *owner, int result, struct monotime now)
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", "not kept"};
 
     core->world.operator_unsaved = result < 0;
-    core->world.operator_lost &= result < 0;
+    core->world.operator_state_lost &= result < 0;
     if (result < 0)
         journal_add(&core->world, now, &entry,
                     "operator commands cannot be written to %s and would be lost at a "
@@ -41,8 +41,8 @@ void core_operator_open(struct core *core, const char *path)
     operator_save_init(&core->operator_save, core->loop, path);
     core->operator_save.done = handle_saved;
     core->operator_save.owner = core;
-    world->operator_lost = operator_save_read(path, &world->operator, & err) < 0;
-    if (world->operator_lost)
+    world->operator_state_lost = operator_save_read(path, &world->operator, & err) < 0;
+    if (world->operator_state_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
     if (world->operator.mode_is_transient)
         world->operator.mode = OPERATOR_READY; /* that was said for the time until now */
@@ -82,7 +82,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
     for (size_t i = 0; i < core->world.router_count; i++)
-        core->world.routers[i]->imposed_until = (struct monotime){0}; /* this is the newer word */
+        core->world.routers[i]->pinned_until = (struct monotime){0}; /* this is the newer word */
     journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
                 flags & CORE_OPERATOR_FORCED ? ", forced" : "");
     save_overrides(core, now);
@@ -187,8 +187,8 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
 
         if (!registry->follows || (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_clear_failure(&registry->follows->lead->memory, &registry->past, now);
-        registry->failed = (struct monotime){0};
+        role_clear_failure(&registry->follows->leader->memory, &registry->recovery, now);
+        registry->failed_at = (struct monotime){0};
         /* One that the launcher gave up is started anew. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
     }

@@ -16,7 +16,7 @@ static const char *list_used_vrids(const struct world *world, char text[VRIDS_BY
     text[0] = '\0';
     for (size_t i = 0; i < world->router_count && used + 8 < VRIDS_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
-        if (params->vrid == last || !import_other_daemon_uses_vrid(&world->rival, params))
+        if (params->vrid == last || !import_other_daemon_uses_vrid(&world->other_daemon, params))
             continue;
         last = params->vrid; /* which both families have */
         used += (size_t)snprintf(text + used, VRIDS_BYTES - used, "%s%u", used > 0 ? " " : "",
@@ -27,10 +27,10 @@ static const char *list_used_vrids(const struct world *world, char text[VRIDS_BY
 
 void other_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_other_daemon *const other = &core->world.rival;
+    const struct import_other_daemon *const other = &core->world.other_daemon;
     char vrids[VRIDS_BYTES];
 
-    if (!import_other_daemon_poll(&core->world.rival))
+    if (!import_other_daemon_poll(&core->world.other_daemon))
         return;
     const char *const used_vrids = list_used_vrids(&core->world, vrids);
     const struct journal_entry entry = {

@@ -12,7 +12,7 @@
 #include "supervisord/policy/role_store.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 
 /* crypto_kdf derives subkeys of the cluster's key by number; 1 is the registries' secret. */
 #define FRAMES_SUBKEY       2
@@ -94,7 +94,7 @@ static void collect_registries(const struct core *core, struct peer_status *stat
         registry->name_hash = peer_status_hash(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local->captured_digest, sizeof(registry->digest) - 1);
         registry->state = local->state;
-        registry->failed_age_ns = age_ns(core->world.registries[i]->failed, now);
+        registry->failed_age_ns = age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.ready[0] != '\0'
                 ? local->pid != 0 && core->world.registries[i]->ready_pid == local->pid
                 : local->state == REGISTRY_RUNNING)
@@ -134,7 +134,8 @@ static uint32_t hash_of(const struct world *world, int node)
 /* Without a link or regha-net it takes no address, however healthy the node is. */
 static bool can_hold(const struct world_router *router)
 {
-    return router->known && router->status.kernel_ready && router->status.state != VRRP_INITIALIZE;
+    return router->is_reported && router->status.kernel_ready &&
+           router->status.state != VRRP_INITIALIZE;
 }
 
 /* Both families of a virtual router share one entry, and the first one has the hand-over. */
@@ -143,7 +144,7 @@ static void collect_routers(const struct world *world, struct peer_status *statu
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
         const struct handover *handover = &router->handover;
-        struct peer_status_router *entry = &status->routers[world_lead_number(router)];
+        struct peer_status_router *entry = &status->routers[world_leader_number(router)];
 
         if (router->eligible && can_hold(router))
             entry->flags |= PEER_STATUS_ELIGIBLE;
@@ -163,7 +164,7 @@ static void collect_shares(const struct core *core, struct peer_status *status)
     status->shares_pending = !core->any_share_sent;
     for (size_t i = 0; i < world->share_count; i++) {
         const struct peer_status_share *report =
-            &world->shares[i].nodes[world->settings->self].told;
+            &world->shares[i].nodes[world->settings->self].report;
 
         if (report->address.family != 0)
             status->shares[status->share_count++] = *report;
@@ -208,9 +209,9 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
 
 static struct monotime previous_contradiction(const struct world_node *node, uint32_t name_hash)
 {
-    for (size_t i = 0; i < node->news.probe_count; i++)
-        if (node->news.probes[i].name_hash == name_hash)
-            return node->proves_since[i];
+    for (size_t i = 0; i < node->status.probe_count; i++)
+        if (node->status.probes[i].name_hash == name_hash)
+            return node->contradicts_since[i];
     return (struct monotime){0};
 }
 
@@ -223,7 +224,7 @@ static void update_contradictions(const struct probe_set *ours, struct world_nod
 
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *theirs = &status->probes[i];
-        const struct monotime started = monotime_add(node->news_at, -theirs->success_age_ns);
+        const struct monotime started = monotime_add(node->status_at, -theirs->success_age_ns);
 
         if (!peer_status_probe_succeeds(theirs) ||
             !role_store_contradicts(started, local_failure_start(ours, theirs->name_hash)))
@@ -233,14 +234,14 @@ static void update_contradictions(const struct probe_set *ours, struct world_nod
         if (since[i].ns == 0)
             since[i] = now;
     }
-    memcpy(node->proves_since, since, sizeof(since));
+    memcpy(node->contradicts_since, since, sizeof(since));
 }
 
 static void store_status(struct world_node *node, const struct peer_status *status)
 {
-    node->news = *status;
-    if (node->news.mode >= OPERATOR_MODES)
-        node->news.mode = OPERATOR_MAINTENANCE; /* a word of a later version: rather not */
+    node->status = *status;
+    if (node->status.mode >= OPERATOR_MODES)
+        node->status.mode = OPERATOR_MAINTENANCE; /* a word of a later version: rather not */
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));
     node->registry_state = status->registries[0].state < REGISTRY_STATES
@@ -349,7 +350,7 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
 
     if (!node)
         return;
-    world_node_take(node, state, now);
+    world_node_update(node, state, now);
     if (node->self)
         return;
     breakers_handle_peer_state(core, state, now);
@@ -357,24 +358,24 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
     const bool was_fresh = world_node_is_fresh(node, now);
     node->reachable = state->reachable;
     node->leaving = state->leaving;
-    node->seen = (struct monotime){state->seen_ns};
+    node->last_seen = (struct monotime){state->seen_ns};
     node->since = (struct monotime){state->since_ns};
     node->role = role_of(core, state);
     if (changed && (node->reachable || state->seen_ns != 0))
         log_reachability(core, node, state->leaving, now);
-    core->is_dirty |= changed || node->is_missed != (state->missed_ns != 0);
-    node->is_missed = state->missed_ns != 0;
+    core->is_dirty |= changed || node->is_overdue != (state->missed_ns != 0);
+    node->is_overdue = state->missed_ns != 0;
     /* While its reghad is away, frames come without news. */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
         return;
-    if (node->news_at.ns == 0 || status.serial != node->news.serial) {
-        node->news_at = now;
+    if (node->status_at.ns == 0 || status.serial != node->status.serial) {
+        node->status_at = now;
         node->clock_ahead_ns =
             status.wall_s != 0 ? status.wall_s * NS_PER_S - core->world.wall_ns : 0;
     }
-    core->is_dirty |= affects_verdict(&status, &node->news);
+    core->is_dirty |= affects_verdict(&status, &node->status);
     if (core->world.probes)
-        store_watch_handle_peer_status(core, &node->news, &status, now);
+        store_watch_handle_peer_status(core, &node->status, &status, now);
     update_contradictions(core->world.probes, node, &status, !was_fresh, now);
     store_status(node, &status);
 }
@@ -386,9 +387,9 @@ static void fill_self(struct core *core, struct world_node *node, struct monotim
 
     collect_status(core, &status, now);
     store_status(node, &status);
-    node->news_at = now;
+    node->status_at = now;
     node->reachable = true;
-    node->seen = now;
+    node->last_seen = now;
     node->role = world->router_count > 0 ? world->routers[0]->status.state : VRRP_INITIALIZE;
 }
 
@@ -419,7 +420,7 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     for (size_t peer = 0; peer < world->node_count; peer++) {
         const struct world_node *node = world->nodes[peer];
         const struct peer_status_registry *theirs =
-            peer_status_registry(&node->news, world->registries[i]->settings.params.name);
+            peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
         if (node->self || !node->reachable || !theirs ||
             !peer_status_digest_differs(theirs, status->captured_digest))

@@ -19,8 +19,8 @@
 #include "supervisord/core/sources.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
 
 /*
  * sends the verdicts as goals to regha-vrrp and regha-launcher.
@@ -75,12 +75,12 @@ static void send_routers(struct core *core, bool all, struct monotime now)
         const struct vrrp_goal goal = router_goal(core, router);
 
         if (router->settings.interface_missing ||
-            (!all && router->is_sent && memcmp(&goal, &router->sent, sizeof(goal)) == 0))
+            (!all && router->is_goal_sent && memcmp(&goal, &router->last_goal, sizeof(goal)) == 0))
             continue;
         if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
             return; /* lost: everything is sent again */
-        router->sent = goal;
-        router->is_sent = true;
+        router->last_goal = goal;
+        router->is_goal_sent = true;
         sent++;
     }
     if (sent > 0 || all)
@@ -104,7 +104,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
         struct world_registry *registry = core->world.registries[i];
         struct registry_goal goal = {
             .params = registry->settings.params,
-            .run = registry->wanted,
+            .run = registry->should_run,
             .restart_serial = all ? registry->sent.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
             .no_purging = registry->no_purging,
@@ -183,7 +183,7 @@ static void log_decision(struct core *core, struct world_router *router,
 {
     const struct role_verdict *previous = &router->verdict;
     const char *cause_name = gather_cause_name(gather, verdict);
-    const struct monotime since = router->decided;
+    const struct monotime since = router->verdict_changed_at;
     const struct journal_entry entry = {
         WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, role_cause_text(previous->cause),
@@ -195,7 +195,7 @@ static void log_decision(struct core *core, struct world_router *router,
         &core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s", cause_name,
         cause_name[0] ? " " : "", verdict->candidate ? "yes" : "no", verdict->priority,
         since.ns != 0 ? display_duration(monotime_since(since, now), duration) : "start", evidence);
-    router->decided = now;
+    router->verdict_changed_at = now;
 }
 
 /*
@@ -217,7 +217,7 @@ static void record_verdict(struct core *core, struct world_router *router,
 
     router->eligible = is_eligible(verdict);
     router->cause = verdict->cause;
-    snprintf(router->why, sizeof(router->why), "%s%s%s",
+    snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
              router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
     if (verdict->cause != previous->cause || verdict->candidate != previous->candidate)
@@ -246,7 +246,7 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
                            struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const bool is_for_gc = world_gc_is(&core->world.gc_close, name, WORLD_GC_READONLY);
+    const bool is_for_gc = world_gc_has_effect(&core->world.gc_pause, name, WORLD_GC_READONLY);
     const bool readonly = is_for_gc || wants_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
@@ -254,15 +254,16 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
     char evidence[160];
 
     registry->readonly = readonly;
-    if (!registry->known || registry->status.pid == 0 || registry->status.readonly == readonly) {
-        registry->turned_pid = 0;
+    if (!registry->is_reported || registry->status.pid == 0 ||
+        registry->status.readonly == readonly) {
+        registry->mode_switch_pid = 0;
         return;
     }
-    if (registry->turned_pid == registry->status.pid)
+    if (registry->mode_switch_pid == registry->status.pid)
         return; /* it has been told */
     gather_describe(gather, now, evidence, sizeof(evidence));
     journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : evidence);
-    registry->turned_pid = registry->status.pid;
+    registry->mode_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
 
@@ -273,7 +274,7 @@ static void adopt_readonly(struct world_router *router, const struct gather *gat
          index_in_group++) {
         struct world_registry *registry = gather->registries[index_in_group];
 
-        if (registry->is_adopted || !registry->known)
+        if (registry->is_adopted || !registry->is_reported)
             continue;
         registry->is_adopted = true;
         router->memory.readonly |= registry->status.readonly && registry->status.pid != 0;
@@ -297,9 +298,9 @@ static void apply_verdict_to_registries(struct core *core, const struct gather *
         if ((verdict->restart_mask | verdict->retry_mask) & bit)
             registry->restart_serial++;
         if (verdict->recovered_mask & bit)
-            registry->failed = (struct monotime){0};
+            registry->failed_at = (struct monotime){0};
         if (verdict->failed_mask & bit)
-            registry->failed = now;
+            registry->failed_at = now;
         apply_readonly(core, registry, gather, verdict, now);
     }
 }
@@ -307,7 +308,7 @@ static void apply_verdict_to_registries(struct core *core, const struct gather *
 static struct run_policy_evidence
 run_evidence(const struct core *core, const struct world_registry *registry, struct monotime now)
 {
-    const struct world_router *router = registry->follows->lead;
+    const struct world_router *router = registry->follows->leader;
 
     return (struct run_policy_evidence){
         .mode = registry->settings.mode,
@@ -318,18 +319,18 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .candidate = router->verdict.candidate,
         .store_stop = router->verdict.store_stop,
         .is_lingering = router->handover.phase == HANDOVER_VERIFYING ||
-                        (router->left_active.ns != 0 &&
-                         !monotime_reached(monotime_add(router->left_active, LINGER_NS), now)),
+                        (router->left_active_at.ns != 0 &&
+                         !monotime_reached(monotime_add(router->left_active_at, LINGER_NS), now)),
         .facts_pending = !registry->facts_known && !world_has_bad_config(registry),
         .bundle_pending = core->bundles && !registry->bundle.is_ready,
-        .is_gc_paused =
-            world_gc_is(&core->world.gc_close, registry->settings.params.name, WORLD_GC_STOPPED),
+        .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
+                                            WORLD_GC_STOPPED),
         .is_stopped_by_operator =
             operator_has_stopped(&core->world.operator, registry->settings.params.name),
         .stops_for_handover = router->handover.stop_local,
         .is_finishing = shares_find_finishing(&core->world, registry),
-        .wanted = registry->wanted,
-        .found_running = registry->known && registry->status.run,
+        .wanted = registry->should_run,
+        .found_running = registry->is_reported && registry->status.run,
     };
 }
 
@@ -340,7 +341,7 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
 static void schedule_linger_end(struct core *core, const struct world_router *router,
                                 struct monotime now)
 {
-    const struct monotime end = monotime_add(router->left_active, LINGER_NS);
+    const struct monotime end = monotime_add(router->left_active_at, LINGER_NS);
 
     if (!monotime_reached(end, now))
         (void)loop_timer_set(core->loop, &core->recheck_timer,
@@ -351,10 +352,10 @@ static void schedule_linger_end(struct core *core, const struct world_router *ro
 static void explain_run(const struct core *core, struct world_registry *registry,
                         enum run_reason reason)
 {
-    const struct world_router *router = registry->follows->lead;
+    const struct world_router *router = registry->follows->leader;
     const char *name = registry->settings.params.name, *follows = registry->settings.follows;
-    char *text = registry->why;
-    const size_t bytes = sizeof(registry->why);
+    char *text = registry->reason;
+    const size_t bytes = sizeof(registry->reason);
 
     switch (reason) {
     case RUN_GC_PAUSED:
@@ -400,10 +401,10 @@ static void decide_run(struct core *core, struct world_registry *registry, struc
     const struct run_policy_evidence evidence = run_evidence(core, registry, now);
     const struct run_decision decision = run_policy_evaluate(&evidence);
 
-    registry->wanted = decision.wanted;
+    registry->should_run = decision.wanted;
     explain_run(core, registry, decision.reason);
     if (decision.reason == RUN_LINGERING)
-        schedule_linger_end(core, registry->follows->lead, now);
+        schedule_linger_end(core, registry->follows->leader, now);
 }
 
 /*
@@ -412,17 +413,17 @@ static void decide_run(struct core *core, struct world_registry *registry, struc
  */
 static void move_purging(struct core *core, struct world_registry *registry, struct monotime now)
 {
-    const struct world_router *router = registry->follows->lead;
+    const struct world_router *router = registry->follows->leader;
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
-    const struct monotime last_restart = registry->purging_moved;
+    const struct monotime last_restart = registry->purging_restart_at;
     const struct monotime since = {router->status.since_ns};
     const struct run_policy_purging purging = {
         .mode = registry->settings.mode,
         .is_active = is_active,
-        .is_running =
-            registry->known && registry->wanted && registry->status.state == REGISTRY_RUNNING,
+        .is_running = registry->is_reported && registry->should_run &&
+                      registry->status.state == REGISTRY_RUNNING,
         .no_purging = registry->status.no_purging,
         .restarts_gracefully = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
@@ -434,7 +435,7 @@ static void move_purging(struct core *core, struct world_registry *registry, str
     registry->no_purging = run_policy_disables_purging(registry->settings.mode, is_active);
     if (run_policy_needs_purging_restart(&purging, now, &next_check)) {
         registry->restart_serial++;
-        registry->purging_moved = now;
+        registry->purging_restart_at = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
                     is_active ? "this registry" : "that of another node");
     }
@@ -450,7 +451,7 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    if (!registry->known || !registry->wanted || !registry->settings.facts_known ||
+    if (!registry->is_reported || !registry->should_run || !registry->settings.facts_known ||
         status->state != REGISTRY_RUNNING || status->no_cache == registry->settings.no_cache ||
         status->pid == registry->cache_restart_pid ||
         operator_is_paused(&core->world.operator, core->world.wall_ns))
@@ -471,11 +472,11 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
 /* Virtual routers that move as one have one verdict. */
 static void copy_leader_verdict(struct world_router *router)
 {
-    const struct world_router *leader = router->lead;
+    const struct world_router *leader = router->leader;
 
     router->eligible = leader->eligible;
     router->cause = leader->cause;
-    memcpy(router->why, leader->why, sizeof(router->why));
+    memcpy(router->ineligible_reason, leader->ineligible_reason, sizeof(router->ineligible_reason));
     router->verdict = leader->verdict;
 }
 
@@ -483,7 +484,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
 {
     struct gather gather;
 
-    if (router->lead != router) {
+    if (router->leader != router) {
         copy_leader_verdict(router);
         return;
     }
@@ -514,7 +515,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         const struct probe_params *params = &probe_set_state(probes, i)->params;
 
         probe_set_applicable(probes, i,
-                             world_ready_is_asked(&core->world, params->name) &&
+                             world_ready_should_run_probe(&core->world, params->name) &&
                                  world_ready_may_write(&core->world, params),
                              now);
     }

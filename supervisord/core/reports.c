@@ -73,15 +73,15 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
     if (!router)
         return; /* of a router that a reload has taken away meanwhile */
     if (status->state == VRRP_ACTIVE)
-        router->left_active = (struct monotime){0};
-    else if (router->known && router->status.state == VRRP_ACTIVE)
-        router->left_active = now;
+        router->left_active_at = (struct monotime){0};
+    else if (router->is_reported && router->status.state == VRRP_ACTIVE)
+        router->left_active_at = now;
     /* A regha-vrrp that was restarted tells later whether it resumes. */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
         run_client_probes(core, router, now);
     router->status = *status;
-    router->known = true;
+    router->is_reported = true;
     core->is_dirty = true;
 }
 
@@ -97,7 +97,8 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
         return; /* told again on connect */
     router->last_transition_ns = transition->at_ns;
     router->last_reason = transition->reason;
-    router->former_heard_ns = transition->to == VRRP_ACTIVE ? transition->last_advert_ns : 0;
+    router->previous_active_seen_ns =
+        transition->to == VRRP_ACTIVE ? transition->last_advert_ns : 0;
     router->transitions[transition->from][transition->to][transition->reason]++;
     const struct journal_entry entry = {WORLD_EVENT_ROUTER, LOG_LEVEL_INFO, transition->name,
                                         vrrp_message_state_name(transition->from),
@@ -129,9 +130,9 @@ static struct world_conflict *find_conflict(struct world_router *router,
     for (size_t i = 0; i < WORLD_CONFLICTS; i++) {
         struct world_conflict *conflict = &router->conflicts[i];
 
-        if (address_is_same(&conflict->rival.address, &host->address))
+        if (address_is_same(&conflict->host.address, &host->address))
             return conflict;
-        if (conflict->rival.at_ns < oldest->rival.at_ns)
+        if (conflict->host.at_ns < oldest->host.at_ns)
             oldest = conflict;
     }
     *oldest = (struct world_conflict){0};
@@ -166,15 +167,15 @@ static void handle_conflict(struct world *world, const struct vrrp_address_confl
     if (!router || host->address.family == 0)
         return;
     conflict = find_conflict(router, host);
-    const bool is_same_host = memcmp(conflict->rival.mac, host->mac, sizeof(host->mac)) == 0;
-    const bool is_duplicate = conflict->rival.at_ns == host->at_ns; /* told on connect */
+    const bool is_same_host = memcmp(conflict->host.mac, host->mac, sizeof(host->mac)) == 0;
+    const bool is_duplicate = conflict->host.at_ns == host->at_ns; /* told on connect */
     if (!is_duplicate)
-        conflict->former_ns = conflict->rival.at_ns;
-    conflict->rival = *host;
-    if (is_duplicate || (is_same_host && conflict->told.ns != 0 &&
-                         monotime_since(conflict->told, now) < CONFLICT_LOG_INTERVAL_NS))
+        conflict->previous_ns = conflict->host.at_ns;
+    conflict->host = *host;
+    if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
+                         monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
         return;
-    conflict->told = now;
+    conflict->logged_at = now;
     log_conflict(world, host, now);
 }
 
@@ -201,7 +202,7 @@ void reports_handle_vrrp(void *owner, struct channel_message *state, struct mono
         struct world_router *router =
             world_find_router(&core->world, counters->name, counters->family);
         if (router)
-            world_count(router, counters, now);
+            world_update_counters(router, counters, now);
     }
 }
 
@@ -292,10 +293,10 @@ static void describe_change(const struct world_registry *registry,
 
     if (status->state == REGISTRY_RUNNING)
         snprintf(text, size_bytes, "pid %lld", (long long)status->pid);
-    else if (status->state == REGISTRY_STOPPING && registry->wanted)
+    else if (status->state == REGISTRY_STOPPING && registry->should_run)
         snprintf(text, size_bytes, "to be started anew");
     else if (status->state == REGISTRY_STOPPING || is_start)
-        snprintf(text, size_bytes, "%s", registry->why);
+        snprintf(text, size_bytes, "%s", registry->reason);
     else
         snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
 }
@@ -327,7 +328,7 @@ static void handle_registry_status(struct core *core, const struct registry_stat
     if (registry->status.name[0] != '\0') /* it may have changed while the launcher was away */
         log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
-    registry->known = true;
+    registry->is_reported = true;
     core->is_dirty = true;
 }
 
@@ -380,11 +381,11 @@ static void end_failovers(struct core *core, const char *name, struct monotime r
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
 
-        if (router->former_heard_ns == 0 || strcmp(router->settings.params.name, name) != 0)
+        if (router->previous_active_seen_ns == 0 || strcmp(router->settings.params.name, name) != 0)
             continue;
         if (is_measurable)
-            histogram_add(&router->failovers, ready.ns - router->former_heard_ns);
-        router->former_heard_ns = 0;
+            histogram_add(&router->failover_times, ready.ns - router->previous_active_seen_ns);
+        router->previous_active_seen_ns = 0;
     }
 }
 
@@ -406,7 +407,7 @@ static void record_ready(struct core *core, struct world_registry *registry,
         store_watch_handle_ready(core, registry, state->ended);
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
-        histogram_add(&registry->ready, state->ended.ns - registry->status.started_ns);
+        histogram_add(&registry->time_to_ready, state->ended.ns - registry->status.started_ns);
     end_failovers(core, registry->settings.follows, state->ended, is_measurable);
 }
 
@@ -476,7 +477,7 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_NET; i++)
         core->world.routers[i]->kernel_known = false;
     for (size_t i = 0; i < core->world.registry_count && kind == WORLD_LAUNCHER; i++)
-        core->world.registries[i]->known = false;
+        core->world.registries[i]->is_reported = false;
 }
 
 /*
@@ -493,7 +494,7 @@ void reports_expire(struct core *core, struct monotime now)
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct vrrp_status status = core->world.routers[i]->status;
 
-        if (!core->world.routers[i]->known || core->world.routers[i]->is_decided)
+        if (!core->world.routers[i]->is_reported || core->world.routers[i]->is_decided)
             continue;
         status.state = VRRP_INITIALIZE;
         status.active = (struct address){0};

@@ -16,7 +16,7 @@ void sources_collect(const struct world *world, struct peer_status *status)
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.source;
 
-        has_all &= world->routers[i]->known;
+        has_all &= world->routers[i]->is_reported;
         if (source->family == 0 || has_source(status, source))
             continue;
         has_all &= status->source_count < PEER_STATUS_SOURCES;
@@ -61,7 +61,7 @@ void sources_update_peers(const struct world *world, struct vrrp_params *params)
         const struct world_node *node = world->nodes[i];
 
         if (!node->self && !node->settings.witness)
-            are_all_known &= add_sources(params, &node->news) && node->reachable;
+            are_all_known &= add_sources(params, &node->status) && node->reachable;
     }
     params->hears_anybody &= !are_all_known;
 }

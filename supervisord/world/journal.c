@@ -8,9 +8,9 @@
 #include "base/wall_clock.h"
 
 /* How the log tells such an event: the sentence, and the field that names its object. */
-static const struct telling {
-    const char *sentence, *field;
-} tellings[WORLD_EVENT_KINDS] = {
+static const struct log_format {
+    const char *message, *field;
+} log_formats[WORLD_EVENT_KINDS] = {
     [WORLD_EVENT_ROUTER] = {"virtual router changed its state", "vrouter"},
     [WORLD_EVENT_ADDRESS] = {"virtual address", "vrouter"},
     [WORLD_EVENT_PROBE] = {"probe state changed" LOG_ID("probe changed its mind"), "probe"},
@@ -32,28 +32,28 @@ static const char *quote_of(const char *value)
     return strchr(value, ' ') ? "\"" : "";
 }
 
-static void tell(const struct world_event *event, enum log_level level)
+static void write_event_to_log(const struct world_event *event, enum log_level level)
 {
-    const struct telling *telling = &tellings[event->kind];
+    const struct log_format *log_format = &log_formats[event->kind];
     const char *from = quote_of(event->from), *to = quote_of(event->to);
     char quoted[sizeof(event->text) * 2];
 
     log_quote(event->text, quoted, sizeof(quoted));
     if (event->to[0] != '\0')
-        log_write(level, telling->sentence, "%s=%s from=%s%s%s to=%s%s%s reason=\"%s\"",
-                  telling->field, event->object, from, event->from[0] ? event->from : "-", from, to,
-                  event->to, to, quoted);
+        log_write(level, log_format->message, "%s=%s from=%s%s%s to=%s%s%s reason=\"%s\"",
+                  log_format->field, event->object, from, event->from[0] ? event->from : "-", from,
+                  to, event->to, to, quoted);
     else
-        log_write(level, telling->sentence, "%s=%s reason=\"%s\"", telling->field, event->object,
-                  quoted);
+        log_write(level, log_format->message, "%s=%s reason=\"%s\"", log_format->field,
+                  event->object, quoted);
 }
 
-void journal_add(struct world *world, struct monotime at, const struct journal_entry *entry,
+void journal_add(struct world *world, struct monotime when, const struct journal_entry *entry,
                  const char *format, ...)
 {
     struct world_event event = {
-        .wall_ns = wall_clock_ns() - monotime_since(at, monotime_now()),
-        .at = at,
+        .wall_ns = wall_clock_ns() - monotime_since(when, monotime_now()),
+        .occurred_at = when,
         .kind = entry->kind,
     };
     va_list args;
@@ -64,5 +64,5 @@ void journal_add(struct world *world, struct monotime at, const struct journal_e
     va_start(args, format);
     vsnprintf(event.text, sizeof(event.text), format, args);
     va_end(args);
-    tell(world_event_add(world, &event), entry->level);
+    write_event_to_log(world_event_add(world, &event), entry->level);
 }

@@ -6,8 +6,8 @@
 #define SUPERVISORD_WORLD_JOURNAL_H
 
 #include "base/log.h"
+#include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
-#include "supervisord/world/world_event.h"
 
 /* One thing that happened; texts may be "" where they say nothing. */
 struct journal_entry {
@@ -19,7 +19,7 @@ struct journal_entry {
 };
 
 /* It happened `at`, now or a while ago: keep it and log it. `format` is the cause in words. */
-__attribute__((format(printf, 4, 5))) void journal_add(struct world *world, struct monotime at,
+__attribute__((format(printf, 4, 5))) void journal_add(struct world *world, struct monotime when,
                                                        const struct journal_entry *entry,
                                                        const char *format, ...);
 

@@ -6,10 +6,10 @@
 
 #include "base/macro.h"
 
-#define EVERY_NS   (10 * NS_PER_S)
-#define LIMIT_NS   (30 * NS_PER_S)
-#define LINE_BYTES 256
-#define LINES_MAX  1000000
+#define POLL_INTERVAL_NS (10 * NS_PER_S)
+#define TIMEOUT_NS       (30 * NS_PER_S)
+#define LINE_BYTES       256
+#define LINES_MAX        1000000
 
 /* Where distributions keep them; one of a host. */
 static const char *const paths[] = {
@@ -18,7 +18,7 @@ static const char *const paths[] = {
 };
 
 /* "table netdev regha {", as nft lists it: regha and regha_breaker. */
-static bool is_ours(const char *line)
+static bool is_regha_table(const char *line)
 {
     char name[32];
 
@@ -33,23 +33,23 @@ bool saved_rules_has_tables(const char *path)
     FILE *const in = fopen(path, "re");
 
     for (int count = 0; in && count < LINES_MAX && !found && fgets(line, sizeof(line), in); count++)
-        found = is_ours(line);
+        found = is_regha_table(line);
     if (in)
         fclose(in);
     return found;
 }
 
 /* In the child: which of the files has our tables, from 1 on; 0: none. */
-static int look(void *nothing)
+static int scan_files(void *unused)
 {
-    (void)nothing;
-    for (size_t at = 0; at < ARRAY_SIZE(paths); at++)
-        if (saved_rules_has_tables(paths[at]))
-            return (int)at + 1;
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        if (saved_rules_has_tables(paths[i]))
+            return (int)i + 1;
     return 0;
 }
 
-static void handle_seen(void *argument, int status, struct monotime now)
+static void handle_scan_done(void *argument, int status, struct monotime now)
 {
     struct saved_rules *saved = argument;
 
@@ -62,10 +62,10 @@ void saved_rules_init(struct saved_rules *saved, struct loop *loop)
 {
     *saved = (struct saved_rules){.path = NULL};
     work_init(&saved->work, loop, "saved rules");
-    saved->work.run = look;
-    saved->work.done = handle_seen;
+    saved->work.run = scan_files;
+    saved->work.done = handle_scan_done;
     saved->work.argument = saved;
-    saved->work.limit_ns = LIMIT_NS;
+    saved->work.limit_ns = TIMEOUT_NS;
 }
 
 void saved_rules_fini(struct saved_rules *saved)
@@ -73,10 +73,10 @@ void saved_rules_fini(struct saved_rules *saved)
     work_fini(&saved->work);
 }
 
-void saved_rules_look(struct saved_rules *saved, struct monotime now)
+void saved_rules_poll(struct saved_rules *saved, struct monotime now)
 {
-    if (work_is_busy(&saved->work) || !monotime_reached(saved->again, now))
+    if (work_is_busy(&saved->work) || !monotime_reached(saved->next_check, now))
         return;
-    saved->again = monotime_add(now, EVERY_NS);
+    saved->next_check = monotime_add(now, POLL_INTERVAL_NS);
     (void)work_begin(&saved->work, now); /* else the next time */
 }

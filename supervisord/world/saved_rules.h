@@ -12,7 +12,7 @@
 
 struct saved_rules {
     struct work work; /* reads them: a disk may be slow */
-    struct monotime again;
+    struct monotime next_check;
     const char *path; /* the file with our tables; NULL: none has them */
 };
 
@@ -22,6 +22,6 @@ void saved_rules_init(struct saved_rules *saved, struct loop *loop);
 void saved_rules_fini(struct saved_rules *saved);
 
 /* Call it now and then: `path` is as old as some seconds. */
-void saved_rules_look(struct saved_rules *saved, struct monotime now);
+void saved_rules_poll(struct saved_rules *saved, struct monotime now);
 
 #endif

@@ -5,63 +5,63 @@
 #include <string.h>
 
 /* A host that keeps the address is met again after 10 s, and that counts once the guard is over. */
-#define RIVAL_AGAIN_NS (15 * NS_PER_S)
+#define CONFLICT_REPEAT_NS (15 * NS_PER_S)
 
 struct world_router *world_find_router(const struct world *world, const char *name,
                                        sa_family_t family)
 {
-    for (size_t at = 0; at < world->router_count; at++) {
-        const struct vrrp_params *params = &world->routers[at]->settings.params;
+    for (size_t i = 0; i < world->router_count; i++) {
+        const struct vrrp_params *params = &world->routers[i]->settings.params;
 
         if (strcmp(params->name, name) == 0 && (family == AF_UNSPEC || family == params->family))
-            return world->routers[at];
+            return world->routers[i];
     }
     return NULL;
 }
 
 struct world_registry *world_find_registry(const struct world *world, const char *name)
 {
-    for (size_t at = 0; at < world->registry_count; at++)
-        if (strcmp(world->registries[at]->settings.params.name, name) == 0)
-            return world->registries[at];
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.params.name, name) == 0)
+            return world->registries[i];
     return NULL;
 }
 
 struct world_node *world_find_node(const struct world *world, const char *name)
 {
-    for (size_t at = 0; at < world->node_count; at++)
-        if (strcmp(world->nodes[at]->settings.name, name) == 0)
-            return world->nodes[at];
+    for (size_t i = 0; i < world->node_count; i++)
+        if (strcmp(world->nodes[i]->settings.name, name) == 0)
+            return world->nodes[i];
     return NULL;
 }
 
 static const struct world_conflict *find_conflict(const struct world_router *router,
                                                   const struct address *address)
 {
-    for (size_t at = 0; at < WORLD_CONFLICTS; at++)
-        if (router->conflicts[at].rival.count > 0 &&
-            address_is_same(&router->conflicts[at].rival.address, address))
-            return &router->conflicts[at];
+    for (size_t i = 0; i < WORLD_CONFLICTS; i++)
+        if (router->conflicts[i].host.count > 0 &&
+            address_is_same(&router->conflicts[i].host.address, address))
+            return &router->conflicts[i];
     return NULL;
 }
 
-const struct vrrp_address_conflict *world_rival(const struct world_router *router,
-                                                const struct address *address)
+const struct vrrp_address_conflict *world_find_conflicting_host(const struct world_router *router,
+                                                                const struct address *address)
 {
     const struct world_conflict *conflict = find_conflict(router, address);
 
-    return conflict ? &conflict->rival : NULL;
+    return conflict ? &conflict->host : NULL;
 }
 
-bool world_rival_stays(const struct world_router *router, const struct address *address,
-                       struct monotime now)
+bool world_conflict_persists(const struct world_router *router, const struct address *address,
+                             struct monotime now)
 {
     const struct world_conflict *conflict = find_conflict(router, address);
-    const int64_t again_ns = RIVAL_AGAIN_NS + router->settings.params.guard_ns;
+    const int64_t repeat_ns = CONFLICT_REPEAT_NS + router->settings.params.guard_ns;
 
-    return conflict && conflict->former_ns != 0 &&
-           conflict->rival.at_ns - conflict->former_ns < again_ns &&
-           now.ns - conflict->rival.at_ns < again_ns;
+    return conflict && conflict->previous_ns != 0 &&
+           conflict->host.at_ns - conflict->previous_ns < repeat_ns &&
+           now.ns - conflict->host.at_ns < repeat_ns;
 }
 
 const char *world_process_name(enum world_process_kind kind)
@@ -96,8 +96,8 @@ const char *world_role(const struct world *world)
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
 
-        active += router->known && router->status.state == VRRP_ACTIVE;
-        backup += router->known && router->status.state == VRRP_BACKUP;
+        active += router->is_reported && router->status.state == VRRP_ACTIVE;
+        backup += router->is_reported && router->status.state == VRRP_BACKUP;
     }
     if (active > 0 && backup > 0)
         return "mixed";
@@ -111,7 +111,7 @@ bool world_has_bad_config(const struct world_registry *registry)
     return registry->status.capture_error[0] != '\0' || registry->facts_error[0] != '\0';
 }
 
-static uint64_t misfits(const struct vrrp_counters *counters)
+static uint64_t count_mismatches(const struct vrrp_counters *counters)
 {
     const uint64_t *discarded = counters->discarded;
 
@@ -119,12 +119,13 @@ static uint64_t misfits(const struct vrrp_counters *counters)
            discarded[VRRP_DROP_INTERVAL_MISMATCH] + discarded[VRRP_DROP_ADDRESSES];
 }
 
-void world_count(struct world_router *router, const struct vrrp_counters *counters,
-                 struct monotime now)
+void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
+                           struct monotime now)
 {
     /* The first counters that reghad hears may be of any age. */
-    if (router->counters.name[0] != '\0' && misfits(counters) > misfits(&router->counters))
-        router->misfit_at = now;
+    if (router->counters.name[0] != '\0' &&
+        count_mismatches(counters) > count_mismatches(&router->counters))
+        router->mismatch_at = now;
     router->counters = *counters;
 }
 

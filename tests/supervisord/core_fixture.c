@@ -35,8 +35,8 @@ void core_fixture_agree(void)
     for (size_t at = 0; at < core_fixture.core.world.node_count; at++) {
         struct world_node *node = &core_fixture.world.peers[at];
 
-        node->news.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
-        node->news_at = core_fixture.world.now;
+        node->status.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
+        node->status_at = core_fixture.world.now;
     }
 }
 
@@ -78,7 +78,7 @@ void __wrap_maint_query_start(struct maint_query *ask, const struct settings *se
     (void)ask;
     (void)settings;
     (void)now;
-    core_fixture.core.world.maint.kind = MAINT_ANSWER_PENDING;
+    core_fixture.core.world.maint_result.kind = MAINT_RESULT_PENDING;
 }
 
 int __wrap_launcher_read_files(struct core *core, struct world_registry *registry,

@@ -2,7 +2,7 @@
 #include "tests/supervisord/world_fixture.h"
 
 #include "supervisord/commands/command.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 #include "tests/supervisord/replace.h"
 
@@ -110,7 +110,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->settings.params.priority = 140;
     router->settings.params.address_count = 1;
     router->settings.params.addresses[0] = address(vip);
-    router->known = router->kernel_known = router->eligible = true;
+    router->is_reported = router->kernel_known = router->eligible = true;
     NAME(status->name, name);
     NAME(status->interface, "eth0");
     status->vrid = vrid;
@@ -154,10 +154,10 @@ static void init_routers(struct world_fixture *fixture)
     NAME(active->settings.requires[0], "registry-read");
     active->kernel.announcements = 8;
     active->kernel.restored = 1;
-    histogram_add(&active->failovers, 372 * NS_PER_MS);
+    histogram_add(&active->failover_times, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
-    fixture->routers[1].left_active = AGO(192);
+    fixture->routers[1].left_active_at = AGO(192);
     NAME(fixture->routers[1].kernel.device, "rg4-52-2");
     fixture->world.router_count = 2;
     POINT_AT(fixture->router_pointers, fixture->routers);
@@ -239,8 +239,8 @@ static void init_registry(struct world_fixture *fixture)
     NAME(registry->settings.user, "docker-registry");
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_ns = 30 * NS_PER_S;
-    registry->known = registry->wanted = registry->facts_known = true;
-    NAME(registry->why, "registry is Active here");
+    registry->is_reported = registry->should_run = registry->facts_known = true;
+    NAME(registry->reason, "registry is Active here");
     NAME(registry->status.name, "registry");
     registry->status.state = REGISTRY_RUNNING;
     registry->status.backend = REGISTRY_BACKEND_EXEC;
@@ -254,7 +254,7 @@ static void init_registry(struct world_fixture *fixture)
     NAME(registry->status.detail, "ended by signal 9 (Killed)");
     NAME(registry->status.digest, DIGEST);
     NAME(registry->status.captured_digest, DIGEST);
-    histogram_add(&registry->ready, 44 * NS_PER_MS);
+    histogram_add(&registry->time_to_ready, 44 * NS_PER_MS);
     fixture->world.registry_count = 1;
     POINT_AT(fixture->registry_pointers, fixture->registries);
     fixture->world.registries = fixture->registry_pointers;
@@ -268,7 +268,7 @@ static void init_peers(struct world_fixture *fixture)
         node->settings = fixture->nodes[i];
         node->self = i == 1;
         node->reachable = i != 2;
-        node->seen = i == 2 ? AGO(75) : AGO(0.1);
+        node->last_seen = i == 2 ? AGO(75) : AGO(0.1);
         NAME(node->version, REGHA_VERSION);
         node->role = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
@@ -291,17 +291,17 @@ static void init_share(struct world_fixture *fixture)
         fixture->peers[at].settings.weight = 10;
         share->nodes[share->node_count++] = (struct world_share_node){
             .node = &fixture->peers[at],
-            .told = {.connections = 400 + at,
-                     .sent_bytes = (9 + at) << 28,
-                     .received_bytes = 1 << 24,
-                     .orphans_reset = 4},
-            .told_at = AGO(1),
+            .report = {.connections = 400 + at,
+                       .sent_bytes = (9 + at) << 28,
+                       .received_bytes = 1 << 24,
+                       .orphans_reset = 4},
+            .report_at = AGO(1),
             .state = SHARE_SERVING,
             .since = AGO(890),
         };
     }
     share->nodes[2].state = SHARE_LOST;
-    share->nodes[2].since = share->nodes[2].lost = AGO(74);
+    share->nodes[2].since = share->nodes[2].lost_at = AGO(74);
     share->nodes[2].lost_connections = 12;
 }
 
@@ -320,7 +320,7 @@ static void init_breakers(struct world_fixture *fixture)
         NAME(peer->label, labels[at]);
         NAME(peer->node, nodes[at]);
         peer->host = BREAKER_HOST_REACHABLE;
-        peer->answered = AGO(0.4);
+        peer->answered_at = AGO(0.4);
         peer->is_seen = true;
         peer->seen.sockets = at < 2 ? 6 : 0;
         peer->has_connected = at < 2;
@@ -330,9 +330,9 @@ static void init_breakers(struct world_fixture *fixture)
         .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST, .is_suspect = true};
     view->peers[1].host = BREAKER_HOST_SILENT;
     view->peers[1].since = AGO(74);
-    view->peers[1].asked = AGO(74);
-    view->peers[1].answered = AGO(75);
-    view->peers[1].opened[BREAKER_REASON_HOST] = 1;
+    view->peers[1].unanswered_since = AGO(74);
+    view->peers[1].answered_at = AGO(75);
+    view->peers[1].open_counts[BREAKER_REASON_HOST] = 1;
     view->peers[1].seen.sockets = 0;
     view->peers[1].seen.destroyed = 6;
 }
@@ -344,7 +344,7 @@ struct world_event *world_fixture_event(struct world_fixture *fixture, enum worl
     const uint64_t number = world->event_count + 1;
     struct world_event event = {
         .wall_ns = WALL_NS + (int64_t)number * 250 * NS_PER_MS,
-        .at = AGO(192 - (double)number * 0.25),
+        .occurred_at = AGO(192 - (double)number * 0.25),
         .kind = kind,
     };
 
@@ -400,7 +400,7 @@ void world_fixture_init(struct world_fixture *fixture)
     init_probes(fixture);
     init_registry(fixture);
     init_peers(fixture);
-    world_lead_find(world);
+    world_leader_assign(world);
     init_share(fixture);
     init_breakers(fixture);
     init_events(fixture);
@@ -415,8 +415,8 @@ void world_fixture_init(struct world_fixture *fixture)
     world->reload.last_succeeded = true;
     world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
     command_register_names(world);
-    world->commands[0] = 12;
-    world->commands[1] = 1;
+    world->command_counts[0] = 12;
+    world->command_counts[1] = 1;
     world->command_results[0][WORLD_DONE] = 12;
     world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE] = 1;
 }
@@ -426,7 +426,7 @@ void world_fixture_init_well(struct world_fixture *fixture)
     world_fixture_init(fixture);
     fixture->peers[2].reachable = true;
     fixture->world.breakers.peers[1].verdict = (struct breaker_peer_verdict){.reason = 0};
-    fixture->world.breakers.peers[1].asked.ns = 0;
+    fixture->world.breakers.peers[1].unanswered_since.ns = 0;
     fixture->world.breakers.peers[2].has_connected = true;
     fixture->probes.states[1].health = PROBE_UP;
     fixture->routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 0;
@@ -451,7 +451,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].kernel.guarded = false;
     fixture->routers[0].eligible = false;
     fixture->routers[0].cause = ROLE_REQUIREMENT_DOWN;
-    NAME(fixture->routers[0].why, "probe registry-read is down");
+    NAME(fixture->routers[0].ineligible_reason, "probe registry-read is down");
     fixture->routers[0].status.orphaned = true;
     fixture->routers[0].status.priority = 1;
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
@@ -477,9 +477,9 @@ void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_heal
     struct world_node *node = &fixture->peers[at];
 
     NAME(fixture->registries[0].settings.vip_probe, "registry-vip");
-    node->news_at = fixture->now;
-    node->news.probe_count = 1;
-    node->news.probes[0] =
+    node->status_at = fixture->now;
+    node->status.probe_count = 1;
+    node->status.probes[0] =
         (struct peer_status_probe){peer_status_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
 }
 

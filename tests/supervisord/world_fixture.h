@@ -10,8 +10,8 @@
 #define TESTS_WORLD_FIXTURE_H
 
 #include "supervisord/cluster/requests.h"
+#include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
-#include "supervisord/world/world_event.h"
 
 #define WORLD_FIXTURE_PROBES 4
 

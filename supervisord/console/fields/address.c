@@ -54,7 +54,8 @@ FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel.present[ctx->index]
 
 /* Another host that has the address, too; NULL: none was met. */
 FIELD_DEFINE_CONTAINER(conflict_of, world_router,
-                       object->kernel_known ? world_rival(object, address_of(ctx)) : NULL)
+                       object->kernel_known ? world_find_conflicting_host(object, address_of(ctx))
+                                            : NULL)
 
 static int64_t conflict_count(const struct field_context *ctx)
 {

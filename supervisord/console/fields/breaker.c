@@ -29,15 +29,16 @@ static const char *host_name(int host)
 }
 
 FIELD_DEFINE_TEXT(write_probe, breaker_view_peer,
-                  object->is_refusing                                   ? "refuses"
-                  : object->asked.ns != 0 && object->verdict.is_suspect ? "silent"
-                  : object->answered.ns != 0                            ? "answers"
-                                                                        : "unknown")
+                  object->is_refusing                                              ? "refuses"
+                  : object->unanswered_since.ns != 0 && object->verdict.is_suspect ? "silent"
+                  : object->answered_at.ns != 0                                    ? "answers"
+                                                                                   : "unknown")
 FIELD_DEFINE_NUMBER(is_known, breaker_view_peer, ctx->world->breakers.is_known)
 FIELD_DEFINE_NUMBER(has_effect, breaker_view_peer,
                     world_breaker_has_effect(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER(is_answering, breaker_view_peer,
-                    object->answered.ns != 0 && !object->is_refusing && !object->verdict.is_suspect)
+                    object->answered_at.ns != 0 && !object->is_refusing &&
+                        !object->verdict.is_suspect)
 
 static void write_reason(const struct field_context *ctx, FILE *out)
 {
@@ -47,7 +48,7 @@ static void write_reason(const struct field_context *ctx, FILE *out)
     if (peer->verdict.reason != BREAKER_REASON_NONE)
         fputs(breaker_reason_name(peer->verdict.reason), out);
     else if (view->is_off)
-        fputs(view->why, out);
+        fputs(view->off_reason, out);
 }
 
 static void write_effect(const struct field_context *ctx, FILE *out)
@@ -76,7 +77,7 @@ static const struct field fields[] = {
      .help = "Result of probing the peer: answers, refuses, silent or unknown."},
     {FIELD_GET(FLAG, is_answering), FIELD_GAUGE("regha_breaker_peer_answering"),
      .help = "Whether the storage peer answers its probes."},
-    {"answered_seconds", "ANSWERED, AGO", FIELD_VALUE(AGO, breaker_view_peer, answered),
+    {"answered_seconds", "ANSWERED, AGO", FIELD_VALUE(AGO, breaker_view_peer, answered_at),
      .help = "Time since the peer last answered a probe."},
     {"host", "HOST", FIELD_STATE(breaker_view_peer, host, host_name, BREAKER_HOST_SILENT + 1),
      .help = "Whether regha hears the peer's host: heard, silent or unknown."},
@@ -90,7 +91,7 @@ static const struct field fields[] = {
     {"sockets", "SOCKETS", FIELD_VALUE(NUMBER, breaker_view_peer, seen.sockets),
      .help = "Open connections from this host to the peer."},
     {"opened", "OPENED",
-     FIELD_COUNTS(SUM, breaker_view_peer, opened, reason_name, BREAKER_REASON_HOST,
+     FIELD_COUNTS(SUM, breaker_view_peer, open_counts, reason_name, BREAKER_REASON_HOST,
                   BREAKER_REASON_NO_ANSWER + 1),
      FIELD_COUNTER("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},

@@ -13,7 +13,8 @@ FIELD_DEFINE_NUMBER(was_rolled_back, world_registry,
                     object->bundle.differs &&
                         (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
                          object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLED_BACK))
-FIELD_DEFINE_NUMBER(is_voting, world_registry, object->bundle.can_agree && !object->bundle.is_blank)
+FIELD_DEFINE_NUMBER(is_voting, world_registry,
+                    object->bundle.can_agree && !object->bundle.lacks_vote_record)
 
 static void write_attempt(const struct field_context *ctx, FILE *out)
 {
@@ -28,7 +29,7 @@ static void write_attempt(const struct field_context *ctx, FILE *out)
     else if (attempt->succeeded)
         fputs("was published", out);
     else
-        fprintf(out, "was not: %s", attempt->words);
+        fprintf(out, "was not: %s", attempt->message);
 }
 
 static void write_trial(const struct field_context *ctx, FILE *out)
@@ -57,7 +58,7 @@ static const char *offer_name(int result)
 
 static const char *source_name(int source)
 {
-    static const char *const names[WORLD_BUNDLE_PLACES] = {"offered", "fetched", "stored"};
+    static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCES] = {"offered", "fetched", "stored"};
 
     return names[source];
 }
@@ -75,17 +76,17 @@ static const struct field fields[] = {
      .help = "Whether a majority of the nodes confirms the current generation."},
     {"digest", "DIGEST", VALUE(DIGEST, bundle.digest),
      .help = "Digest of the bundle that the nodes agreed on."},
-    {"files", "FILES", VALUE(DIGEST, bundle.files),
+    {"files", "FILES", VALUE(DIGEST, bundle.files_digest),
      .help = "Digest of the configuration files on this node."},
     {"differs", "DIFFERS", VALUE(FLAG, bundle.differs),
      .help = "Whether the files on this node differ from the agreed bundle."},
-    {"heard", "HEARD", VALUE(NUMBER, bundle.heard),
+    {"heard", "HEARD", VALUE(NUMBER, bundle.reachable),
      .help = "Nodes that take part in the agreement now, including this one."},
     {"majority", "DECIDE", FIELD_GET(NUMBER, majority), .help = "Nodes that make a majority."},
     {"nodes", "NODES", VALUE(NUMBER, bundle.nodes), .help = "Nodes in the configuration."},
     {"survives", "MAY BE LOST", FIELD_GET(NUMBER, tolerated_losses),
      .help = "Nodes that may lose their disks before the agreed bundle is lost."},
-    {"binary", "PROGRAM", VALUE(DIGEST, bundle.binary),
+    {"binary", "PROGRAM", VALUE(DIGEST, bundle.binary_digest),
      FIELD_INFO("regha_registry_binary_info", "digest", .known = REPORTED),
      .help = "Digest of the registry's program on this node."},
     {"other_binaries", "ELSEWHERE", VALUE(NUMBER, bundle.other_binaries),
@@ -93,25 +94,27 @@ static const struct field fields[] = {
      .help = "Nodes whose registry program differs from the one on this node."},
     {"undecided", NULL, VALUE(NUMBER, bundle.undecided),
      .help = "Generation whose agreement is not known yet; 0 if there is none."},
-    {"blank", NULL, VALUE(FLAG, bundle.is_blank),
+    {"blank", NULL, VALUE(FLAG, bundle.lacks_vote_record),
      .help = "Whether this node lost its record of former votes, and does not vote yet."},
     {FIELD_GET(FLAG, is_voting), FIELD_GAUGE("regha_bundle_votes", .known = REPORTED),
      .help = "Whether this node votes on which bundle is current."},
     {FIELD_GET(FLAG, was_rolled_back), FIELD_GAUGE("regha_bundle_returned", .known = REPORTED),
      .help = "Whether new files did not serve, and the former ones came back."},
-    {VALUE(NUMBER, bundle.strangers), FIELD_GAUGE("regha_bundle_strangers", .known = REPORTED),
+    {VALUE(NUMBER, bundle.mismatched_nodes),
+     FIELD_GAUGE("regha_bundle_strangers", .known = REPORTED),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
     {FIELD_COUNTS(COUNTS, world_registry, bundle.offers, offer_name, 0, WORLD_BUNDLE_OFFERS),
      FIELD_COUNTER("regha_bundle_offers_total", "result", .known = REPORTED),
      .help = "Bundles that other nodes offered to this one, by result."},
-    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, source_name, 0, WORLD_BUNDLE_PLACES),
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, source_name, 0,
+                  WORLD_BUNDLE_DAMAGE_SOURCES),
      FIELD_COUNTER("regha_bundle_damaged_total", "where", .known = REPORTED),
      .help = "Bundles refused because their content did not match their digest, by source."},
     {"attempt", "LAST ATTEMPT", FIELD_WRITE(TEXT, write_attempt),
      .help = "Result of the last attempt to publish a bundle."},
     {"trial", "TRIAL", FIELD_WRITE(TEXT, write_trial),
      .help = "Whether a new configuration has served, and which one comes or came back."},
-    {"trouble", "TROUBLE", VALUE(TEXT, bundle.trouble),
+    {"trouble", "TROUBLE", VALUE(TEXT, bundle.issue),
      .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
     {.help = NULL},
 };
@@ -142,7 +145,7 @@ FIELD_DEFINE_NUMBER(is_current, world_registry,
 
 static void write_since(const struct field_context *ctx, FILE *out)
 {
-    const struct world_bundle_former *entry = history_entry(ctx);
+    const struct world_bundle_history_entry *entry = history_entry(ctx);
     char time[DISPLAY_TIME_BYTES];
 
     fputs(display_time(entry->wall_ns, time), out);
@@ -150,9 +153,9 @@ static void write_since(const struct field_context *ctx, FILE *out)
 
 static const struct field history_fields[] = {
     {"registry", "REGISTRY", VALUE(NAME, settings.params.name), .help = "Name of the registry."},
-    {"generation", "GENERATION", FIELD_VALUE(NUMBER, world_bundle_former, generation),
+    {"generation", "GENERATION", FIELD_VALUE(NUMBER, world_bundle_history_entry, generation),
      .container = history_entry, .help = "Generation of the former bundle."},
-    {"digest", "DIGEST", FIELD_VALUE(DIGEST, world_bundle_former, digest),
+    {"digest", "DIGEST", FIELD_VALUE(DIGEST, world_bundle_history_entry, digest),
      .container = history_entry, .help = "Digest of the former bundle."},
     {"since", "SINCE", FIELD_WRITE(NAME, write_since),
      .help = "Local time when this node learnt of the bundle."},

@@ -34,7 +34,7 @@ const struct field_table fields_compat = {
 static void each_reported(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++)
-        if (walk->ctx.world->routers[i]->known)
+        if (walk->ctx.world->routers[i]->is_reported)
             field_visit(walk, walk->ctx.world->routers[i], i);
 }
 

@@ -80,7 +80,7 @@ static const struct source {
     {"reload", &fields_info, write_nothing,
      .counters = {{"refused", FIELD_VALUE(NUMBER, world, reload.failures)}}},
     {"command", &fields_info, write_nothing,
-     .counters = {{"refused", FIELD_VALUE(NUMBER, world, commands[1])}}},
+     .counters = {{"refused", FIELD_VALUE(NUMBER, world, command_counts[1])}}},
 };
 
 struct counter {

@@ -7,18 +7,18 @@
 
 FIELD_DEFINE_NAMES(phase_name, gc_message_phase_name, gc_phase)
 FIELD_DEFINE_NUMBER(is_paused, world_registry,
-                    world_gc_is(&ctx->world->gc_close, object->settings.params.name,
-                                WORLD_GC_STOPPED | WORLD_GC_READONLY))
+                    world_gc_has_effect(&ctx->world->gc_pause, object->settings.params.name,
+                                        WORLD_GC_STOPPED | WORLD_GC_READONLY))
 FIELD_DEFINE_NUMBER(pause_remaining_ns, world_registry,
-                    is_paused(ctx) ? monotime_since(ctx->now, ctx->world->gc_close.until)
+                    is_paused(ctx) ? monotime_since(ctx->now, ctx->world->gc_pause.until)
                                    : FIELD_NONE)
 
 static void write_summary(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
-    char summary[WORLD_GC_WORDS_BYTES];
+    char summary[WORLD_GC_SUMMARY_BYTES];
 
-    fputs(world_gc_words(&registry->gc, summary), out);
+    fputs(world_gc_summary(&registry->gc, summary), out);
 }
 
 static const struct field fields[] = {
@@ -58,7 +58,7 @@ static const struct field fields[] = {
     {"longest_close_seconds", NULL, LAST_RUN(DURATION, closed_ns),
      FIELD_GAUGE("regha_gc_longest_close_seconds"),
      .help = "Longest close of the latest collection, without the start of the registries."},
-    {FIELD_COUNTS(COUNTS, world_registry, gc.ends, phase_name, GC_PHASE_DONE, GC_PHASES),
+    {FIELD_COUNTS(COUNTS, world_registry, gc.outcomes, phase_name, GC_PHASE_DONE, GC_PHASES),
      FIELD_COUNTER("regha_gc_collections_total", "result"),
      .help = "Collections on this node without dry runs, by result."},
     {VALUE(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),

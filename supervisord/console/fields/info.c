@@ -85,11 +85,11 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
         const bool is_unknown = verb == WORLD_COMMANDS_MAX - 1;
         const uint64_t count = world->command_results[verb][result];
 
-        if ((!world->command_words[verb] && !is_unknown) ||
+        if ((!world->command_names[verb] && !is_unknown) ||
             (count == 0 && (result != WORLD_DONE || is_unknown)))
             continue;
         labels->used = 0;
-        metric_label(labels, "verb", is_unknown ? "unknown" : world->command_words[verb]);
+        metric_label(labels, "verb", is_unknown ? "unknown" : world->command_names[verb]);
         metric_count_with_label(metric, labels, "result",
                                 world_result_name((enum world_result)result), count);
     }
@@ -185,10 +185,10 @@ static const struct field info_fields[] = {
      .help = "Storage peers that the circuit breaker watches."},
     {"events", "events", VALUE(NUMBER, event_count), FIELD_COUNTER("regha_events_total"),
      .help = "Events of every kind."},
-    {"commands_done", "commands done", VALUE(NUMBER, commands[0]),
+    {"commands_done", "commands done", VALUE(NUMBER, command_counts[0]),
      FIELD_COUNTER("regha_control_commands_total", "verb, result", .emit = emit_commands),
      .help = "Commands on the control socket, by result."},
-    {"commands_refused", "commands refused", VALUE(NUMBER, commands[1]),
+    {"commands_refused", "commands refused", VALUE(NUMBER, command_counts[1]),
      .help = "Commands on the control socket that were refused or failed."},
     {.known = FIELD_IF_SET(world, requests),
      FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),

@@ -77,7 +77,7 @@ static int64_t previous_state_ns(const struct field_context *ctx)
 {
     const struct world_event *event = ctx->object, *before = event_before(ctx->world, event);
 
-    return before ? monotime_since(before->at, event->at) : FIELD_NONE;
+    return before ? monotime_since(before->occurred_at, event->occurred_at) : FIELD_NONE;
 }
 
 FIELD_DEFINE_NAMES(kind_name, world_event_kind_name, world_event_kind)

@@ -17,19 +17,19 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
 FIELD_DEFINE_NUMBER(is_reachable, world_node, object->self || object->reachable)
 
 /* This node is not heard by itself. */
-FIELD_DEFINE_NUMBER(last_seen, world_node, object->self ? 0 : object->seen.ns)
+FIELD_DEFINE_NUMBER(last_seen, world_node, object->self ? 0 : object->last_seen.ns)
 FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
 FIELD_DEFINE_NAMES(registry_name, registry_message_state_name, registry_state)
 
 /* The first frame of a node has all that it reports of itself. */
-FIELD_DEFINE_NUMBER(is_known, world_node, object->self || object->seen.ns != 0)
+FIELD_DEFINE_NUMBER(is_known, world_node, object->self || object->last_seen.ns != 0)
 
 static void write_mode(const struct field_context *ctx, FILE *out)
 {
     const struct world_node *node = ctx->object;
 
-    fprintf(out, "%s%s", operator_mode_name((enum operator_mode)node->news.mode),
-            node->news.is_paused ? ", paused" : "");
+    fprintf(out, "%s%s", operator_mode_name((enum operator_mode)node->status.mode),
+            node->status.is_paused ? ", paused" : "");
 }
 
 /* This node counts frames of strangers: they came from addresses that are no node's. */

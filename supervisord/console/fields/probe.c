@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "supervisord/console/fields/fields.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 static void each_probe(struct field_walk *walk)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/registry.h"
 
-#include "supervisord/world/world_clients.h"
+#include "supervisord/world/clients.h"
 
 void fields_registry_each(struct field_walk *walk)
 {
@@ -29,7 +29,7 @@ void fields_registry_write_bundle(const struct field_context *ctx, FILE *out)
         fputs(bundle->is_confirmed ? "confirmed" : "unconfirmed", out);
 }
 
-FIELD_DEFINE_NUMBER(is_running, world_registry, object->known && object->status.pid != 0)
+FIELD_DEFINE_NUMBER(is_running, world_registry, object->is_reported && object->status.pid != 0)
 FIELD_DEFINE_NAMES(state_name, registry_message_state_name, registry_state)
 FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_cause)
 
@@ -69,7 +69,7 @@ static void emit_bundle(const struct metric *metric, struct metric_labels *label
 
 static enum world_clients clients_of(const struct field_context *ctx)
 {
-    return world_clients_judge(ctx->world, ctx->object, ctx->now, NULL);
+    return world_clients_evaluate(ctx->world, ctx->object, ctx->now, NULL);
 }
 
 static void write_clients(const struct field_context *ctx, FILE *out)
@@ -84,7 +84,7 @@ static void emit_clients(const struct metric *metric, struct metric_labels *labe
     const enum world_clients clients = clients_of(ctx);
 
     if (clients != WORLD_CLIENTS_UNKNOWN)
-        metric_count(metric, labels, clients != WORLD_CLIENTS_NONE);
+        metric_count(metric, labels, clients != WORLD_CLIENTS_NOT_SERVED);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_registry, member)
@@ -112,7 +112,7 @@ static const struct field fields[] = {
                   REGISTRY_CAUSES),
      .known = REPORTED, FIELD_COUNTER("regha_registry_exits_total", "cause"),
      .help = "Exits of the registry, by cause."},
-    {FIELD_QUANTILE(world_registry, ready, 99), .known = REPORTED,
+    {FIELD_QUANTILE(world_registry, time_to_ready, 99), .known = REPORTED,
      FIELD_HISTOGRAM("regha_registry_ready_seconds"),
      .help = "Time from a start to the first successful probe."},
     {"backend", "BACKEND", FIELD_ENUM(world_registry, status.backend, backend_name),
@@ -161,10 +161,10 @@ static const struct field fields[] = {
      .help = "Error of the last program of on_transition that failed."},
     {"last_end", "LAST END", VALUE(TEXT, status.detail), .known = REPORTED,
      .help = "How the registry last ended, or why it was not started."},
-    {"wanted", "WANTED", VALUE(FLAG, wanted),
+    {"wanted", "WANTED", VALUE(FLAG, should_run),
      FIELD_GAUGE("regha_registry_wanted", .known = REPORTED),
      .help = "Whether the registry is to run on this node."},
-    {"why", "WHY", VALUE(TEXT, why), .help = "Why the registry is to run on this node, or not."},
+    {"why", "WHY", VALUE(TEXT, reason), .help = "Why the registry is to run on this node, or not."},
     {.help = NULL},
 };
 

@@ -8,7 +8,7 @@
 void fields_registry_each(struct field_walk *walk);
 void fields_registry_label(const struct field_context *ctx, struct metric_labels *labels);
 
-#define FIELDS_REGISTRY_REPORTED FIELD_IF_SET(world_registry, known) /* by regha-launcher */
+#define FIELDS_REGISTRY_REPORTED FIELD_IF_SET(world_registry, is_reported) /* by regha-launcher */
 
 /* "confirmed", "unconfirmed", "own files", "awaited" */
 void fields_registry_write_bundle(const struct field_context *ctx, FILE *out);

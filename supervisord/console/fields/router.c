@@ -89,8 +89,8 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
 
 /* The last hand-over from here; of a group the first virtual router has it. */
 FIELD_DEFINE_CONTAINER(handover_of, world_router,
-                       object->lead->handover.phase == HANDOVER_NONE ? NULL
-                                                                     : &object->lead->handover)
+                       object->leader->handover.phase == HANDOVER_NONE ? NULL
+                                                                       : &object->leader->handover)
 
 static const void *successor_of(const struct field_context *ctx)
 {
@@ -133,11 +133,11 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 {
     char text[128];
 
-    fputs(world_router_why_not(ctx->object, text), out);
+    fputs(world_router_ineligible_reason(ctx->object, text), out);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
-#define REPORTED            FIELD_IF_SET(world_router, known) /* by regha-vrrp */
+#define REPORTED            FIELD_IF_SET(world_router, is_reported) /* by regha-vrrp */
 #define HAS_HOOK            FIELD_IF_SET(world_router, hook.name)
 
 static const struct field fields[] = {
@@ -155,7 +155,7 @@ static const struct field fields[] = {
      FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
     {"active", "ACTIVE", VALUE(ADDRESS, status.active), .known = REPORTED,
      .help = "Address of the Active router that this node hears."},
-    {"left_active_seconds", "WAS ACTIVE", VALUE(AGO, left_active),
+    {"left_active_seconds", "WAS ACTIVE", VALUE(AGO, left_active_at),
      FIELD_GAUGE("regha_vrrp_left_active_seconds"),
      .help = "Time since this node stopped being Active; absent if it is, or never was."},
     {"interface", "INTERFACE", VALUE(NAME, status.interface), .known = REPORTED,
@@ -193,7 +193,7 @@ static const struct field fields[] = {
     {.known = REPORTED,
      FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason", .emit = emit_transitions),
      .help = "Changes of state; a series appears with the first change."},
-    {FIELD_QUANTILE(world_router, failovers, 99), .known = REPORTED,
+    {FIELD_QUANTILE(world_router, failover_times, 99), .known = REPORTED,
      FIELD_HISTOGRAM("regha_failover_duration_seconds"),
      .help = "Time from the last advert of the former Active until this node served."},
     {"group", "GROUP", VALUE(TEXT, settings.params.group),

@@ -28,8 +28,8 @@ FIELD_DEFINE_NAMES(state_name, share_state_name, share_state)
 FIELD_DEFINE_CONTAINER(share_node_of, world_share, &object->nodes[ctx->index])
 FIELD_DEFINE_CONTAINER(node_of, world_share, object->nodes[ctx->index].node)
 FIELD_DEFINE_NUMBER(is_self, world_share, object->nodes[ctx->index].node->self)
-FIELD_DEFINE_NUMBER(has_reported, world_share, object->nodes[ctx->index].told_at.ns)
-FIELD_DEFINE_NUMBER(was_lost, world_share, object->nodes[ctx->index].lost.ns)
+FIELD_DEFINE_NUMBER(has_reported, world_share, object->nodes[ctx->index].report_at.ns)
+FIELD_DEFINE_NUMBER(was_lost, world_share, object->nodes[ctx->index].lost_at.ns)
 
 static int64_t sent_percent(const struct field_context *ctx)
 {
@@ -37,15 +37,15 @@ static int64_t sent_percent(const struct field_context *ctx)
     double total = 0;
 
     for (size_t i = 0; i < share->node_count; i++)
-        total += (double)share->nodes[i].told.sent_bytes;
+        total += (double)share->nodes[i].report.sent_bytes;
     return total > 0
-               ? (int64_t)(100 * (double)share->nodes[ctx->index].told.sent_bytes / total + 0.5)
+               ? (int64_t)(100 * (double)share->nodes[ctx->index].report.sent_bytes / total + 0.5)
                : FIELD_NONE;
 }
 
 /* Each node shows the counters of all, and has a metric of its own only: so a sum counts each once. */
 #define PEER_COUNTER(kind, member, name)                                                           \
-    FIELD_VALUE(kind, world_share_node, told.member),                                              \
+    FIELD_VALUE(kind, world_share_node, report.member),                                            \
         .container = share_node_of, .known = FIELD_IF(has_reported),                               \
         FIELD_COUNTER(name, .known = FIELD_IF(is_self))
 
@@ -76,7 +76,7 @@ static const struct field fields[] = {
      .help = "Data that the node has received from other hosts at a shared port."},
     {"ended", NULL, PEER_COUNTER(NUMBER, orphans_reset, "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
-    {"lost_seconds", "LOST, AGO", FIELD_VALUE(AGO, world_share_node, lost),
+    {"lost_seconds", "LOST, AGO", FIELD_VALUE(AGO, world_share_node, lost_at),
      .container = share_node_of, .help = "Time since the node last ceased to take part."},
     {"lost_connections", "ENDED THEN", FIELD_VALUE(NUMBER, world_share_node, lost_connections),
      .container = share_node_of, .known = FIELD_IF(was_lost),

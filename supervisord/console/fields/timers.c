@@ -24,8 +24,8 @@ static void add_row(struct field_walk *walk, const char *name, const char *objec
 /* The Active router's interval once regha-vrrp has learnt it, before that the configured one. */
 static int64_t interval_ns(const struct world_router *router)
 {
-    return router->known ? router->status.advert_interval_ns
-                         : router->settings.params.advert_interval_ns;
+    return router->is_reported ? router->status.advert_interval_ns
+                               : router->settings.params.advert_interval_ns;
 }
 
 static int64_t skew_ns(const struct world_router *router, int priority)
@@ -59,7 +59,7 @@ static void list_router(struct field_walk *walk, const struct settings *settings
     add_row(walk, "advert", params->name, interval_ns(router), "from one advert to the next");
     add_row(walk, "skew", params->name, skew, "this node's wait after a resignation");
     add_row(walk, "down", params->name,
-            router->known ? router->status.down_interval_ns : base_timeout_ns + skew,
+            router->is_reported ? router->status.down_interval_ns : base_timeout_ns + skew,
             "without adverts until this node takes over");
     if (params->guard_ns > 0)
         add_row(walk, "guard", params->name, params->guard_ns,

@@ -18,8 +18,8 @@
 #include <stddef.h>
 
 #include "supervisord/console/format/metric.h"
+#include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
-#include "supervisord/world/world_event.h"
 
 struct show_baseline;
 

@@ -6,7 +6,7 @@
 
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/router.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 #define PEER_GRACE_NS          (10 * NS_PER_S)      /* after a start, for all to be heard */
 #define CLOCK_SKEW_NOTE_NS     (30 * NS_PER_S)      /* clocks that differ by less harm nobody */
@@ -40,7 +40,7 @@ static void check_operator_overrides(struct health_report *report)
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
             state->probes[i].name, (unsigned)state->probes[i].uid,
             display_duration(report->world->wall_ns - state->probes[i].wall_ns, ago));
-    if (report->world->operator_lost)
+    if (report->world->operator_state_lost)
         health_report_add(report, HEALTH_DEGRADED,
                           "reghactl show history; say it again, or reghactl ready",
                           "what operators said of this node before could not be read, so it takes "
@@ -148,14 +148,14 @@ static void check_processes(struct health_report *report)
 /* Its frames arrive, but cannot be read. */
 static bool has_other_key(struct health_report *report, const struct world_node *node)
 {
-    return !node->self && !node->reachable && node->other_key.ns != 0 &&
-           monotime_since(node->other_key, report->now) < REJECTED_FRAME_REPORT_NS;
+    return !node->self && !node->reachable && node->wrong_key_at.ns != 0 &&
+           monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
 }
 
 /* regha.conf is the same file on every node. */
 static void compare_settings(struct health_report *report, const struct world_node *node)
 {
-    const uint32_t peer_hash = node->news.settings_hash;
+    const uint32_t peer_hash = node->status.settings_hash;
 
     if (peer_hash != 0 && peer_hash != report->world->settings->text_hash)
         health_report_add(
@@ -184,12 +184,12 @@ static void check_unlisted_sender(struct health_report *report, const struct wor
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (self->outsider_at.ns != 0 &&
-        monotime_since(self->outsider_at, report->now) < REJECTED_FRAME_REPORT_NS)
+    if (self->unlisted_sender_at.ns != 0 &&
+        monotime_since(self->unlisted_sender_at, report->now) < REJECTED_FRAME_REPORT_NS)
         health_report_add(report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
                           "%s speaks with our cluster key and is not in nodes: its frames are "
                           "refused",
-                          address_format_host(&self->outsider, address));
+                          address_format_host(&self->unlisted_sender, address));
 }
 
 /* The Active that a virtual router follows is this node: only the way of its frames is closed. */
@@ -198,7 +198,7 @@ static bool receives_adverts_from(const struct world *world, const struct world_
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;
 
-        if (world->routers[i]->known && status->state == VRRP_BACKUP &&
+        if (world->routers[i]->is_reported && status->state == VRRP_BACKUP &&
             status->active.family != 0 && world_node_sends_from(node, &status->active))
             return true;
     }
@@ -222,7 +222,7 @@ static void report_unreachable_peer(struct health_report *report, const struct w
     snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
     health_report_add(report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s",
                       node->settings.name, address,
-                      health_report_since(node->seen.ns, report->now, ago));
+                      health_report_since(node->last_seen.ns, report->now, ago));
 }
 
 static void check_peer(struct health_report *report, const struct world_node *node)
@@ -252,7 +252,7 @@ static void check_peer(struct health_report *report, const struct world_node *no
         health_report_add(report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
                           "regha on node %s (%s) was stopped in order, and has been silent %s",
                           node->settings.name, address,
-                          health_report_since(node->seen.ns, report->now, ago));
+                          health_report_since(node->last_seen.ns, report->now, ago));
     else
         report_unreachable_peer(report, node, address);
 }
@@ -264,8 +264,8 @@ static void check_peers(struct health_report *report)
 
     for (size_t i = 0; i < world->node_count; i++) {
         peer_count += !world->nodes[i]->self;
-        seen_count += !world->nodes[i]->self &&
-                      (world->nodes[i]->seen.ns != 0 || has_other_key(report, world->nodes[i]));
+        seen_count += !world->nodes[i]->self && (world->nodes[i]->last_seen.ns != 0 ||
+                                                 has_other_key(report, world->nodes[i]));
     }
     if (peer_count == 0 || world->has_no_key ||
         monotime_since(world->started, report->now) < PEER_GRACE_NS)

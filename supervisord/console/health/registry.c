@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
-#include "supervisord/world/world_clients.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/clients.h"
+#include "supervisord/world/ready.h"
 
 #define CONNECTION_GRACE_NS (60 * NS_PER_S) /* for connections to storage peers to be seen */
 #define PROBE_UNKNOWN_S     30
@@ -18,10 +18,10 @@ static bool fails_everywhere(struct health_report *report, const char *probe_nam
     for (size_t i = 0; i < report->world->node_count; i++) {
         const struct world_node *node = report->world->nodes[i];
         const struct peer_status_probe *peer_probe =
-            world_node_is_fresh(node, report->now) ? peer_status_probe(&node->news, probe_name)
+            world_node_is_fresh(node, report->now) ? peer_status_probe(&node->status, probe_name)
                                                    : NULL;
 
-        if (node->self || (!node->reachable && node->seen.ns != 0) ||
+        if (node->self || (!node->reachable && node->last_seen.ns != 0) ||
             (node->settings.witness && !peer_probe))
             continue;
         if (peer_probe && peer_probe->health == PROBE_UP)
@@ -65,7 +65,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
 {
     char ago[DISPLAY_DURATION_BYTES + 8], hint[64];
 
-    if (world_clients_asked_by(report->world, probe->params.name))
+    if (world_clients_registry_of_probe(report->world, probe->params.name))
         return; /* told with its registry, by the word of all nodes */
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
@@ -156,11 +156,11 @@ static const char *cause_of(const struct health_report *report,
 
 static void check_gc(struct health_report *report, const struct world_registry *registry)
 {
-    const struct world_gc_close *gc_pause = &report->world->gc_close;
+    const struct world_gc_pause *gc_pause = &report->world->gc_pause;
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_BYTES];
 
-    if (world_gc_is(gc_pause, name, WORLD_GC_STOPPED))
+    if (world_gc_has_effect(gc_pause, name, WORLD_GC_STOPPED))
         health_report_add(report, HEALTH_NOTE, "reghactl show gc",
                           "registry %s is closed for gc, and opens within %s", name,
                           display_duration(monotime_since(report->now, gc_pause->until), duration));
@@ -278,11 +278,11 @@ static void check_idle_registry(struct health_report *report, const struct world
 static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
                                const struct probe_state *own_probe, enum world_clients served)
 {
-    const bool is_down = served == WORLD_CLIENTS_NONE;
+    const bool is_down = served == WORLD_CLIENTS_NOT_SERVED;
     const char *cause =
         own_probe && own_probe->blocker != PROBE_BLOCKER_NONE ? own_probe->text : NULL;
     const struct world_node *other =
-        cause ? NULL : world_clients_obstacle(report->world, registry, report->now, &cause);
+        cause ? NULL : world_clients_find_blocked(report->world, registry, report->now, &cause);
     char hint[128];
 
     if (!cause)
@@ -304,18 +304,20 @@ static void check_clients(struct health_report *report, const struct world_regis
     const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
     char names[128], hint[80];
     const enum world_clients served =
-        world_clients_judge(report->world, registry, report->now, names);
+        world_clients_evaluate(report->world, registry, report->now, names);
 
-    if (check_pull_blocker(report, registry, own_probe, served) && served == WORLD_CLIENTS_NONE)
+    if (check_pull_blocker(report, registry, own_probe, served) &&
+        served == WORLD_CLIENTS_NOT_SERVED)
         return;
     if (names[0] == '\0')
         return;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
              fails_here ? "" : " on these nodes");
-    health_report_add(report, served == WORLD_CLIENTS_NONE ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+    health_report_add(report, served == WORLD_CLIENTS_NOT_SERVED ? HEALTH_DOWN : HEALTH_DEGRADED,
+                      hint,
                       "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
                       registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
-                      served == WORLD_CLIENTS_SOME ? ", though it answers others" : "",
+                      served == WORLD_CLIENTS_PARTLY_SERVED ? ", though it answers others" : "",
                       fails_here ? ": " : "", fails_here ? own_probe->text : "");
 }
 
@@ -330,7 +332,7 @@ static void check_certificate(struct health_report *report, const struct world_r
     if (expiry_s == 0 || remaining_s >= CERTIFICATE_SOON_S)
         return;
     if (remaining_s < 0)
-        health_report_add(report, registry->wanted ? HEALTH_DOWN : HEALTH_DEGRADED,
+        health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
                           registry->settings.params.config,
                           "the certificate of registry %s ended %s ago: clients refuse it", name,
                           display_duration(-remaining_s * NS_PER_S, duration));
@@ -354,18 +356,18 @@ static void check_registry(struct health_report *report, const struct world_regi
     if (registry->bundle.is_unwritable)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
                           "this node cannot vote on the configuration of registry %s: %s", name,
-                          registry->bundle.trouble);
-    if (registry->known && registry->status.readonly)
+                          registry->bundle.issue);
+    if (registry->is_reported && registry->status.readonly)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
                           "registry %s is read-only: pushes are refused", name);
-    if (registry->known && registry->wanted)
+    if (registry->is_reported && registry->should_run)
         check_wanted_registry(report, registry, hint);
-    else if (registry->known)
+    else if (registry->is_reported)
         check_idle_registry(report, registry, hint);
     check_clients(report, registry);
     check_certificate(report, registry);
     check_gc(report, registry);
-    if (registry->known && status->capture_error[0])
+    if (registry->is_reported && status->capture_error[0])
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "what registry %s would start with cannot be read: %s", name,
                           status->capture_error);
@@ -400,14 +402,14 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer and is cut off %s", peer->label,
                           peer->node, health_report_since(peer->since.ns, report->now, text));
-    else if (peer->asked.ns != 0 && peer->verdict.is_suspect &&
-             monotime_since(peer->asked, report->now) >= HEALTH_REPORT_SETTLE_NS)
+    else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
+             monotime_since(peer->unanswered_since, report->now) >= HEALTH_REPORT_SETTLE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer %s and is not cut off: %s",
                           peer->label, peer->node,
-                          health_report_since(peer->asked.ns, report->now, text),
+                          health_report_since(peer->unanswered_since.ns, report->now, text),
                           breaker_reason_name(peer->verdict.reason));
-    if (view->is_known && view->is_supported && !just_started && peer->answered.ns != 0 &&
+    if (view->is_known && view->is_supported && !just_started && peer->answered_at.ns != 0 &&
         !world_breaker_has_effect(view, peer))
         health_report_add(
             report, HEALTH_NOTE, "reghactl show breakers",

@@ -91,8 +91,8 @@ static void check_address_conflicts(struct health_report *report, const struct w
     for (int i = 0; router->kernel_known && router->kernel.hold && i < router->kernel.address_count;
          i++) {
         const struct address *held = &router->kernel.addresses[i];
-        const struct vrrp_address_conflict *conflict = world_rival(router, held);
-        const bool persists = world_rival_stays(router, held, report->now);
+        const struct vrrp_address_conflict *conflict = world_find_conflicting_host(router, held);
+        const bool persists = world_conflict_persists(router, held, report->now);
         char address[ADDRESS_TEXT_BYTES], ago[DISPLAY_DURATION_BYTES];
 
         if (!conflict || !conflict->held ||
@@ -113,7 +113,7 @@ static void check_duplicate_node_address(struct health_report *report,
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (world_rival_stays(router, &router->status.source, report->now))
+    if (world_conflict_persists(router, &router->status.source, report->now))
         health_report_add(report, HEALTH_DOWN, "reghactl show events, for the other MAC address",
                           "this node's address %s is used by two machines: was one cloned?",
                           address_format_host(&router->status.source, address));
@@ -172,8 +172,8 @@ static void check_mismatched_adverts(struct health_report *report,
     const int64_t report_for_ns =
         HEALTH_REPORT_SETTLE_NS + 3 * router->settings.params.advert_interval_ns;
 
-    if (router->status.state == VRRP_ACTIVE && router->misfit_at.ns != 0 &&
-        monotime_since(router->misfit_at, report->now) < report_for_ns)
+    if (router->status.state == VRRP_ACTIVE && router->mismatch_at.ns != 0 &&
+        monotime_since(router->mismatch_at, report->now) < report_for_ns)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
                           "virtual router %s is Active here and on a router whose adverts are "
                           "refused: both may hold its addresses",
@@ -242,14 +242,14 @@ void health_router_report(struct health_report *report, const struct world_route
 
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
-    if (!router->known) {
+    if (!router->is_reported) {
         if (report->world->processes[WORLD_VRRP].connected &&
             monotime_since(report->world->started, report->now) > HEALTH_REPORT_SETTLE_NS)
             health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
                               "regha-vrrp has not reported virtual router %s", name);
         return;
     }
-    const char *missing = world_router_lack(router, reason_buffer);
+    const char *missing = world_router_interface_issue(router, reason_buffer);
     const bool is_held = is_held_anywhere(report, router);
     if (status->state == VRRP_INITIALIZE)
         health_report_add(report, is_held ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
@@ -269,7 +269,7 @@ void health_router_report(struct health_report *report, const struct world_route
                           "virtual router %s is Backup here, and no Active is heard", name);
     if (router->cause == ROLE_READS_FAIL && status->state == VRRP_ACTIVE)
         health_report_add(report, HEALTH_DOWN, cause_hints[router->cause],
-                          "virtual router %s stays here: %s", name, router->why);
+                          "virtual router %s stays here: %s", name, router->ineligible_reason);
     else if (!router->eligible)
         health_report_add(
             report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
@@ -277,7 +277,7 @@ void health_router_report(struct health_report *report, const struct world_route
             status->state == VRRP_ACTIVE
                 ? "virtual router %s should be Active on another node, but none takes over: %s"
                 : "virtual router %s may not become Active here: %s",
-            name, router->why);
+            name, router->ineligible_reason);
     if (status->orphaned)
         health_report_add(
             report, HEALTH_DEGRADED, "journalctl -u reghad",
@@ -342,7 +342,7 @@ void health_router_report_share(struct health_report *report, const struct world
                           "%s is not shared out here, so this node serves it only while it is "
                           "Active, and alone: %s",
                           port, failure);
-    if (!monotime_reached(share->deaf.until, report->now))
+    if (!monotime_reached(share->syn_backoff.until, report->now))
         health_report_add(report, HEALTH_NOTE,
                           "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
                           "this node takes no connections of %s for a while: the last %llu that it "

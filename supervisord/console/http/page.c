@@ -216,8 +216,8 @@ static unsigned write_role(struct reply *reply, enum vrrp_state wanted)
         if (name && strcmp(name, router->settings.params.name) != 0)
             continue;
         found++;
-        in_state += router->known && router->status.state == wanted;
-        active += router->known && router->status.state == VRRP_ACTIVE;
+        in_state += router->is_reported && router->status.state == wanted;
+        active += router->is_reported && router->status.state == VRRP_ACTIVE;
     }
     if (name && found == 0) {
         fputs("there is no such virtual router\n", reply->out);
@@ -245,7 +245,7 @@ static bool is_ready(const struct world *world)
     for (int kind = 0; kind < WORLD_PROCESSES; kind++)
         ready = ready && world->processes[kind].connected;
     for (size_t i = 0; i < world->router_count; i++)
-        ready = ready && world->routers[i]->known;
+        ready = ready && world->routers[i]->is_reported;
     return ready;
 }
 

@@ -34,7 +34,7 @@ static size_t count_answering(const struct world *world, size_t excluded)
     size_t count = 0;
 
     for (size_t i = 0; i < world->breakers.peer_count; i++)
-        count += i != excluded && world->breakers.peers[i].asked.ns == 0 &&
+        count += i != excluded && world->breakers.peers[i].unanswered_since.ns == 0 &&
                  !world->breakers.peers[i].is_refusing;
     return count;
 }
@@ -95,7 +95,7 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *e
         *change->logged_reason = BREAKER_REASON_NONE;
     /* Once for each silence: the reason may change with every probe. */
     if (!messages[reason] || *change->logged_reason != BREAKER_REASON_NONE ||
-        monotime_since(peer->asked, now) < evidence->params.answer_timeout_ns)
+        monotime_since(peer->unanswered_since, now) < evidence->params.answer_timeout_ns)
         return;
     *change->logged_reason = reason;
     journal_add(world, now, &entry, "%s", messages[reason]);
@@ -310,9 +310,9 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
     view->host = peer->host;
     view->is_refusing = is_refusing;
     view->since = peer_state->since;
-    view->asked = peer->probe.results.unanswered_since;
-    view->answered = peer->probe.results.answered_at;
-    memcpy(view->opened, peer_state->open_counts, sizeof(view->opened));
+    view->unanswered_since = peer->probe.results.unanswered_since;
+    view->answered_at = peer->probe.results.answered_at;
+    memcpy(view->open_counts, peer_state->open_counts, sizeof(view->open_counts));
     if (!view->verdict.is_suspect)
         peer->suspect_since.ns = 0;
     else if (has_changed || peer->suspect_since.ns == 0)
@@ -501,7 +501,7 @@ static void rebuild_view(struct breakers *breakers)
             forget_host(breakers->peers[i]); /* nobody speaks of it any more */
     }
     view->is_off = core->key_count == 0 || core->world.settings->breaker.max_open == 0;
-    snprintf(view->why, sizeof(view->why), "%s",
+    snprintf(view->off_reason, sizeof(view->off_reason), "%s",
              core->key_count == 0 ? "without a cluster key nodes do not hear of each other"
              : view->is_off       ? "breaker.max_open is 0"
                                   : "");

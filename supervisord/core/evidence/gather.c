@@ -8,8 +8,8 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/policy/role_store.h"
 #include "supervisord/settings/model/router_family.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
 
 /* A storage node that falls silent may stall reads for 18 to 38 s; this is that and a reserve. */
 #define STALL_NS (60 * NS_PER_S)
@@ -38,11 +38,11 @@ static void add_peer_successes(struct role_shared_probe *shared, const struct wo
         const struct peer_status_probe *theirs = NULL;
 
         if (!node->self && world_node_is_fresh(node, now))
-            theirs = peer_status_probe(&node->news, probe);
+            theirs = peer_status_probe(&node->status, probe);
         if (!theirs || !peer_status_probe_succeeds(theirs))
             continue;
-        const struct monotime started = monotime_add(node->news_at, -theirs->success_age_ns);
-        const struct monotime since = node->proves_since[theirs - node->news.probes];
+        const struct monotime started = monotime_add(node->status_at, -theirs->success_age_ns);
+        const struct monotime since = node->contradicts_since[theirs - node->status.probes];
 
         shared->is_up_elsewhere = true;
         if (since.ns != 0 && role_store_contradicts(started, shared->failure_started) &&
@@ -101,12 +101,13 @@ static void gather_registries(const struct core *core, const struct world_router
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
-        if (!world_lead_follows(router, registry) || evidence->registry_count == ROLE_REGISTRIES)
+        if (!world_leader_has_registry(router, registry) ||
+            evidence->registry_count == ROLE_REGISTRIES)
             continue;
         gather->registries[evidence->registry_count] = registry;
         evidence->registries[evidence->registry_count++] = (struct role_registry){
-            .recovery = &registry->past,
-            .is_known = registry->known && core->world.processes[WORLD_LAUNCHER].connected,
+            .recovery = &registry->recovery,
+            .is_known = registry->is_reported && core->world.processes[WORLD_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
             .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
@@ -259,12 +260,12 @@ static void gather_peer_status(const struct core *core, const struct gather *gat
                                const struct world_node *node, struct monotime now,
                                struct role_peer *peer)
 {
-    const int64_t status_age_ns = monotime_since(node->news_at, now);
+    const int64_t status_age_ns = monotime_since(node->status_at, now);
 
     for (size_t i = 0; i < gather->evidence.registry_count; i++) {
         const struct world_registry *registry = gather->registries[i];
         const struct peer_status_registry *theirs =
-            peer_status_registry(&node->news, registry->settings.params.name);
+            peer_status_registry(&node->status, registry->settings.params.name);
 
         if (theirs && theirs->failed_age_ns >= 0 &&
             theirs->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
@@ -288,7 +289,7 @@ static bool is_store_silent(const struct world *world, struct monotime now)
         const struct world_node *node = world->nodes[i];
 
         silent |= !node->self && !node->settings.witness && !node->reachable && !node->leaving &&
-                  node->seen.ns != 0 && monotime_since(node->seen, now) < STALL_NS;
+                  node->last_seen.ns != 0 && monotime_since(node->last_seen, now) < STALL_NS;
     }
     return silent;
 }
@@ -318,7 +319,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
             continue;
         gather->node_count++;
         gather->reachable_count += node->reachable;
-        const bool is_silent = !node->reachable && !node->leaving && node->seen.ns != 0;
+        const bool is_silent = !node->reachable && !node->leaving && node->last_seen.ns != 0;
         silent += is_silent;
         if (node->settings.witness || evidence->peer_count == ROLE_PEERS)
             continue;
@@ -327,7 +328,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         *peer = (struct role_peer){
             .is_reachable = world_node_is_fresh(node, now),
             .is_active = is_active,
-            .is_out_of_service = node->news.mode != OPERATOR_READY && !is_active,
+            .is_out_of_service = node->status.mode != OPERATOR_READY && !is_active,
         };
         gather_peer_status(core, gather, node, now, peer);
     }
@@ -370,11 +371,11 @@ static void gather_members(const struct core *core, const struct world_router *r
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->router_count; i++) {
-        if (world->routers[i]->lead != router)
+        if (world->routers[i]->leader != router)
             continue;
         gather_requirements(core, world->routers[i], gather, now);
-        gather->evidence.vrid_in_use |=
-            import_other_daemon_uses_vrid(&world->rival, &world->routers[i]->settings.params);
+        gather->evidence.vrid_in_use |= import_other_daemon_uses_vrid(
+            &world->other_daemon, &world->routers[i]->settings.params);
     }
 }
 

@@ -2,7 +2,7 @@
 #include "supervisord/core/evidence/store_watch.h"
 
 #include "supervisord/policy/role_store.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 #define DOWN_INTERVAL_NS (2 * NS_PER_S)
 
@@ -42,7 +42,7 @@ void store_watch_probe_now(struct core *core, struct monotime now)
 void store_watch_handle_ready(struct core *core, const struct world_registry *registry,
                               struct monotime now)
 {
-    const struct probe_state *bucket = world_ready_bucket(&core->world, registry);
+    const struct probe_state *bucket = world_ready_bucket_probe(&core->world, registry);
 
     if (bucket)
         probe_set_run_now(core->world.probes, bucket->params.name, now);
@@ -91,12 +91,12 @@ bool store_watch_peer_needs_proof(const struct world *world, const struct probe_
         const struct peer_status_probe *theirs =
             node->self || !world_node_is_fresh(node, now)
                 ? NULL
-                : peer_status_probe(&node->news, state->params.name);
+                : peer_status_probe(&node->status, state->params.name);
 
         if (!theirs || theirs->failure_age_ns < 0)
             continue;
         const struct monotime proof =
-            monotime_add(node->news_at, ROLE_STATUS_DELAY_NS - theirs->failure_age_ns);
+            monotime_add(node->status_at, ROLE_STATUS_DELAY_NS - theirs->failure_age_ns);
         needs_probe |= monotime_since(proof, now) > 0 && state->success_started.ns <= proof.ns;
     }
     return needs_probe;

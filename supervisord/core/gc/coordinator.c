@@ -34,9 +34,9 @@ static void log_progress(struct world *world, const struct world_registry *regis
     const struct journal_entry entry = {
         WORLD_EVENT_GC, phase == GC_PHASE_FAILED ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         registry->settings.params.name, "", gc_message_phase_name(phase)};
-    char summary[WORLD_GC_WORDS_BYTES];
+    char summary[WORLD_GC_SUMMARY_BYTES];
 
-    journal_add(world, now, &entry, "%s", world_gc_words(&registry->gc, summary));
+    journal_add(world, now, &entry, "%s", world_gc_summary(&registry->gc, summary));
 }
 
 static void disconnect_collector(struct gc_coordinator *coordinator)
@@ -63,7 +63,7 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
         snprintf(gc->report.reason, sizeof(gc->report.reason), "%s", reason);
     }
     gc->is_running = false;
-    gc->ends[gc->report.phase] += !gc->dry_run;
+    gc->outcomes[gc->report.phase] += !gc->dry_run;
     gc->freed_bytes += gc->report.deleted.bytes;
     if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
         gc->done_wall_ns = world->wall_ns;
@@ -245,7 +245,7 @@ static void run_schedule(struct core *core, struct world_registry *registry, str
                                         registry->settings.params.name, "", "postponed"};
     const bool is_due = job.settings.every_ns > 0 && gc->next_wall_ns != 0 &&
                         world->wall_ns >= gc->next_wall_ns && !gc->is_running &&
-                        registry->follows && registry->follows->lead->status.state == VRRP_ACTIVE;
+                        registry->follows && registry->follows->leader->status.state == VRRP_ACTIVE;
     struct err err = {"this node is paused"};
 
     if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&

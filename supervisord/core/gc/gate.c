@@ -9,7 +9,7 @@
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 #define STEP_NS (10 * NS_PER_MS)
 /* A registry that ends drops connections whose first request it has not read yet. */
@@ -40,7 +40,7 @@ static bool is_pausing(const struct gc_gate *gate)
 
 static void enter_state(struct gc_gate *gate, enum state state, struct monotime now)
 {
-    struct world_gc_close *gc_pause = &gate->core->world.gc_close;
+    struct world_gc_pause *gc_pause = &gate->core->world.gc_pause;
 
     gate->state = state;
     gate->since = now;
@@ -95,7 +95,7 @@ static bool cannot_write(const struct gc_gate *gate, const struct world_registry
 {
     const struct registry_status *status = &registry->status;
 
-    return registry->known && status->draining_pid == 0 &&
+    return registry->is_reported && status->draining_pid == 0 &&
            ((status->state == REGISTRY_STOPPED && status->pid == 0) ||
             (gate->order.readonly && status->readonly));
 }
@@ -160,7 +160,7 @@ static bool has_resumed(const struct gc_gate *gate, const struct world_registry 
         return true;
     if (gate->core->is_dirty)
         return false; /* `wanted` is not judged yet */
-    return !registry->wanted ||
+    return !registry->should_run ||
            (world_ready_is_alive(registry) && world_ready_serves(&gate->core->world, registry));
 }
 
@@ -169,7 +169,7 @@ void gc_gate_step(struct gc_gate *gate, struct monotime now)
     struct world *world = &gate->core->world;
     struct world_registry *registry = world_find_registry(world, gate->order.registry);
 
-    if (is_pausing(gate) && monotime_reached(world->gc_close.until, now))
+    if (is_pausing(gate) && monotime_reached(world->gc_pause.until, now))
         handle_deadline(gate, now);
     else if (gate->state == GATE_HOLDING)
         step_holding(gate, now);
@@ -182,7 +182,7 @@ void gc_gate_step(struct gc_gate *gate, struct monotime now)
     if (gate->state != GATE_RUNNING)
         (void)loop_timer_set(gate->core->loop, &gate->timer,
                              gate->state == GATE_PAUSED && !gate->client.reply
-                                 ? world->gc_close.until
+                                 ? world->gc_pause.until
                                  : monotime_add(now, STEP_NS));
 }
 
@@ -211,7 +211,7 @@ static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order
     gate->held_at = (struct monotime){0};
     gate->read_serial = 0;
     gate->exits = count_exits(&registry->status);
-    world->gc_close.until = monotime_add(now, order->span_ns);
+    world->gc_pause.until = monotime_add(now, order->span_ns);
     enter_state(gate, order->readonly ? GATE_STOPPING : GATE_HOLDING, now);
     return 0;
 }
@@ -225,7 +225,7 @@ static int handle_keep_order(struct gc_gate *gate, const struct gc_order *order,
         order->token != gate->order.token ||
         !cannot_write(gate, world_find_registry(world, order->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
-    world->gc_close.until = monotime_add(now, order->span_ns);
+    world->gc_pause.until = monotime_add(now, order->span_ns);
     gc_marker_set(&gate->marker, order, now);
     return 0;
 }
@@ -285,7 +285,7 @@ struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime 
     if (gate->marker.written.token != 0) {
         gate->order = gate->marker.written;
         gate->is_restored = true;
-        core->world.gc_close.until = monotime_add(now, gate->order.span_ns);
+        core->world.gc_pause.until = monotime_add(now, gate->order.span_ns);
         enter_state(gate, GATE_PAUSED, now);
         gc_gate_step(gate, now);
     }

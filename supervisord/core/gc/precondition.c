@@ -134,7 +134,7 @@ int gc_precondition_check(const struct core *core, const struct gc_order *order,
 
     if (r < 0)
         return r;
-    if (!registry || !registry->known || !core->may_send_goals || world->waiting_for_address)
+    if (!registry || !registry->is_reported || !core->may_send_goals || world->waiting_for_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_order(world, registry, &ours);
     if (strcmp(ours.cluster, order->cluster) != 0)

@@ -8,10 +8,10 @@
 #include "supervisord/core/handover/holds.h"
 #include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/model/router_family.h"
+#include "supervisord/world/candidate.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_ready.h"
-#include "supervisord/world/world_taker.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
 
 _Static_assert(HANDOVER_PEERS >= SETTINGS_NODES_MAX, "each node has its bit");
 
@@ -24,10 +24,10 @@ static bool is_drained_here(const struct world *world, const struct world_router
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
 
-        if (world_lead_follows(router, registry) && !registry->wanted && registry->known &&
-            registry->status.pid != 0)
+        if (world_leader_has_registry(router, registry) && !registry->should_run &&
+            registry->is_reported && registry->status.pid != 0)
             return false;
-        if (world_lead_follows(router, registry) && registry->wanted &&
+        if (world_leader_has_registry(router, registry) && registry->should_run &&
             registry->settings.mode == RUN_MODE_ACTIVE_STANDBY)
             return false;
     }
@@ -46,7 +46,7 @@ static bool is_ready_here(const struct world *world, const struct world_router *
         const bool serves =
             ready ? ready->health == PROBE_UP : registry->status.state == REGISTRY_RUNNING;
 
-        if (world_lead_follows(router, registry) &&
+        if (world_leader_has_registry(router, registry) &&
             !operator_has_stopped(&world->operator, registry->settings.params.name) &&
             (registry->status.pid == 0 || !serves))
             return false;
@@ -58,14 +58,14 @@ static struct handover_peer peer_of(const struct world *world, const struct worl
                                     size_t i, struct monotime now)
 {
     const struct world_node *node = world->nodes[i];
-    const char *blocked_reason = world_taker_objection(world, router, node, false, now);
+    const char *blocked_reason = world_candidate_blocked_reason(world, router, node, false, now);
 
     return (struct handover_peer){
         .node = (int)i,
         .priority = *router_family_priority(&router->settings, &node->settings),
         .can_take_over = !blocked_reason,
-        .is_available = !world_taker_objection(world, router, node, true, now),
-        .is_ready = world_taker_is_ready(world, router, node),
+        .is_available = !world_candidate_blocked_reason(world, router, node, true, now),
+        .is_ready = world_candidate_is_ready(world, router, node),
         .blocked_reason = blocked_reason,
     };
 }
@@ -92,7 +92,7 @@ static struct handover_evidence evidence_of(const struct core *core,
 int core_handover_choose(const struct core *core, const struct world_router *router, int target,
                          struct monotime now)
 {
-    const struct handover_evidence evidence = evidence_of(core, router->lead, now);
+    const struct handover_evidence evidence = evidence_of(core, router->leader, now);
 
     return handover_choose(&evidence, target);
 }
@@ -105,7 +105,7 @@ static void start_handover(struct core *core, struct world_router *router, int n
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        if (!world_lead_follows(router, registry))
+        if (!world_leader_has_registry(router, registry))
             continue;
         if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_ns)
             prepare_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
@@ -125,7 +125,7 @@ static int explain_refusal(const struct world *world, const struct world_router 
     if (node == HANDOVER_ANY_NODE)
         return err_set(err, ENOENT,
                        "no other node could take virtual router %s over now; see show nodes", name);
-    reason = world_taker_objection(world, router, world->nodes[node], false, now);
+    reason = world_candidate_blocked_reason(world, router, world->nodes[node], false, now);
     return err_set(err, ENOENT, "%s cannot take virtual router %s over: %s",
                    world->nodes[node]->settings.name, name, reason ? reason : "it is this one");
 }
@@ -134,7 +134,7 @@ int core_handover_begin(struct core *core, struct world_router *router,
                         const struct core_handover_request *request, struct monotime now,
                         struct err *err)
 {
-    struct world_router *leader = router->lead;
+    struct world_router *leader = router->leader;
     const char *name = leader->settings.params.name;
 
     if (leader->status.state != VRRP_ACTIVE)
@@ -168,7 +168,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
                                        : "not verified by a read through the address";
     if (before == HANDOVER_QUIESCING && handover->was_interrupted)
         reason = "what is under way did not end in time and is cut";
-    if (has_failed && router->is_emptied)
+    if (has_failed && router->drain_handover_started)
         (void)display_duration(monotime_since(now, handover_retry_time(handover)), retry_delay);
     journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", to,
                 display_duration(monotime_since(since, now), duration), reason[0] ? ": " : "",
@@ -241,9 +241,9 @@ static void apply_operator_mode(struct core *core, struct world_router *router, 
     if (is_out_of_service && router->status.state == VRRP_ACTIVE &&
         !handover_is_in_progress(handover) && may_retry) {
         start_handover(core, router, HANDOVER_ANY_NODE, now);
-        router->is_emptied = true;
-    } else if (!is_out_of_service && router->is_emptied) {
-        router->is_emptied = false;
+        router->drain_handover_started = true;
+    } else if (!is_out_of_service && router->drain_handover_started) {
+        router->drain_handover_started = false;
         *handover = (struct handover){.phase = HANDOVER_NONE};
         vip_probe_stop(router);
     }
@@ -258,7 +258,8 @@ static enum role_handover part_in_remote_handover(const struct world *world,
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        const struct peer_status_router *theirs = &node->news.routers[world_lead_number(router)];
+        const struct peer_status_router *theirs =
+            &node->status.routers[world_leader_number(router)];
 
         if (node->self || theirs->successor_hash == 0 || !world_node_is_fresh(node, now))
             continue;
@@ -288,13 +289,13 @@ static void update_pinning(struct core *core, struct world_router *router, bool 
     struct world_router *leader = router;
 
     if (gather->evidence.handover == ROLE_HANDOVER_TAKE && is_forced)
-        leader->imposed_until = monotime_add(now, core->world.settings->policy.forget_ns);
+        leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
     else if (gather->evidence.handover == ROLE_HANDOVER_GIVE)
-        leader->imposed_until = (struct monotime){0};
-    gather->evidence.is_pinned = !monotime_reached(leader->imposed_until, now);
+        leader->pinned_until = (struct monotime){0};
+    gather->evidence.is_pinned = !monotime_reached(leader->pinned_until, now);
     if (gather->evidence.is_pinned)
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, leader->imposed_until));
+                             monotime_earlier(core->recheck_timer.deadline, leader->pinned_until));
 }
 
 void core_handover_advance(struct core *core, struct world_router *router, struct gather *gather,

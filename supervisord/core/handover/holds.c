@@ -6,7 +6,7 @@
 
 #include "base/net/url.h"
 #include "supervisord/core/share/shares.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 
 /* The goal is repeated so often that its answers show soon when clients have got everything. */
 #define REPEAT_NS (25 * NS_PER_MS)
@@ -27,7 +27,7 @@ static bool follows(const struct world_registry *registry, const struct world_ro
 static uint16_t held_port(const struct world *world, const struct world_registry *registry,
                           const struct world_router *router)
 {
-    return shares_survive_move(world, registry, router->lead->handover.successor)
+    return shares_survive_move(world, registry, router->leader->handover.successor)
                ? 0
                : port_of(&registry->settings);
 }
@@ -37,7 +37,7 @@ bool holds_is_possible(const struct core *core, const struct world_router *route
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world_lead_follows(router, world->registries[i]) &&
+        if (world_leader_has_registry(router, world->registries[i]) &&
             held_port(world, world->registries[i], router) != 0)
             return true;
     return false;
@@ -46,7 +46,7 @@ bool holds_is_possible(const struct core *core, const struct world_router *route
 /* The hand-over of the one that leads is that of all. */
 static bool is_holding(const struct world_router *router)
 {
-    const struct handover *handover = &router->lead->handover;
+    const struct handover *handover = &router->leader->handover;
 
     return handover->hold_ns > 0 &&
            (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
@@ -65,7 +65,7 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
 /* Clients come by the virtual addresses and by the node's own. */
 static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
-    const struct world_registry *registry = world_find_registry(world, world->gc_close.registry);
+    const struct world_registry *registry = world_find_registry(world, world->gc_pause.registry);
     const uint16_t port = registry ? port_of(&registry->settings) : 0;
 
     for (size_t i = 0; i < world->node_count && port != 0; i++)
@@ -80,7 +80,7 @@ static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal 
 void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
-    if (world->gc_close.effects & WORLD_GC_HELD)
+    if (world->gc_pause.effects & WORLD_GC_HELD)
         add_gc_endpoints(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0; i < world->registry_count && is_holding(world->routers[router]); i++)
@@ -113,7 +113,7 @@ static struct monotime next_goal_time(const struct core *core)
             core->world.routers[i]->handover.quiesced_since.ns >= holds->sent_at.ns)
             return holds->sent_at;
     /* A registry that is stopped for gc waits for no answer. */
-    const bool needs_fast_reply = is_answered && !(core->world.gc_close.effects & WORLD_GC_STOPPED);
+    const bool needs_fast_reply = is_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
     return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFE_NS / 4);
 }
 
@@ -167,7 +167,7 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
 
-        if (world_lead_follows(router, world->registries[i]) &&
+        if (world_leader_has_registry(router, world->registries[i]) &&
             (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->drains))
             return false;
     }

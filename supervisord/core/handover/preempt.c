@@ -4,12 +4,12 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 
 static bool has_registry(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world_lead_follows(router, world->registries[i]))
+        if (world_leader_has_registry(router, world->registries[i]))
             return true;
     return false;
 }
@@ -31,7 +31,7 @@ static bool is_foreign_router_active(const struct world *world, const struct wor
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.active;
 
-        if (world->routers[i]->lead == router && source->family != 0 && !is_node(world, source))
+        if (world->routers[i]->leader == router && source->family != 0 && !is_node(world, source))
             return true;
     }
     return false;
@@ -40,7 +40,7 @@ static bool is_foreign_router_active(const struct world *world, const struct wor
 bool core_preempt_by_election(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
-    const struct world_router *leader = router->lead;
+    const struct world_router *leader = router->leader;
 
     /* No node hands over to one that is not eligible, though its priority may be the higher one. */
     return core->key_count == 0 || !has_registry(world, leader) || !router->eligible ||
@@ -62,7 +62,7 @@ static bool may_start_handover(const struct core *core, const struct world_route
     return router->status.state == VRRP_ACTIVE && !core_preempt_by_election(core, router) &&
            world->operator.mode ==
            OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
-           monotime_reached(router->imposed_until, now) && !handover_is_in_progress(handover) &&
+           monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED || handover->since.ns < router->status.since_ns ||
             monotime_reached(failure_expiry, now));
 }
@@ -78,7 +78,8 @@ static int find_preferred_node(const struct core *core, const struct world_route
     const int node = core_handover_choose(core, router, HANDOVER_ANY_NODE, now);
 
     return node >= 0 &&
-                   core->world.nodes[node]->news.settings_hash == core->world.settings->text_hash &&
+                   core->world.nodes[node]->status.settings_hash ==
+                       core->world.settings->text_hash &&
                    *router_family_priority(settings, &core->world.nodes[node]->settings) >
                        settings->params.priority
                ? node
@@ -100,9 +101,9 @@ static void start_handover(struct core *core, struct world_router *router, int n
 
 void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now)
 {
-    struct monotime *since = &router->better_since;
+    struct monotime *since = &router->preferred_node_since;
     int64_t delay_ns;
-    const bool is_allowed = world_lead_preempts(&core->world, router, &delay_ns) &&
+    const bool is_allowed = world_leader_preempts(&core->world, router, &delay_ns) &&
                             may_start_handover(core, router, now);
     const int node = is_allowed ? find_preferred_node(core, router, now) : -1;
 

@@ -7,8 +7,8 @@
 
 #include "base/log.h"
 #include "supervisord/settings/model/probe_retarget.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
 
 static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
                           struct monotime now)
@@ -44,7 +44,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
         const struct probe_state *ready = world_ready_probe(world, world->registries[i]);
         const struct vrrp_params *followed = followed_router(world, registry);
 
-        if (world_lead_follows(router, world->registries[i]) && followed && ready &&
+        if (world_leader_has_registry(router, world->registries[i]) && followed && ready &&
             count < ROLE_REGISTRIES &&
             probe_retarget_to(&ready->params, vrrp_params_client_address(followed), &params[count]))
             count++;
@@ -59,9 +59,10 @@ static int open_probes(struct core *core, struct world_router *router, struct er
     if (!params)
         return err_set(err, ENOMEM, "no memory");
     const size_t count = collect_probes(&core->world, router, params);
-    int r = count == 0 ? 0 : probe_set_new(core->loop, handle_result, core, &router->reads, err);
+    int r =
+        count == 0 ? 0 : probe_set_new(core->loop, handle_result, core, &router->test_reads, err);
     if (r == 0 && count > 0)
-        r = probe_set_apply(router->reads, params, count, err);
+        r = probe_set_apply(router->test_reads, params, count, err);
     free(params);
     return r;
 }
@@ -80,9 +81,9 @@ void vip_probe_start(struct core *core, struct world_router *router)
 
 void vip_probe_stop(struct world_router *router)
 {
-    if (router->reads)
-        probe_set_free(router->reads);
-    router->reads = NULL;
+    if (router->test_reads)
+        probe_set_free(router->test_reads);
+    router->test_reads = NULL;
 }
 
 enum handover_read vip_probe_result(const struct world_router *router, const char **ret_text)
@@ -90,10 +91,10 @@ enum handover_read vip_probe_result(const struct world_router *router, const cha
     bool is_pending = false;
 
     *ret_text = "";
-    if (!router->reads)
+    if (!router->test_reads)
         return HANDOVER_READ_NONE;
-    for (size_t i = 0; i < probe_set_count(router->reads); i++) {
-        const struct probe_state *state = probe_set_state(router->reads, i);
+    for (size_t i = 0; i < probe_set_count(router->test_reads); i++) {
+        const struct probe_state *state = probe_set_state(router->test_reads, i);
 
         *ret_text = state->text;
         is_pending |= state->attempts == 0;

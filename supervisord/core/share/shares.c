@@ -5,9 +5,9 @@
 
 #include "base/log.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
 #include "supervisord/world/world.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_ready.h"
 
 /*
  * gathers the evidence on each node of a shared port, and keeps policy/share's verdicts.
@@ -38,7 +38,7 @@ static bool is_ready(const struct world *world, const struct world_share *share)
 
     if (!registry)
         return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
-    return registry->wanted && world_ready_is_alive(registry) &&
+    return registry->should_run && world_ready_is_alive(registry) &&
            world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
 }
 
@@ -48,7 +48,7 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
     for (size_t i = 0; i < share->node_count && share->router->status.state != VRRP_ACTIVE; i++) {
         const struct world_node *node = share->nodes[i].node;
         const struct peer_status_registry *report =
-            peer_status_registry(&node->news, share->settings.registry);
+            peer_status_registry(&node->status, share->settings.registry);
 
         if (report && !node->self && world_node_is_fresh(node, now) &&
             world_node_sends_from(node, &share->router->status.active))
@@ -92,12 +92,12 @@ build_own_report(const struct world *world, const struct world_share *share, str
         .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
                   (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
                   world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
-                  monotime_reached(share->deaf.until, now),
+                  monotime_reached(share->syn_backoff.until, now),
         .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
                                                                 : (struct address){0},
         .is_reserve = is_reserve(share, now),
         .addresses_hash = hash_addresses(&share->router->settings.params),
-        .orphans_reset = share->ended,
+        .orphans_reset = share->orphans_reset,
         .connections = share->status.counters.connections,
         .sent_bytes = share->status.counters.sent_bytes,
         .received_bytes = share->status.counters.received_bytes,
@@ -112,9 +112,9 @@ static void count_reset_connections(struct world_share *share, uint32_t count, s
     struct world_share_node *last = &share->nodes[0];
 
     for (size_t i = 1; i < share->node_count; i++)
-        if (share->nodes[i].lost.ns > last->lost.ns)
+        if (share->nodes[i].lost_at.ns > last->lost_at.ns)
             last = &share->nodes[i];
-    if (last->lost.ns != 0 && monotime_since(last->lost, now) < LOSS_WINDOW_NS)
+    if (last->lost_at.ns != 0 && monotime_since(last->lost_at, now) < LOSS_WINDOW_NS)
         last->lost_connections += count;
 }
 
@@ -122,16 +122,16 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
                          const struct peer_status_share *report, struct monotime now)
 {
     if (report && report->address.family == share->settings.family) {
-        if (report->orphans_reset > node->told.orphans_reset && node->told_at.ns != 0)
-            count_reset_connections(share, report->orphans_reset - node->told.orphans_reset, now);
-        node->told = *report;
-        node->told_at = now;
+        if (report->orphans_reset > node->report.orphans_reset && node->report_at.ns != 0)
+            count_reset_connections(share, report->orphans_reset - node->report.orphans_reset, now);
+        node->report = *report;
+        node->report_at = now;
         return;
     }
-    node->told.serves = false;
-    if (!node->node->self && monotime_since(node->told_at, now) < REPORT_EXPIRY_NS)
+    node->report.serves = false;
+    if (!node->node->self && monotime_since(node->report_at, now) < REPORT_EXPIRY_NS)
         return;
-    node->told.address = (struct address){0};
+    node->report.address = (struct address){0};
     node->path = VRRP_RING_UNTESTED;
 }
 
@@ -139,15 +139,15 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
 static bool is_unmanaged(const struct world *world, const struct world_node *node,
                          struct monotime now)
 {
-    return !node->self && !world_node_is_fresh(node, now) && node->news_at.ns != 0 &&
-           monotime_since(node->news_at, now) >
+    return !node->self && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
+           monotime_since(node->status_at, now) >
                REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
 }
 
 static bool has_regular_server(const struct world_share *share)
 {
     for (size_t i = 0; i < share->node_count; i++)
-        if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].told.is_reserve)
+        if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].report.is_reserve)
             return true;
     return false;
 }
@@ -157,18 +157,19 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
 {
     const bool is_self = node->node->self;
     const struct share_evidence evidence = {
-        .has_address = node->told.address.family != 0,
-        .reports_serving = node->told.serves && node->node->settings.weight > 0,
-        .is_skipped = (node->told.is_reserve && has_regular_server(share)) ||
-                      node->told.addresses_hash != hash_addresses(&share->router->settings.params),
+        .has_address = node->report.address.family != 0,
+        .reports_serving = node->report.serves && node->node->settings.weight > 0,
+        .is_skipped =
+            (node->report.is_reserve && has_regular_server(share)) ||
+            node->report.addresses_hash != hash_addresses(&share->router->settings.params),
         .has_returned =
-            !is_self && node->lost.ns != 0 &&
-            (!share_is_in_ring(node->state) || monotime_since(node->returned, now) < REJOIN_NS),
+            !is_self && node->lost_at.ns != 0 &&
+            (!share_is_in_ring(node->state) || monotime_since(node->rejoined_at, now) < REJOIN_NS),
         .is_reachable = node->node->reachable,
-        .is_late = !is_self && (node->node->is_missed || !world_node_is_fresh(node->node, now)),
+        .is_late = !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
         .is_unmanaged = is_unmanaged(world, node->node, now),
         .is_starting_up =
-            share->begun.ns == 0 || monotime_since(share->begun, now) < STARTUP_WAIT_NS,
+            share->started_at.ns == 0 || monotime_since(share->started_at, now) < STARTUP_WAIT_NS,
         .path = is_self ? VRRP_RING_ANSWERS : node->path,
     };
 
@@ -193,10 +194,10 @@ static void set_state(struct world *world, const struct world_share *share,
                     share->settings.router, share->settings.family == AF_INET6 ? 6 : 4,
                     is_in_ring ? "it takes part" : "it takes no part, its connections are ended");
     if (is_in_ring && !was_in_ring)
-        node->returned = now;
+        node->rejoined_at = now;
     if (is_in_ring || !was_in_ring)
         return;
-    node->lost = now;
+    node->lost_at = now;
     node->lost_connections = 0;
 }
 
@@ -204,16 +205,16 @@ static void set_state(struct world *world, const struct world_share *share,
 static bool is_startup_complete(const struct world *world, const struct world_share *share,
                                 struct monotime now)
 {
-    const int64_t age_ns = monotime_since(share->made, now);
+    const int64_t age_ns = monotime_since(share->created_at, now);
     const bool peers_had_time = world->processes[WORLD_VRRP].connected &&
                                 age_ns >= 3 * world->settings->cluster.heartbeat_ns;
 
     for (size_t i = 0; i < share->node_count && age_ns < PEER_STARTING_WAIT_NS; i++) {
         const struct world_node *node = share->nodes[i].node;
 
-        if (share->nodes[i].told_at.ns == 0 && !node->settings.witness &&
+        if (share->nodes[i].report_at.ns == 0 && !node->settings.witness &&
             (age_ns < STARTUP_WAIT_NS ? node->reachable || !peers_had_time
-                                      : node->reachable && node->news.shares_pending))
+                                      : node->reachable && node->status.shares_pending))
             return false;
     }
     return true;
@@ -226,13 +227,13 @@ static void count_failovers(struct world_share *share)
         status->state == VRRP_ACTIVE ? &status->source : &status->active;
     bool any_overdue = false;
 
-    if (active_address->family == 0 || address_is_same(active_address, &share->holder))
+    if (active_address->family == 0 || address_is_same(active_address, &share->active_address))
         return;
     for (size_t i = 0; i < share->node_count; i++)
-        any_overdue |= share->nodes[i].node->is_missed;
-    if (any_overdue && share->holder.family != 0)
+        any_overdue |= share->nodes[i].node->is_overdue;
+    if (any_overdue && share->active_address.family != 0)
         share->failovers++;
-    share->holder = *active_address;
+    share->active_address = *active_address;
 }
 
 /* Sets what this node tells, the state of each node, and `begun`. */
@@ -245,18 +246,18 @@ static void share_nodes_evaluate(struct world *world, struct world_share *share,
         struct world_share_node *node = &share->nodes[i];
 
         apply_report(share, node,
-                     node->node->self ? &own : peer_status_share(&node->node->news, share->id),
+                     node->node->self ? &own : peer_status_share(&node->node->status, share->id),
                      now);
-        if (!node->told.is_reserve)
+        if (!node->report.is_reserve)
             set_state(world, share, node, evaluate_node(world, share, node, now), now);
     }
     for (size_t i = 0; i < share->node_count; i++) /* these depend on the others */
-        if (share->nodes[i].told.is_reserve)
+        if (share->nodes[i].report.is_reserve)
             set_state(world, share, &share->nodes[i],
                       evaluate_node(world, share, &share->nodes[i], now), now);
     count_failovers(share);
-    if (share->begun.ns == 0 && is_startup_complete(world, share, now))
-        share->begun = now;
+    if (share->started_at.ns == 0 && is_startup_complete(world, share, now))
+        share->started_at = now;
 }
 
 /* Goals and states of shared ports. */
@@ -274,7 +275,7 @@ _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each addres
 static uint32_t id_of(const struct world_router *router, const struct settings_share *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
-           (uint32_t)world_lead_number(router) << 16 | settings->port;
+           (uint32_t)world_leader_number(router) << 16 | settings->port;
 }
 
 static struct world_share *find_share(struct world *world, uint32_t id)
@@ -301,13 +302,13 @@ static void make_share(struct core *core, const struct settings_share *settings,
     struct world_router *router = world_find_router(world, settings->router, settings->family);
     struct world_share *previous = router ? find_share(world, id_of(router, settings)) : NULL;
 
-    *share = previous
-                 ? *previous
-                 : (struct world_share){.made = now, .begun.ns = core->any_share_sent ? now.ns : 0};
+    *share = previous ? *previous
+                      : (struct world_share){.created_at = now,
+                                             .started_at.ns = core->any_share_sent ? now.ns : 0};
     share->id = router ? id_of(router, settings) : 0;
     share->settings = *settings;
     share->router = router;
-    share->deaf = (struct share_syn_backoff){.counted = share->status.unanswered};
+    share->syn_backoff = (struct share_syn_backoff){.counted = share->status.unanswered};
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -356,12 +357,12 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
     share->status = *status;
-    if (!share_syn_backoff_update(&share->deaf, status->unanswered, now))
+    if (!share_syn_backoff_update(&share->syn_backoff, status->unanswered, now))
         return;
     core->is_dirty = true;
     log_warning("connections to a shared port are not answered, a firewall may drop them",
                 "vrouter=%s port=%u rest_seconds=%lld", share->settings.router,
-                share->settings.port, (long long)(share->deaf.backoff_ns / NS_PER_S));
+                share->settings.port, (long long)(share->syn_backoff.backoff_ns / NS_PER_S));
 }
 
 /* A regha-vrrp that has just started knows less than its predecessor did. */
@@ -371,7 +372,7 @@ void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
 
     if (!share)
         return;
-    share->ended = state->ended;
+    share->orphans_reset = state->ended;
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_share_node *node = find_node(share, state->nodes[i].id);
 
@@ -401,13 +402,13 @@ void shares_evaluate_leave(struct core *core, struct monotime now)
             share->leave.since = (struct monotime){0};
         } else if (share->leave.since.ns == 0) {
             share->leave.since = now;
-            share->finishes = true;
+            share->is_finishing = true;
         }
         share->leave.limit_ns = world->settings->policy.share_drain_ns;
-        share->finishes &= share->status.state <= KERNEL_SHARE_IN_FORCE &&
-                           !world->operator_forced &&
-                           !monotime_reached(share_leave_end(&share->leave), now);
-        if (share->finishes)
+        share->is_finishing &= share->status.state <= KERNEL_SHARE_IN_FORCE &&
+                               !world->operator_forced &&
+                               !monotime_reached(share_leave_end(&share->leave), now);
+        if (share->is_finishing)
             schedule_recheck(core, share_leave_end(&share->leave));
     }
 }
@@ -425,9 +426,9 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
-    goal->is_early = share->begun.ns == 0;
+    goal->is_early = share->started_at.ns == 0;
     goal->failovers = share->failovers;
-    goal->leaves = share->finishes;
+    goal->leaves = share->is_finishing;
     goal->node_count = (uint8_t)share->node_count;
     for (size_t i = 0; i < share->node_count; i++) {
         const struct world_share_node *node = &share->nodes[i];
@@ -435,7 +436,7 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
         if (node->node->self)
             goal->self = (uint8_t)i;
         else
-            goal->nodes[i].address = node->told.address;
+            goal->nodes[i].address = node->report.address;
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
         goal->nodes[i].in_ring = share_is_in_ring(node->state);
@@ -483,7 +484,7 @@ void shares_reconcile(struct core *core, struct monotime now)
         struct world_share *share = &core->world.shares[i];
 
         share_nodes_evaluate(&core->world, share, now);
-        if (share->begun.ns == 0)
+        if (share->started_at.ns == 0)
             schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
         make_goal(share, &goal);
         core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
@@ -500,7 +501,7 @@ const struct world_share *shares_find_finishing(const struct world *world,
                                                 const struct world_registry *registry)
 {
     for (size_t i = 0; i < world->share_count; i++)
-        if (world->shares[i].finishes && (!registry || world->shares[i].registry == registry))
+        if (world->shares[i].is_finishing && (!registry || world->shares[i].registry == registry))
             return &world->shares[i];
     return NULL;
 }

@@ -12,7 +12,7 @@
 #define TIMEOUT_NS  (12 * NS_PER_S)
 #define INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_result(struct maint_query *query, enum maint_answer_kind kind, const char *server,
+static void set_result(struct maint_query *query, enum maint_result_kind kind, const char *server,
                        const char *text)
 {
     query->result->kind = kind;
@@ -25,17 +25,18 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     struct maint_query *query = owner;
 
     (void)health_changed;
-    if (query->result->kind != MAINT_ANSWER_PENDING)
+    if (query->result->kind != MAINT_RESULT_PENDING)
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
-        set_result(query, MAINT_ANSWER_MAY, state->params.url, state->text);
+        set_result(query, MAINT_RESULT_ALLOWED, state->params.url, state->text);
     else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_STATUS)
-        set_result(query, state->healing_drives > 0 ? MAINT_ANSWER_HEALING : MAINT_ANSWER_NEEDED,
+        set_result(query,
+                   state->healing_drives > 0 ? MAINT_RESULT_HEALING : MAINT_RESULT_QUORUM_NEEDED,
                    state->params.url, state->text);
     else if (query->uses_node_address && state->reason == PROBE_REASON_REFUSED)
-        set_result(query, MAINT_ANSWER_ABSENT, state->params.url, state->text);
+        set_result(query, MAINT_RESULT_ABSENT, state->params.url, state->text);
     else
-        set_result(query, MAINT_ANSWER_UNKNOWN, state->params.url, state->text);
+        set_result(query, MAINT_RESULT_UNKNOWN, state->params.url, state->text);
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
@@ -48,7 +49,7 @@ static void handle_cleanup(struct loop_timer *timer, struct monotime now)
     query->probes = NULL;
 }
 
-void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_answer *result_out)
+void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_result *result_out)
 {
     *query = (struct maint_query){.loop = loop, .result = result_out};
     loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup, query);
@@ -121,26 +122,26 @@ void maint_query_start(struct maint_query *query, const struct settings *setting
     struct probe_params params;
     struct err err;
 
-    if (query->result->kind == MAINT_ANSWER_PENDING)
+    if (query->result->kind == MAINT_RESULT_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup(&query->cleanup_timer, now);
     if (!minio) {
-        *query->result = (struct maint_answer){.kind = MAINT_ANSWER_NOBODY};
+        *query->result = (struct maint_result){.kind = MAINT_RESULT_NO_SERVER};
         return;
     }
     if (!choose_target(query, settings, minio, &params)) {
-        set_result(query, MAINT_ANSWER_UNKNOWN, minio->url, "this node's own address is not known");
+        set_result(query, MAINT_RESULT_UNKNOWN, minio->url, "this node's own address is not known");
         return;
     }
     snprintf(params.name, sizeof(params.name), "maintenance");
     params.check = PROBE_CHECK_MAINTENANCE;
     params.interval_ns = INTERVAL_NS;
     params.timeout_ns = TIMEOUT_NS;
-    query->result->kind = MAINT_ANSWER_PENDING;
+    query->result->kind = MAINT_RESULT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
     if (r == 0)
         r = probe_set_apply(query->probes, &params, 1, &err);
     if (r < 0)
-        set_result(query, MAINT_ANSWER_UNKNOWN, "it could not be asked", err.text);
+        set_result(query, MAINT_RESULT_UNKNOWN, "it could not be asked", err.text);
 }

@@ -17,10 +17,10 @@ struct maint_query {
     struct probe_set *probes; /* NULL: nothing is asked */
     bool uses_node_address;   /* the settings name no MinIO here: this node's address is asked */
     struct loop_timer cleanup_timer; /* to take it down outside of its own callback */
-    struct maint_answer *result;
+    struct maint_result *result;
 };
 
-void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_answer *result);
+void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_result *result);
 void maint_query_fini(struct maint_query *query);
 
 /* Ask now; `answer` is PENDING until it is there. One that is under way goes on. */

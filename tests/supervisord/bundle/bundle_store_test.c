@@ -43,7 +43,7 @@ static void write_generation(struct stage *stage, uint64_t generation)
     memcpy(state->own.acknowledged.digest, stage->blob->digest, sizeof(stage->blob->digest));
     state->own.current = state->own.acknowledged;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
-    state->history[0] = (struct world_bundle_former){.generation = generation, .wall_ns = 5};
+    state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
     memcpy(state->history[0].digest, stage->blob->digest, sizeof(stage->blob->digest));
     state->history_count = generation < WORLD_BUNDLE_KEPT ? (uint8_t)generation : WORLD_BUNDLE_KEPT;
     assert_int_equal(bundle_store_write(&stage->job), 0);
@@ -108,10 +108,10 @@ static void test_there_and_back(void **slot)
 static void test_older_state(void **slot)
 {
     static const struct wire_field entry_fields[] = {
-        WIRE_INT(world_bundle_former, generation),
-        WIRE_TEXT(world_bundle_former, digest),
-        WIRE_INT(world_bundle_former, wall_ns),
-        WIRE_TEXT(world_bundle_former, node),
+        WIRE_INT(world_bundle_history_entry, generation),
+        WIRE_TEXT(world_bundle_history_entry, digest),
+        WIRE_INT(world_bundle_history_entry, wall_ns),
+        WIRE_TEXT(world_bundle_history_entry, node),
         WIRE_END,
     };
     static const struct wire_field fields[] = {

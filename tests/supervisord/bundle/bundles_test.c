@@ -181,7 +181,7 @@ static void run_first(struct stage *stage, struct monotime now)
     if (!stage->has_launcher)
         return;
     stage->nodes[0].world.processes[WORLD_LAUNCHER].connected = true;
-    registry->known = registry->wanted = true;
+    registry->is_reported = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
     status->cause = REGISTRY_CAUSE_EXITED;
     status->pid = is_broken ? 0 : 7;
@@ -292,7 +292,7 @@ static bool all_have_it(struct stage *stage)
         const struct agreement *agreement = agreement_of(stage, at);
 
         if (agreement &&
-            (!shown(stage, at)->is_confirmed || shown(stage, at)->is_blank ||
+            (!shown(stage, at)->is_confirmed || shown(stage, at)->lacks_vote_record ||
              on_disk(stage, at)->lacks_vote_record ||
              on_disk(stage, at)->current.generation != stage->generation ||
              shown(stage, at)->generation != stage->generation || agreement->state.is_proposing))
@@ -325,7 +325,7 @@ static void what_all_agree_on_is_published(void **slot)
     for (int at = 0; at < NODES; at++)
         capture(stage, at, "version: 0.2");
     await_generation(stage, 2);
-    assert_string_equal(shown(stage, 2)->digest, shown(stage, 2)->files);
+    assert_string_equal(shown(stage, 2)->digest, shown(stage, 2)->files_digest);
     assert_int_equal(shown(stage, 1)->history_count, 2);
     assert_int_equal(shown(stage, 1)->offers[BUNDLE_ORDER_YES], 2);
 }
@@ -384,7 +384,7 @@ static void run_current(struct stage *stage, int64_t pid)
 {
     struct world_registry *registry = &stage->nodes[0].shown;
 
-    registry->wanted = true;
+    registry->should_run = true;
     registry->status.pid = pid;
     memcpy(registry->status.digest, registry->bundle.digest, sizeof(registry->status.digest));
 }
@@ -399,7 +399,7 @@ static void publish_former(struct stage *stage, uint64_t former, uint64_t genera
 
 static bool is_held_back(struct stage *stage)
 {
-    return strstr(shown(stage, 0)->trouble, stage->words) != NULL;
+    return strstr(shown(stage, 0)->issue, stage->words) != NULL;
 }
 
 /* Files are copied one after the other, and a mistake in them is copied, too. */
@@ -456,7 +456,7 @@ static void those_that_serve_together_restart_by_turns(void **slot)
     publish_first(stage);
     run_current(stage, 7);
     second->status = stage->nodes[0].shown.status;
-    second->wanted = true;
+    second->should_run = true;
     stage->nodes[0].shown.settings.mode = second->settings.mode = RUN_MODE_ACTIVE_ACTIVE;
     second->settings.start_timeout_ns = LIMIT_NS;
     for (int at = 0; at < NODES; at++)
@@ -465,7 +465,7 @@ static void those_that_serve_together_restart_by_turns(void **slot)
     await_trial(stage, BUNDLE_ORDER_TRIAL_NEW);
     assert_int_equal(stage->nodes[0].shown.restart_serial, 1);
     assert_int_equal(stage->nodes[1].shown.restart_serial, 0);
-    assert_non_null(strstr(shown(stage, 1)->trouble, "this node's turn"));
+    assert_non_null(strstr(shown(stage, 1)->issue, "this node's turn"));
     /* The first one has its time to show that it serves. */
     judge_at(stage, 1, monotime_add(monotime_now(), LIMIT_NS));
     assert_int_equal(stage->nodes[1].shown.restart_serial, 0);
@@ -492,7 +492,7 @@ static void while_paused_nothing_is_published_or_restarted(void **slot)
         capture(stage, at, "version: 0.2");
     await(stage, "a second to pass", words_are_old);
     await_generation(stage, 1);
-    assert_non_null(strstr(shown(stage, 0)->trouble, "published after the pause"));
+    assert_non_null(strstr(shown(stage, 0)->issue, "published after the pause"));
     /* But people may. */
     assert_int_equal(publish(stage, 1, 0, &err), 0);
     /* The same files once more: whoever asks waits for the same attempt. */
@@ -500,11 +500,11 @@ static void while_paused_nothing_is_published_or_restarted(void **slot)
     assert_int_equal(shown(stage, 1)->attempt.number, 1);
     await_generation(stage, 2);
     assert_int_equal(*serial, 0);
-    assert_non_null(strstr(shown(stage, 0)->trouble, "restarted after the pause"));
+    assert_non_null(strstr(shown(stage, 0)->issue, "restarted after the pause"));
     pause_first(stage, false);
     judge_at(stage, 0, monotime_now());
     assert_int_equal(*serial, 1);
-    assert_string_equal(shown(stage, 0)->trouble, "");
+    assert_string_equal(shown(stage, 0)->issue, "");
 }
 
 /* Also if n1 is restarted in between. All name the file, and nobody publishes it once more. */
@@ -557,7 +557,7 @@ static void where_neither_serves_the_new_one_stays(void **slot)
     stage->has_launcher = true;
     await_generation(stage, 4);
     await_trial(stage, BUNDLE_ORDER_TRIAL_BOTH_FAILED);
-    assert_string_equal(shown(stage, 1)->digest, shown(stage, 1)->files);
+    assert_string_equal(shown(stage, 1)->digest, shown(stage, 1)->files_digest);
     memset(stage->broken, 0, sizeof(stage->broken));
     await_trial(stage, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
@@ -634,8 +634,8 @@ static void what_strangers_agreed_on_is_not_current(void **slot)
 
 static bool third_is_a_stranger(struct stage *stage)
 {
-    return shown(stage, 0)->strangers == 1 && shown(stage, 1)->strangers == 1 &&
-           shown(stage, 2)->strangers == 2 && shown(stage, 2)->heard == 1;
+    return shown(stage, 0)->mismatched_nodes == 1 && shown(stage, 1)->mismatched_nodes == 1 &&
+           shown(stage, 2)->mismatched_nodes == 2 && shown(stage, 2)->reachable == 1;
 }
 
 /* n3 has another name for n1: its list is not the others'. */
@@ -648,7 +648,7 @@ static void another_list_of_nodes_does_not_count(void **slot)
     snprintf(stage->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
     bundles_apply(stage->nodes[2].bundles, true, monotime_now());
     await(stage, "n3 to be a stranger", third_is_a_stranger);
-    assert_non_null(strstr(shown(stage, 0)->trouble, "n3 has another list of nodes"));
+    assert_non_null(strstr(shown(stage, 0)->issue, "n3 has another list of nodes"));
     capture(stage, 2, "version: 3");
     assert_int_equal(publish(stage, 2, 0, &err), -EPERM);
     capture(stage, 0, "version: 1");
@@ -656,12 +656,12 @@ static void another_list_of_nodes_does_not_count(void **slot)
     snprintf(stage->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
     bundles_apply(stage->nodes[2].bundles, true, monotime_now());
     await_generation(stage, 2);
-    assert_int_equal(shown(stage, 0)->strangers, 0);
+    assert_int_equal(shown(stage, 0)->mismatched_nodes, 0);
 }
 
 static bool second_is_missed(struct stage *stage)
 {
-    return shown(stage, 0)->heard == 2 && shown(stage, 2)->heard == 2 &&
+    return shown(stage, 0)->reachable == 2 && shown(stage, 2)->reachable == 2 &&
            on_disk(stage, 2)->current.generation == 1;
 }
 
@@ -679,11 +679,11 @@ static void a_lost_disk_votes_when_all_are_heard(void **slot)
             (void)nftw(stage->nodes[2].folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
         start(stage, 2);
         await(stage, "n2 to be missed", second_is_missed);
-        assert_true(shown(stage, 2)->is_blank);
+        assert_true(shown(stage, 2)->lacks_vote_record);
         capture(stage, 0, "version: 1");
         assert_int_equal(publish(stage, 0, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
-        assert_non_null(strstr(shown(stage, 0)->trouble, "see bundle forget, there"));
+        assert_non_null(strstr(shown(stage, 0)->issue, "see bundle forget, there"));
         capture(stage, 2, "version: 1");
         assert_int_equal(publish(stage, 2, 0, &err), -EPERM);
     }

@@ -16,9 +16,9 @@
 
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
+#include "supervisord/world/event.h"
+#include "supervisord/world/leader.h"
 #include "supervisord/world/redact.h"
-#include "supervisord/world/world_event.h"
-#include "supervisord/world/world_lead.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define HUSH "hunter2" /* in each of them */
@@ -87,7 +87,7 @@ static void no_secret_is_in_it(void **unused)
 
     (void)unused;
     setenv("AWS_SECRET_ACCESS_KEY", HUSH, 1);
-    world_lead_find(&core.world);
+    world_leader_assign(&core.world);
     char *text = dump(&core);
     const char *found = strstr(text, HUSH);
     if (found)

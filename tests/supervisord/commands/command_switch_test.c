@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "supervisord/commands/command.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 #include "tests/supervisord/core_fixture.h"
 
 static struct world_fixture *const fixture = &core_fixture.world;
@@ -69,31 +69,31 @@ static void who_cannot_take_it(void **unused)
     expect("switchover registry to n3", WORLD_PRECONDITION,
            "n3 cannot take virtual router "
            "registry over: it is not heard");
-    n1->news_at.ns = 1;
+    n1->status_at.ns = 1;
     expect("switchover registry to n1", WORLD_PRECONDITION, "its last news are too old");
-    n1->news_at = fixture->now;
-    n1->news.mode = OPERATOR_MAINTENANCE;
+    n1->status_at = fixture->now;
+    n1->status.mode = OPERATOR_MAINTENANCE;
     expect("switchover registry to n1", WORLD_PRECONDITION, "it is in maintenance");
     expect("failover registry to n1 --force x", WORLD_PRECONDITION, "it is in maintenance");
-    n1->news.mode = OPERATOR_READY;
-    n1->news.routers[vrid].flags = 0;
+    n1->status.mode = OPERATOR_READY;
+    n1->status.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "it does not say that it is eligible");
-    n1->news.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
+    n1->status.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
     n1->settings.witness = true;
     expect("switchover registry to n1", WORLD_PRECONDITION, "it is a witness");
     n1->settings.witness = false;
-    n1->news.registry_count = 1;
-    n1->news.registries[0].name_hash = peer_status_hash("registry");
-    n1->news.routers[51].flags = 0;
+    n1->status.registry_count = 1;
+    n1->status.registries[0].name_hash = peer_status_hash("registry");
+    n1->status.routers[51].flags = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "its registry failed there");
-    n1->news.routers[51].flags = PEER_STATUS_ELIGIBLE;
-    snprintf(n1->news.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
+    n1->status.routers[51].flags = PEER_STATUS_ELIGIBLE;
+    snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
     snprintf(fixture->registries[0].status.captured_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "with another configuration");
     fixture->registries[0].bundle.generation = 7; /* which both would start with */
     expect("switchover registry to n1 --dry-run", WORLD_DONE, "registry would go to n1");
-    n1->news.registry_count = 0;
+    n1->status.registry_count = 0;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.priority = 200;
     expect("switchover registry to n1", WORLD_PRECONDITION, "preempt is set");
@@ -129,10 +129,10 @@ static void one_that_goes_well(void **unused)
     expect(NULL, COMMAND_PENDING, ""); /* it must say so itself */
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
-    n4->news.registry_count = 1;
-    n4->news.registries[0].name_hash = peer_status_hash("registry");
+    n4->status.registry_count = 1;
+    n4->status.registries[0].name_hash = peer_status_hash("registry");
     expect(NULL, COMMAND_PENDING, "");
-    n4->news.registries[0].flags = PEER_STATUS_READY;
+    n4->status.registries[0].flags = PEER_STATUS_READY;
     expect(NULL, WORLD_DONE, "virtual router registry is held by n4 after 0 s");
     assert_null(call.wait.is_done);
 }
@@ -163,7 +163,7 @@ static void force_asks_for_less(void **unused)
 {
     (void)unused;
     start();
-    fixture->peers[0].news.routers[0].flags = 0;
+    fixture->peers[0].status.routers[0].flags = 0;
     expect("failover registry --force a fan is loud", COMMAND_PENDING, "");
     assert_int_equal(fixture->routers[0].handover.successor, 0);
     assert_true(fixture->routers[0].handover.is_forced);
@@ -221,7 +221,7 @@ static void a_group_moves_as_one(void **unused)
     (void)unused;
     start();
     snprintf(other->settings.params.group, sizeof(other->settings.params.group), "edge");
-    world_lead_find(world);
+    world_leader_assign(world);
     other->status.state = VRRP_ACTIVE;
     expect("switchover storage --dry-run", WORLD_DONE,
            "virtual router storage, with its group edge, would go to n1");

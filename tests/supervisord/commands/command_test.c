@@ -22,7 +22,7 @@ static int set_up(void **state)
 {
     (void)state;
     core_fixture_init();
-    memset(world->commands, 0, sizeof(world->commands));
+    memset(world->command_counts, 0, sizeof(world->command_counts));
     memset(world->command_results, 0, sizeof(world->command_results));
     command_drop(&call); /* of a test that begins anew */
     call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_ADMIN};
@@ -215,7 +215,7 @@ static void test_reload(void **state)
     core_fixture.result = -EINVAL;
     expect("reload", WORLD_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    world->reload.mistakes = mistakes;
+    world->reload.errors = mistakes;
     expect("reload", WORLD_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n"
            "refused; the former configuration runs on\n");
@@ -241,8 +241,8 @@ static void test_registry_refused(void **state)
            "there is no registry \"other\"; see show registries\n");
     expect("registry registry freeze", WORLD_USAGE,
            "\"freeze\" is none of start, stop, restart, readonly, readwrite\n");
-    registry->wanted = false;
-    snprintf(registry->why, sizeof(registry->why), "registry is Backup here");
+    registry->should_run = false;
+    snprintf(registry->reason, sizeof(registry->reason), "registry is Backup here");
     expect("registry registry restart", WORLD_PRECONDITION,
            "registry registry is not to run on this node: registry is Backup here\n");
     world->processes[WORLD_LAUNCHER].connected = false;
@@ -282,7 +282,7 @@ static void test_registry_not_ready(void **state)
     expect(NULL, WORLD_TIMEOUT,
            "not done after 45 s: registry registry is stopping, not ready; see show history\n");
     expect("registry registry restart", COMMAND_PENDING, "");
-    registry->wanted = false;
+    registry->should_run = false;
     expect(NULL, WORLD_PRECONDITION, "registry registry is no longer to run on this node\n");
 }
 
@@ -388,7 +388,7 @@ static void test_bundle_goes_back(void **state)
     expect("bundle rollback registry 5", COMMAND_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
-    snprintf(attempt->words, sizeof(attempt->words), "no majority");
+    snprintf(attempt->message, sizeof(attempt->message), "no majority");
     expect(NULL, WORLD_FAILED, "generation 5 is not published: no majority\n");
     expect("bundle forget", WORLD_DONE, "this node votes again\n");
     core_fixture.result = -EALREADY;
@@ -412,11 +412,11 @@ static void test_counted(void **state)
     assert_int_equal(world->command_results[reload_at][WORLD_FAILED], 1);
     world->operator_unsaved = true;
     expect("ready", COMMAND_PENDING, "");
-    assert_int_equal(world->commands[0], 1); /* it counts when it is over */
+    assert_int_equal(world->command_counts[0], 1); /* it counts when it is over */
     expect("what", WORLD_USAGE, "unknown command \"what\"; try: help\n");
     assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE], 1);
-    assert_int_equal(world->commands[0], 1);
-    assert_int_equal(world->commands[1], 2);
+    assert_int_equal(world->command_counts[0], 1);
+    assert_int_equal(world->command_counts[1], 2);
 }
 
 /* As if somebody else had taken it over, and what served here had ended. */
@@ -485,18 +485,18 @@ static void test_drain_that_fails_is_taken_back(void **state)
 
 static void test_maint_asks_first(void **state)
 {
-    struct maint_answer *answer_of = &world->maint;
+    struct maint_result *answer_of = &world->maint_result;
 
     core_fixture_agree();
     (void)state;
     expect("maint", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    *answer_of = (struct maint_answer){MAINT_ANSWER_NEEDED, "m: 412"};
+    *answer_of = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
-    *answer_of = (struct maint_answer){MAINT_ANSWER_UNKNOWN, "m: timeout"};
+    *answer_of = (struct maint_result){MAINT_RESULT_UNKNOWN, "m: timeout"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
@@ -505,25 +505,25 @@ static void test_maint_asks_first(void **state)
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     expect("maint", COMMAND_PENDING, "");
-    *answer_of = (struct maint_answer){MAINT_ANSWER_MAY, "m: 200"};
+    *answer_of = (struct maint_result){MAINT_RESULT_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
     become_empty();
     expect_part(NULL, "MinIO may do without this node (m: 200)\n");
-    *answer_of = (struct maint_answer){MAINT_ANSWER_NONE, ""};
+    *answer_of = (struct maint_result){MAINT_RESULT_NONE, ""};
     expect("maint --force", COMMAND_PENDING, ""); /* whatever MinIO says: it is not asked */
-    assert_int_equal(answer_of->kind, MAINT_ANSWER_NONE);
+    assert_int_equal(answer_of->kind, MAINT_RESULT_NONE);
 }
 
 /* It goes on, but nobody says that MinIO agreed. */
 static void test_maint_without_minio(void **state)
 {
     static const struct {
-        struct maint_answer answer;
+        struct maint_result answer;
         const char *said;
     } rows[] = {
-        {{MAINT_ANSWER_NOBODY, ""}, "MinIO was not asked: no probe of it is configured\n"},
-        {{MAINT_ANSWER_ABSENT, "m: connection refused"},
+        {{MAINT_RESULT_NO_SERVER, ""}, "MinIO was not asked: no probe of it is configured\n"},
+        {{MAINT_RESULT_ABSENT, "m: connection refused"},
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
@@ -531,7 +531,7 @@ static void test_maint_without_minio(void **state)
         assert_int_equal(set_up(state), 0);
         core_fixture_agree();
         expect("maint", COMMAND_PENDING, "");
-        world->maint = rows[at].answer;
+        world->maint_result = rows[at].answer;
         expect(NULL, COMMAND_PENDING, "");
         assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
         become_empty();
@@ -572,17 +572,17 @@ static void test_what_a_registry_is_told(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    snprintf(registry->why, sizeof(registry->why), "because");
+    snprintf(registry->reason, sizeof(registry->reason), "because");
     expect("registry registry stop", COMMAND_PENDING, "");
     assert_true(operator_has_stopped(&world->operator, "registry"));
-    registry->wanted = false;
+    registry->should_run = false;
     expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;
     expect(NULL, WORLD_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_PENDING, "");
     assert_int_equal(operator_registry(&world->operator, "registry")->write,
                      OPERATOR_WRITE_READONLY);
-    registry->wanted = registry->readonly = true;
+    registry->should_run = registry->readonly = true;
     registry->status.state = REGISTRY_RUNNING;
     expect(NULL, COMMAND_PENDING, ""); /* it runs, but as before */
     registry->status.readonly = true;

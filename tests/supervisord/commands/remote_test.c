@@ -15,7 +15,7 @@
 #include "base/macro.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/remote.h"
-#include "supervisord/world/world_event.h"
+#include "supervisord/world/event.h"
 #include "tests/supervisord/pointers.h"
 
 #define NODES    2

@@ -120,7 +120,7 @@ static void test_roles(void **state)
     fixture.routers[0].status.state = VRRP_BACKUP;
     expect_role("/active", NULL, 503, "not active\n");
     expect_role("/backup", NULL, 200, "backup\n");
-    fixture.routers[0].known = fixture.routers[1].known = false;
+    fixture.routers[0].is_reported = fixture.routers[1].is_reported = false;
     expect_role("/active", NULL, 503, "not active\n");
     expect_role("/backup", NULL, 503, "not backup\n");
 }
@@ -132,7 +132,7 @@ static void test_ready_and_health(void **state)
     (void)state;
     world_fixture_init(&fixture);
     expect("GET", "/ready", 200, "ready\n");
-    fixture.routers[1].known = false;
+    fixture.routers[1].is_reported = false;
     expect("GET", "/ready", 503, "not ready\n");
     world_fixture_init(&fixture);
     fixture.world.processes[WORLD_NET].connected = false;
@@ -180,7 +180,7 @@ static void test_escaped(void **state)
     snprintf(fixture.nodes[1].name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.settings.cluster.name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);
-    snprintf(fixture.registries[0].why, sizeof(fixture.registries[0].why), "%s", evil);
+    snprintf(fixture.registries[0].reason, sizeof(fixture.registries[0].reason), "%s", evil);
     answer = ask("GET", "/", NULL);
     assert_null(strstr(answer.body, "<script"));
     assert_non_null(strstr(answer.body, "&lt;script&gt;"));

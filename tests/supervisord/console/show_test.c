@@ -91,13 +91,13 @@ static void test_unknown(void **state)
     (void)state;
     world_fixture_init(&fixture);
     show.now = fixture.now;
-    fixture.routers[0].known = fixture.routers[0].kernel_known = false;
-    fixture.registries[0].known = false;
+    fixture.routers[0].is_reported = fixture.routers[0].kernel_known = false;
+    fixture.registries[0].is_reported = false;
     fixture.probes.states[0].attempts = 0;
     fixture.probes.states[0].health = PROBE_UNKNOWN;
     fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended =
         (struct monotime){0};
-    fixture.peers[0].seen.ns = 0;
+    fixture.peers[0].last_seen.ns = 0;
     fixture.peers[0].reachable = false;
     check(&show, SHOW_ROUTERS, "routers_unknown");
     check(&show, SHOW_VIPS, "vips_unknown");

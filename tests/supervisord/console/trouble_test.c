@@ -85,7 +85,7 @@ static void test_role(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init(&fixture);
         for (int at = 0; at < 2; at++) {
-            fixture.routers[at].known = rows[i].known[at];
+            fixture.routers[at].is_reported = rows[i].known[at];
             fixture.routers[at].status.state = (uint8_t)rows[i].states[at];
         }
         assert_string_equal(world_role(&fixture.world), rows[i].want);
@@ -195,7 +195,7 @@ static void test_registry_could_not_start(void **state)
 
     (void)state;
     world_fixture_init_well(&fixture);
-    registry->wanted = false;
+    registry->should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     expect_trouble(0, NULL);
     registry->status.cause = REGISTRY_CAUSE_PORT_TAKEN;
@@ -233,7 +233,7 @@ static void test_cache_exits(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         world_fixture_init_well(&fixture);
         registry->settings.is_cache = rows[at].is_cache;
-        registry->wanted = rows[at].wanted;
+        registry->should_run = rows[at].wanted;
         registry->status.state = rows[at].state;
         registry->status.cause = rows[at].cause;
         snprintf(registry->status.detail, sizeof(registry->status.detail), "exited with status 2");
@@ -255,7 +255,8 @@ static void test_router_is_not_eligible(void **state)
         world_fixture_init_well(&fixture);
         router->eligible = false;
         router->cause = (enum role_cause)cause;
-        snprintf(router->why, sizeof(router->why), "%s", role_cause_text(router->cause));
+        snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
+                 role_cause_text(router->cause));
         expect_trouble(1, "virtual router storage may not become Active here");
     }
     router->cause = ROLE_REGISTRY_FAILED;
@@ -274,7 +275,7 @@ static void test_registry_serves_nothing(void **state)
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
     expect_trouble(2, "registry registry runs here and does not serve for 3.0 s: probe "
                       "registry-read: 500 in 2 ms");
-    fixture.registries[0].wanted = false;
+    fixture.registries[0].should_run = false;
     expect_trouble(1, "probe registry-read (registry, local) is down");
 }
 
@@ -349,19 +350,19 @@ static void test_storage_is_unreadable(void **state)
     world_fixture_init_well(&fixture);
     read->health = PROBE_DOWN;
     expect_trouble(1, "probe minio-read (minio, shared) is down"); /* nobody else tells of it */
-    other->news_at = fixture.now;
-    other->news.probe_count = 1;
-    other->news.probes[0] =
+    other->status_at = fixture.now;
+    other->status.probe_count = 1;
+    other->status.probes[0] =
         (struct peer_status_probe){peer_status_hash("minio-read"), PROBE_UP, 0, -1, 0};
     expect_trouble(1, "probe minio-read (minio, shared) is down");
-    other->news.probes[0].health = PROBE_DOWN;
+    other->status.probes[0].health = PROBE_DOWN;
     expect_trouble(
         2, "no node that is heard can read the storage for 14 m 59 s, so no image can be pulled: "
            "minio-read: 200 in 2 ms");
     read->params.scope = PROBE_SCOPE_LOCAL;
     expect_trouble(1, "probe minio-read (minio, local) is down");
     read->params.scope = PROBE_SCOPE_SHARED;
-    other->news_at.ns = 1; /* of a reghad that is not there */
+    other->status_at.ns = 1; /* of a reghad that is not there */
     expect_trouble(1, "probe minio-read (minio, shared) is down");
     for (size_t at = 0; at < fixture.world.node_count; at++) /* there is one to ask still */
         fixture.peers[at].reachable = at == 3;
@@ -404,15 +405,15 @@ static void test_clients_are_not_served(void **state)
                  "registry-vip");
         for (size_t node = 0; node < 2; node++) {
             struct world_node *peer = &fixture.peers[2 * node];
-            peer->news_at = fixture.now;
-            peer->news.probe_count = 1;
-            peer->news.probes[0] = (struct peer_status_probe){
+            peer->status_at = fixture.now;
+            peer->status.probe_count = 1;
+            peer->status.probes[0] = (struct peer_status_probe){
                 peer_status_hash("registry-vip"), (uint8_t)rows[at].seen[node], 0, 0, 0};
         }
         expect_trouble(rows[at].want, rows[at].line);
     }
-    fixture.peers[0].news_at.ns = 1; /* long ago, as is the other's: nobody knows */
-    fixture.peers[2].news_at.ns = 1;
+    fixture.peers[0].status_at.ns = 1; /* long ago, as is the other's: nobody knows */
+    fixture.peers[2].status_at.ns = 1;
     expect_trouble(0, NULL);
 }
 
@@ -428,13 +429,13 @@ static void test_obstacle_of_pulls(void **state)
     memcpy(fixture.registries[0].settings.vip_probe, own->params.name, PROBE_NAME_BYTES);
     expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
     own->blocker = PROBE_BLOCKER_NONE;
-    fixture.peers[0].news_at = fixture.now;
-    fixture.peers[0].news.probe_count = 1;
-    fixture.peers[0].news.probes[0] = (struct peer_status_probe){
+    fixture.peers[0].status_at = fixture.now;
+    fixture.peers[0].status.probe_count = 1;
+    fixture.peers[0].status.probes[0] = (struct peer_status_probe){
         peer_status_hash(own->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
     expect_trouble(1, "may fail at its virtual address: blobs are redirected to a server");
-    fixture.peers[0].news.probes[0].health = PROBE_DOWN;
-    fixture.peers[0].news.probes[0].blocker = UINT8_MAX;
+    fixture.peers[0].status.probes[0].health = PROBE_DOWN;
+    fixture.peers[0].status.probes[0].blocker = UINT8_MAX;
     expect_trouble(2, "registry fail at its virtual address: see its probe");
 }
 
@@ -454,7 +455,7 @@ static void test_reason_of_no_part(void **state)
     expect_trouble(2, ": eth9 is down or has no carrier");
     link->up = true;
     expect_trouble(2, ": eth9 has no IPv4 address of its own, which adverts come from");
-    assert_string_equal(world_router_why_not(router, why),
+    assert_string_equal(world_router_ineligible_reason(router, why),
                         "eth9 has no IPv4 address of its own, which adverts come from");
     router->settings.params.source = fixture.peers[1].settings.address;
     router->status.source.family = 0;
@@ -494,10 +495,10 @@ static void test_peers(void **state)
     (void)state;
     world_fixture_init_well(&fixture);
     fixture.peers[3].reachable = false;
-    fixture.peers[3].seen.ns = 0;
+    fixture.peers[3].last_seen.ns = 0;
     expect_trouble(1, "node n4 (10.0.0.14) is silent since reghad started");
     fixture.peers[3].reachable = true;
-    fixture.peers[3].news.settings_hash = 7;
+    fixture.peers[3].status.settings_hash = 7;
     expect_trouble(1, "node n4 runs with another regha.conf than this one");
     fixture.settings.text_hash = 7;
     expect_trouble(0, NULL);
@@ -508,16 +509,16 @@ static void test_peers(void **state)
     fixture.peers[3].reachable = false;
     fixture.peers[3].leaving = true;
     expect_trouble(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
-    fixture.peers[3].seen.ns = 0;
-    fixture.peers[3].other_key = fixture.now;
+    fixture.peers[3].last_seen.ns = 0;
+    fixture.peers[3].wrong_key_at = fixture.now;
     expect_trouble(1, "node n4 (10.0.0.14) has another cluster key");
     world_fixture_init_well(&fixture);
     for (int i = 0; i < 4; i++) {
         fixture.peers[i].reachable = false;
-        fixture.peers[i].seen.ns = 0;
+        fixture.peers[i].last_seen.ns = 0;
     }
     expect_trouble(0, "no other node has been heard");
-    fixture.peers[0].other_key = fixture.now; /* it is this node's that is wrong */
+    fixture.peers[0].wrong_key_at = fixture.now; /* it is this node's that is wrong */
     expect_trouble(1, "node n1 (10.0.0.11) has another cluster key");
 }
 
@@ -534,7 +535,7 @@ static void test_frames_do_not_pass(void **state)
                       "or it has no cluster key");
     status->active.family = 0;
     status->state = VRRP_ACTIVE;
-    fixture.peers[0].seen.ns = 0;
+    fixture.peers[0].last_seen.ns = 0;
     expect_trouble(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
                       "UDP 9652 at firewalls, and reghad on that node");
 }
@@ -553,10 +554,10 @@ static void test_keys_and_nodes(void **state)
     expect_trouble(1, "this node has no cluster key");
     assert_null(strstr(said, "not configured identically")); /* its secret is made of the key */
     world_fixture_init_well(&fixture);
-    self->outsider = fixture.peers[2].settings.address;
-    self->outsider_at = fixture.now;
+    self->unlisted_sender = fixture.peers[2].settings.address;
+    self->unlisted_sender_at = fixture.now;
     expect_trouble(1, "10.0.0.13 speaks with our cluster key and is not in nodes");
-    self->outsider_at = monotime_add(fixture.now, -60 * NS_PER_S);
+    self->unlisted_sender_at = monotime_add(fixture.now, -60 * NS_PER_S);
     expect_trouble(0, NULL);
 }
 
@@ -564,7 +565,7 @@ static void test_lost_words(void **state)
 {
     (void)state;
     world_fixture_init_well(&fixture);
-    fixture.world.operator_lost = true;
+    fixture.world.operator_state_lost = true;
     expect_trouble(1,
                    "what operators said of this node before could not be read, so it takes part");
 }
@@ -621,21 +622,21 @@ static void test_rival(void **state)
 
     (void)state;
     world_fixture_init_well(&fixture);
-    conflict->rival =
+    conflict->host =
         (struct vrrp_address_conflict){.held = true,
                                        .address = fixture.routers[0].kernel.addresses[0],
                                        .count = 1,
                                        .at_ns = fixture.now.ns - 5 * NS_PER_S};
     expect_trouble(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
-    conflict->former_ns = fixture.now.ns - 300 * NS_PER_S;
+    conflict->previous_ns = fixture.now.ns - 300 * NS_PER_S;
     expect_trouble(0, "another host had 10.0.0.100");
-    conflict->former_ns = fixture.now.ns - 16 * NS_PER_S;
+    conflict->previous_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_trouble(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
-    conflict->rival.held = false; /* when it was met the address was nobody's of ours */
+    conflict->host.held = false; /* when it was met the address was nobody's of ours */
     expect_trouble(0, NULL);
-    conflict->rival.held = true;
-    conflict->rival.at_ns -= 20 * NS_PER_S;
-    conflict->former_ns -= 20 * NS_PER_S;
+    conflict->host.held = true;
+    conflict->host.at_ns -= 20 * NS_PER_S;
+    conflict->previous_ns -= 20 * NS_PER_S;
     expect_trouble(0, "another host had 10.0.0.100");
 }
 

@@ -12,7 +12,7 @@
 
 #include "base/macro.h"
 #include "supervisord/core/assemble.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 
 #define REGISTRIES_MAX 4
 #define NODES_MAX      4
@@ -94,7 +94,7 @@ static void what_is_remembered_of_a_service_goes_with_it(void **slot)
 
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         apply(stage, 0, rows[at].before);
-        struct role_recovery *past = &world->registries[rows[at].was]->past;
+        struct role_recovery *past = &world->registries[rows[at].was]->recovery;
         world->routers[0]->memory = (struct role_memory){
             .startup_hold_over = true, .failed_until = {9}, .failed_registry = past};
         *past = (struct role_recovery){.retried_at = {8}, .restarted_at = {7}};
@@ -102,13 +102,13 @@ static void what_is_remembered_of_a_service_goes_with_it(void **slot)
         const struct role_memory *memory = &world->routers[0]->memory;
         assert_true(memory->startup_hold_over);
         for (int service = 0; service < (int)world->registry_count; service++) {
-            past = &world->registries[service]->past;
+            past = &world->registries[service]->recovery;
             assert_int_equal(past->restarted_at.ns, service == rows[at].is ? 7 : 0);
             assert_int_equal(past->retried_at.ns, service == rows[at].is ? 8 : 0);
         }
         assert_int_equal(memory->failed_until.ns, rows[at].is >= 0 ? 9 : 0);
         assert_ptr_equal(memory->failed_registry,
-                         rows[at].is >= 0 ? &world->registries[rows[at].is]->past : NULL);
+                         rows[at].is >= 0 ? &world->registries[rows[at].is]->recovery : NULL);
         apply(stage, 0, "");
     }
 }
@@ -140,15 +140,16 @@ static void both_families_are_two_of_one_name(void **slot)
     assert_int_equal(world->routers[0]->settings.params.family, AF_INET);
     assert_int_equal(world->routers[1]->settings.params.family, AF_INET6);
     assert_string_equal(world->routers[1]->settings.params.name, "vip");
-    assert_ptr_equal(world->routers[0]->lead, world->routers[0]);
-    assert_ptr_equal(world->routers[1]->lead, world->routers[0]);
-    stage->core.world.routers[1]->known = true;
+    assert_ptr_equal(world->routers[0]->leader, world->routers[0]);
+    assert_ptr_equal(world->routers[1]->leader, world->routers[0]);
+    stage->core.world.routers[1]->is_reported = true;
     stage->routers[0].params.address_count = 1;
     stage->routers[0].params.addresses[0] = stage->routers[0].params.addresses[1];
     apply(stage, 1, "");
     assert_int_equal(world->router_count, 1);
-    assert_true(world->routers[0]->known); /* the one of its family goes on, and is the first now */
-    assert_ptr_equal(world->routers[0]->lead, world->routers[0]);
+    assert_true(
+        world->routers[0]->is_reported); /* the one of its family goes on, and is the first now */
+    assert_ptr_equal(world->routers[0]->leader, world->routers[0]);
 }
 
 /* In two networks; nodes tell each other of each, and of both its families as one. */
@@ -166,10 +167,10 @@ static void two_of_one_vrid_have_a_number_each(void **slot)
     apply(stage, 0, "");
     assert_int_equal(world->router_count, 4);
     for (size_t at = 0; at < 4; at++)
-        assert_int_equal(world_lead_number(world->routers[at]), numbers[at]);
+        assert_int_equal(world_leader_number(world->routers[at]), numbers[at]);
     stage->routers[1].params.vrid = 255;
     apply(stage, 1, "");
-    assert_int_equal(world_lead_number(world->routers[3]), 255);
+    assert_int_equal(world_leader_number(world->routers[3]), 255);
     assert_int_equal(world->routers[3]->alias, 0);
 }
 
@@ -184,17 +185,17 @@ static void groups_are_left_and_joined(void **slot)
     for (size_t at = 0; at < 2; at++)
         snprintf(stage->routers[at].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply(stage, 0, "a");
-    assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[0]);
+    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
     core->world.routers[0]->memory.startup_hold_over = true;
     stage->routers[1].params.group[0] = '\0';
     apply(stage, 1, "a");
-    assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[1]);
+    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[1]);
     assert_true(core->world.routers[1]->memory.startup_hold_over);
     core->world.routers[1]->handover =
         (struct handover){.phase = HANDOVER_RELEASING, .started_at = {7}};
     snprintf(stage->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply(stage, 0, "a");
-    assert_ptr_equal(core->world.routers[1]->lead, core->world.routers[0]);
+    assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
     assert_int_equal(core->world.routers[1]->handover.phase, HANDOVER_FAILED);
 }
 

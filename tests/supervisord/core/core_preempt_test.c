@@ -147,18 +147,18 @@ static void it_stays(void **slot)
     stage->fixture.peers[0].settings.priority = router->settings.params.priority;
     assert_false(gives(stage, 1));
     stage->fixture.peers[0].settings.priority++;
-    stage->fixture.routers[0].imposed_until = monotime_add(stage->fixture.now, NS_PER_S);
+    stage->fixture.routers[0].pinned_until = monotime_add(stage->fixture.now, NS_PER_S);
     assert_false(gives(stage, 1));
-    stage->fixture.routers[0].imposed_until = (struct monotime){0};
+    stage->fixture.routers[0].pinned_until = (struct monotime){0};
     stage->core.world.operator.mode = OPERATOR_MAINTENANCE; /* which hands over by itself */
     assert_false(gives(stage, 1));
     stage->core.world.operator.mode = OPERATOR_READY;
     stage->core.key_count = 0; /* then the election decides */
     assert_false(gives(stage, 1));
     stage->core.key_count = 1;
-    stage->fixture.peers[0].news.settings_hash = 7; /* it may want the same of this node */
+    stage->fixture.peers[0].status.settings_hash = 7; /* it may want the same of this node */
     assert_false(gives(stage, 1));
-    stage->fixture.peers[0].news.settings_hash = stage->fixture.settings.text_hash;
+    stage->fixture.peers[0].status.settings_hash = stage->fixture.settings.text_hash;
     assert_true(gives(stage, 1));
 }
 

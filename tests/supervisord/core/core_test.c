@@ -2,7 +2,7 @@
 /* What is refused of a configuration is neither applied nor taken for the one that runs. */
 #include "supervisord/core/core.h"
 #include "supervisord/core/operator.h"
-#include "supervisord/world/world_event.h"
+#include "supervisord/world/event.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -64,8 +64,8 @@ static void refuse(struct core *core, size_t at)
                rows[at].has_mistake ? "nodez = 1;\n" : "");
     write_file(core->policy_path, rows[at].policy, "", "");
     assert_true(core_reload(core, monotime_now(), &err) < 0);
-    if (!strstr(core->world.reload.mistakes, rows[at].said))
-        fail_msg("%s: said %s", rows[at].rule, core->world.reload.mistakes);
+    if (!strstr(core->world.reload.errors, rows[at].said))
+        fail_msg("%s: said %s", rows[at].rule, core->world.reload.errors);
     core_rederive_settings(core, monotime_now());
     if (core->world.settings->text_hash != FORMER ||
         !strstr(core->postponed_reason, rows[at].postponed))
@@ -107,7 +107,7 @@ static void test_refused(void **unused)
     core.world.events = calloc(WORLD_EVENTS, sizeof(*core.world.events));
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
         refuse(&core, at);
-    free(core.world.reload.mistakes);
+    free(core.world.reload.errors);
     free(core.world.events);
     unlink(path);
     unlink(policy);

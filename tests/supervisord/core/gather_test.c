@@ -173,7 +173,7 @@ static void test_groups(void **unused)
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.requirement_count, 1);
     assert_int_equal(got.evidence.registry_count, 0);
-    fixture.routers[1].lead = &fixture.routers[0];
+    fixture.routers[1].leader = &fixture.routers[0];
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.requirement_count, 2);
     assert_string_equal(got.requirements[1], other->requires[1]);
@@ -200,13 +200,13 @@ static void test_words(void **unused)
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
-    fixture.peers[0].news_at = fixture.now;
-    fixture.peers[0].news.registry_count = 1;
-    fixture.peers[0].news.registries[0] = (struct peer_status_registry){
+    fixture.peers[0].status_at = fixture.now;
+    fixture.peers[0].status.registry_count = 1;
+    fixture.peers[0].status.registries[0] = (struct peer_status_registry){
         .name_hash = peer_status_hash(word->name), .failed_age_ns = PEER_STATUS_NEVER};
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.peers[0].stopped_mask, 0);
-    fixture.peers[0].news.registries[0].flags = PEER_STATUS_STOPPED;
+    fixture.peers[0].status.registries[0].flags = PEER_STATUS_STOPPED;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.peers[0].stopped_mask, 1);
 }
@@ -224,7 +224,7 @@ static void test_holder(void **unused)
     struct world_node *other = &fixture.peers[0];
 
     other->reachable = false;
-    other->news.mode = OPERATOR_MAINTENANCE;
+    other->status.mode = OPERATOR_MAINTENANCE;
     status->state = VRRP_BACKUP;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.peers[0].is_active);
@@ -259,14 +259,14 @@ static void test_disabled(void **unused)
     behind->health = PROBE_NOT_APPLICABLE;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* nobody knows */
-    other->news_at = fixture.now;
-    other->news.probe_count = 1;
-    other->news.probes[0] = (struct peer_status_probe){peer_status_hash(behind->params.name),
-                                                       PROBE_UP, 0, PEER_STATUS_NEVER, 0};
-    other->proves_since[0] = fixture.now;
+    other->status_at = fixture.now;
+    other->status.probe_count = 1;
+    other->status.probes[0] = (struct peer_status_probe){peer_status_hash(behind->params.name),
+                                                         PROBE_UP, 0, PEER_STATUS_NEVER, 0};
+    other->contradicts_since[0] = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* what failed with it recovers */
-    other->proves_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
+    other->contradicts_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.requirements[0].storage_in_doubt);
 }

@@ -115,11 +115,11 @@ static void end_registry(void)
 {
     assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
     step(NS_PER_MS);
-    assert_int_equal(world->gc_close.effects, WORLD_GC_HELD);
+    assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
     core->holds = (struct holds){.status.held = true, .confirmed_goal_at = now};
     step(0);
     step(100 * NS_PER_MS);
-    assert_int_equal(world->gc_close.effects, CLOSED);
+    assert_int_equal(world->gc_pause.effects, CLOSED);
     registry->sent.run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
@@ -172,7 +172,7 @@ static void each_doubt_refuses(void **state)
     REFUSES(world->registry_count, 2, "same storage");
     give(GC_ORDER_OPEN);
     assert_string_equal(give(GC_ORDER_CLOSE), "that close is over");
-    assert_int_equal(world->gc_close.effects, 0);
+    assert_int_equal(world->gc_pause.effects, 0);
 }
 
 /* Loads a bundle whose file has `bucket`, and whose environment overrides it with `override`. */
@@ -228,11 +228,11 @@ static void closed_when_the_process_is_gone_and_until_the_deadline(void **state)
     REFUSES(order.token, 8, "earlier close");
     WHILE(order.token, 8, give(GC_ORDER_KEEP), "not stayed closed");
     WHILE(order.token, 8, give(GC_ORDER_OPEN), "");
-    assert_int_equal(world->gc_close.effects, CLOSED);
+    assert_int_equal(world->gc_pause.effects, CLOSED);
     step(order.span_ns);
     assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
     step(NS_PER_MINUTE);
-    assert_int_equal(world->gc_close.effects, 0);
+    assert_int_equal(world->gc_pause.effects, 0);
 }
 
 static void read_only_when_the_registry_says_so(void **state)
@@ -241,7 +241,7 @@ static void read_only_when_the_registry_says_so(void **state)
     order.readonly = true;
     registry->status.read_serial = UINT32_MAX;
     assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
-    assert_int_equal(world->gc_close.effects, WORLD_GC_READONLY);
+    assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
     WHILE(registry->status.readonly, true, step(0), WAITS); /* the launcher is not told yet */
     registry->sent.readonly = true;
     assert_string_equal(step(0), WAITS); /* the process that writes still runs */
@@ -251,7 +251,7 @@ static void read_only_when_the_registry_says_so(void **state)
     WHILE(registry->status.readonly, false, give(GC_ORDER_KEEP), "not stayed closed");
     assert_string_equal(keep(), "");
     give(GC_ORDER_OPEN);
-    assert_int_equal(world->gc_close.effects, 0);
+    assert_int_equal(world->gc_pause.effects, 0);
 }
 
 static void a_killed_registry_is_no_close(void **state)
@@ -269,13 +269,13 @@ static void the_next_reghad_stays_closed(void **state)
     WHILE(folder[strlen("/tmp/regha")], '/', keep(), "cannot be noted");
     assert_string_equal(keep(), "");
     gc_gate_free(gate);
-    world->gc_close = (struct world_gc_close){.effects = 0};
+    world->gc_pause = (struct world_gc_pause){.effects = 0};
     gate = gc_gate_new(core, folder, now);
     step(order.span_ns - 1);
-    assert_int_equal(world->gc_close.effects, CLOSED);
+    assert_int_equal(world->gc_pause.effects, CLOSED);
     assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
     step(1);
-    assert_int_equal(world->gc_close.effects, WORLD_GC_HELD);
+    assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
 }
 
 static void a_round_needs_every_node(void **state)
@@ -328,7 +328,7 @@ static void only_the_active_node_follows_the_schedule(void **state)
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_wall_ns;
-    WHILE(registry->follows->lead->status.state, VRRP_BACKUP, tick_at(due_ns), "");
+    WHILE(registry->follows->leader->status.state, VRRP_BACKUP, tick_at(due_ns), "");
     tick_at(due_ns + NS_PER_HOUR - 1); /* a node that is Active now does not make up for it */
     assert_int_equal(collectors, 0);
     tick_at(due_ns + NS_PER_HOUR);

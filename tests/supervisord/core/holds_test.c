@@ -16,7 +16,7 @@
 
 #include "base/macro.h"
 #include "supervisord/core/handover/holds.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
 struct stage {
@@ -64,7 +64,7 @@ static void lay_out(struct stage *stage)
     stage->world.router_count = 3;
     stage->world.registries = stage->registry_pointers;
     stage->world.registry_count = 2;
-    world_lead_find(&stage->world);
+    world_leader_assign(&stage->world);
 }
 
 /* Each phase in which new connections wait, and two in which they do not. */

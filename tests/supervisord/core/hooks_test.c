@@ -40,7 +40,7 @@ static void test_the_launcher_reports_before_regha_vrrp(void **unused)
     core.world.registries = &pointer;
     core.world.registry_count = 1;
     assert_int_equal(hooks_send(&core, false), 1);
-    assert_string_equal(registry.hooks.sent.interface, "eth0");
+    assert_string_equal(registry.hooks.last_goal.interface, "eth0");
 }
 
 int main(void)

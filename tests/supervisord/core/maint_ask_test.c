@@ -29,30 +29,30 @@ static const struct row {
     enum probe_scope scope;
     const char *scheme, *host; /* of the probe */
     bool is_closed;            /* nobody listens on the port */
-    enum maint_answer_kind kind;
+    enum maint_result_kind kind;
     const char *text; /* a part of it */
 } rows[] = {
     {"a far one is not asked, but this node's", "127.0.0.1", PROBE_SCOPE_SHARED, "http", FAR, false,
-     MAINT_ANSWER_NEEDED, "http://127.0.0.1:"},
+     MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
     {"nor is its name looked up", "127.0.0.1", PROBE_SCOPE_SHARED, "http", "minio.invalid", false,
-     MAINT_ANSWER_NEEDED, "http://127.0.0.1:"},
+     MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
     {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_SCOPE_SHARED, "http", FAR, true,
-     MAINT_ANSWER_ABSENT, "connection refused"},
+     MAINT_RESULT_ABSENT, "connection refused"},
     {"the endpoint's scheme is kept", "127.0.0.1", PROBE_SCOPE_SHARED, "https", FAR, false,
-     MAINT_ANSWER_UNKNOWN, "https://127.0.0.1:"},
+     MAINT_RESULT_UNKNOWN, "https://127.0.0.1:"},
     {"a local one is asked where it is", FAR, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", false,
-     MAINT_ANSWER_NEEDED, "http://127.0.0.1:"},
+     MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
     {"it is missed if it does not listen", FAR, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", true,
-     MAINT_ANSWER_UNKNOWN, "connection refused"},
+     MAINT_RESULT_UNKNOWN, "connection refused"},
     {"a shared probe may ask the one here, too", FAR, PROBE_SCOPE_SHARED, "http", "127.0.0.1",
-     false, MAINT_ANSWER_NEEDED, "http://127.0.0.1:"},
+     false, MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
     {"who does not know where it is asks nobody else", NULL, PROBE_SCOPE_SHARED, "http", FAR, false,
-     MAINT_ANSWER_UNKNOWN, "address"},
+     MAINT_RESULT_UNKNOWN, "address"},
 };
 
 struct stage {
     struct loop *loop;
-    struct maint_answer answer;
+    struct maint_result answer;
     struct loop_timer look;
     struct monotime end;
 };
@@ -61,7 +61,7 @@ static void look(struct loop_timer *timer, struct monotime now)
 {
     struct stage *stage = timer->owner;
 
-    if (stage->answer.kind != MAINT_ANSWER_PENDING || monotime_reached(stage->end, now))
+    if (stage->answer.kind != MAINT_RESULT_PENDING || monotime_reached(stage->end, now))
         loop_stop(stage->loop, 0);
     else
         (void)loop_timer_set(stage->loop, timer, monotime_add(now, NS_PER_MS));
@@ -80,7 +80,7 @@ static void check_row(const struct row *row)
                                       .nodes = &node,
                                       .node_count = 1,
                                       .self = row->self ? 0 : SETTINGS_NO_NODE};
-    struct stage stage = {.answer = {.kind = MAINT_ANSWER_NONE}};
+    struct stage stage = {.answer = {.kind = MAINT_RESULT_NONE}};
     struct server server;
     struct maint_query ask;
     struct err err;
@@ -117,7 +117,7 @@ static void the_one_on_this_node_is_asked(void **unused)
 static void without_a_probe_nobody_is_asked(void **unused)
 {
     const struct settings settings = {.probe_count = 0};
-    struct maint_answer answer = {.kind = MAINT_ANSWER_NONE};
+    struct maint_result answer = {.kind = MAINT_RESULT_NONE};
     struct maint_query ask;
     struct loop *loop;
     struct err err;
@@ -126,7 +126,7 @@ static void without_a_probe_nobody_is_asked(void **unused)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     maint_query_init(&ask, loop, &answer);
     maint_query_start(&ask, &settings, monotime_now());
-    assert_int_equal(answer.kind, MAINT_ANSWER_NOBODY);
+    assert_int_equal(answer.kind, MAINT_RESULT_NO_SERVER);
     maint_query_fini(&ask);
     loop_free(loop);
 }

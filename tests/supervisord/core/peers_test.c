@@ -15,9 +15,9 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/sources.h"
-#include "supervisord/world/world_event.h"
-#include "supervisord/world/world_lead.h"
-#include "supervisord/world/world_taker.h"
+#include "supervisord/world/candidate.h"
+#include "supervisord/world/event.h"
+#include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
 static const struct monotime now = {1000 * NS_PER_S};
@@ -70,7 +70,7 @@ static struct stage *stage_new(int self, char digest)
     world->nodes = stage->node_pointers;
     world->router_count = world->registry_count = 1;
     world->node_count = 2;
-    world_lead_find(world);
+    world_leader_assign(world);
     stage->core.key_count = 1;
     return stage;
 }
@@ -164,10 +164,10 @@ static void another_key_is_dated(void **unused)
     (void)unused;
     peers_handle_state(&n2->core, &state, now);
     peers_handle_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].other_key.ns, now.ns);
+    assert_int_equal(n2->nodes[0].wrong_key_at.ns, now.ns);
     state.rejected[VRRP_FRAME_SEAL]++;
     peers_handle_state(&n2->core, &state, later);
-    assert_int_equal(n2->nodes[0].other_key.ns, later.ns);
+    assert_int_equal(n2->nodes[0].wrong_key_at.ns, later.ns);
     free(n2);
 }
 
@@ -227,7 +227,7 @@ static void news_that_cannot_be_read_change_nothing_else(void **unused)
         peers_handle_state(&n2->core, &states[at], now);
     assert_true(n2->nodes[0].reachable);
     assert_string_equal(n2->nodes[0].version, "");
-    assert_int_equal(n2->nodes[0].seen.ns, 2);
+    assert_int_equal(n2->nodes[0].last_seen.ns, 2);
     free(n2);
 }
 
@@ -239,25 +239,27 @@ static void what_people_said_of_a_node_arrives(void **unused)
     (void)unused;
     n1->core.world.operator.mode = OPERATOR_DRAINED;
     n1->router.eligible = true;
-    n1->registry.failed.ns = now.ns - 7 * NS_PER_S;
+    n1->registry.failed_at.ns = now.ns - 7 * NS_PER_S;
     snprintf(n1->registry.settings.follows, SETTINGS_NAME_BYTES, "router");
     n2->registry.settings = n1->registry.settings;
     snprintf(n2->router.settings.params.name, SETTINGS_NAME_BYTES, "router");
     exchange(n1, n2, true);
-    assert_false(world_taker_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
+    assert_false(
+        world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
     operator_add_registry(&n1->core.world.operator, "registry")->run = OPERATOR_RUN_STOP;
     exchange(n1, n2, true);
-    assert_true(world_taker_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
-    const struct peer_status *news = &n2->nodes[0].news;
+    assert_true(
+        world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
+    const struct peer_status *news = &n2->nodes[0].status;
     assert_int_equal(news->mode, OPERATOR_DRAINED);
     assert_int_equal(news->routers[51].flags, 0); /* it has no link */
-    n1->router.known = n1->router.status.kernel_ready = true;
+    n1->router.is_reported = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
     exchange(n1, n2, true);
     assert_int_equal(news->routers[51].flags, PEER_STATUS_ELIGIBLE);
     assert_int_equal(peer_status_registry(news, "registry")->failed_age_ns, 7 * NS_PER_S);
-    assert_int_equal(n2->nodes[0].news_at.ns, now.ns);
-    assert_int_equal(n2->nodes[1].news.mode, OPERATOR_READY); /* itself, in the same words */
+    assert_int_equal(n2->nodes[0].status_at.ns, now.ns);
+    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_READY); /* itself, in the same words */
     free(n1);
     free(n2);
 }
@@ -281,7 +283,7 @@ static struct crowd *crowd_new(struct stage *stage)
     for (size_t at = 0; at < 2 * SETTINGS_ROUTERS_MAX; at++) {
         struct world_router *router = &crowd->routers[at];
 
-        router->eligible = router->known = router->status.kernel_ready = true;
+        router->eligible = router->is_reported = router->status.kernel_ready = true;
         router->status.state = VRRP_BACKUP;
         router->settings.params.vrid = (uint8_t)(at / 2 + 1);
         router->settings.params.family = at % 2 ? AF_INET6 : AF_INET;
@@ -299,7 +301,7 @@ static struct crowd *crowd_new(struct stage *stage)
         snprintf(registry->settings.params.name, REGISTRY_NAME_BYTES, "registry-%zu", at);
     }
     world->registry_count = SETTINGS_REGISTRIES_MAX;
-    world_lead_find(world);
+    world_leader_assign(world);
     return crowd;
 }
 
@@ -308,7 +310,7 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
 {
     struct stage *n1 = stage_new(0, 'a'), *n2 = stage_new(1, 'a');
     struct crowd *one = crowd_new(n1), *two = crowd_new(n2);
-    const struct peer_status *news = &n1->nodes[1].news;
+    const struct peer_status *news = &n1->nodes[1].status;
     struct loop *loop;
     struct err err;
 
@@ -327,7 +329,7 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
         one->routers[at].handover = (struct handover){.phase = HANDOVER_RELEASING, .successor = 1};
     exchange(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
-        assert_int_equal(n2->nodes[0].news.routers[vrid].successor_hash, peer_status_hash("n2"));
+        assert_int_equal(n2->nodes[0].status.routers[vrid].successor_hash, peer_status_hash("n2"));
     probe_set_free(n1->core.world.probes);
     loop_free(loop);
     free(one);
@@ -338,7 +340,7 @@ static void the_last_one_is_heard_of_like_the_first(void **unused)
 
 static void know_sources(struct stage *stage, uint8_t host)
 {
-    stage->router.known = true;
+    stage->router.is_reported = true;
     stage->router.status.source = (struct address){AF_INET, 32, {198, 51, 100, host}};
 }
 
@@ -375,7 +377,7 @@ static void who_is_heard_follows_from_what_nodes_say(void **unused)
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
     assert_true(params.hears_anybody);
-    n1->router.known = false; /* regha-vrrp has not told yet */
+    n1->router.is_reported = false; /* regha-vrrp has not told yet */
     exchange(n1, n2, true);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
@@ -421,7 +423,7 @@ static void who_reads_contradicts_what_depends_on_it(void **unused)
         (struct peer_status_probe){peer_status_hash("store"), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&news, state.blob, sizeof(state.blob));
     peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
-    assert_int_not_equal(n2->nodes[0].proves_since[0].ns, 0);
+    assert_int_not_equal(n2->nodes[0].contradicts_since[0].ns, 0);
     probe_set_free(core->world.probes);
     loop_free(core->loop);
     free(n2);
@@ -434,7 +436,7 @@ static void news_are_told_when_they_are(void **unused)
     struct vrrp_cluster_goal first, goal;
 
     (void)unused;
-    n1->registry.failed.ns = now.ns - NS_PER_S;
+    n1->registry.failed_at.ns = now.ns - NS_PER_S;
     assert_true(peers_build_goal(&n1->core, &first, now));
     assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
     assert_memory_equal(&goal, &first, sizeof(goal));

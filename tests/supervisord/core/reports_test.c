@@ -13,8 +13,8 @@
 #include "base/log.h"
 #include "base/macro.h"
 #include "supervisord/core/reports.h"
-#include "supervisord/world/world_event.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/event.h"
+#include "supervisord/world/leader.h"
 
 #define S NS_PER_S
 
@@ -45,7 +45,7 @@ static int setup(void **ret_stage)
     world->registries = stage->registries;
     world->router_count = world->registry_count = 1;
     world->events = stage->events;
-    world_lead_find(world);
+    world_leader_assign(world);
     *ret_stage = stage;
     return 0;
 }
@@ -124,13 +124,13 @@ static void leaving_active_is_remembered(void **slot)
     struct vrrp_status status = {.name = "registry", .family = AF_INET, .state = VRRP_BACKUP};
 
     tell_vrrp(stage, &vrrp_message_status, &status);
-    assert_int_equal(stage->router.left_active.ns, 0);
+    assert_int_equal(stage->router.left_active_at.ns, 0);
     status.state = VRRP_ACTIVE;
     tell_vrrp(stage, &vrrp_message_status, &status);
-    assert_int_equal(stage->router.left_active.ns, 0);
+    assert_int_equal(stage->router.left_active_at.ns, 0);
     status.state = VRRP_BACKUP;
     tell_vrrp(stage, &vrrp_message_status, &status);
-    assert_int_equal(stage->router.left_active.ns, now.ns);
+    assert_int_equal(stage->router.left_active_at.ns, now.ns);
     assert_true(stage->core.is_dirty);
 }
 
@@ -148,7 +148,7 @@ static void a_last_word_does_not_count_for_ever(void **slot)
     reports_expire(&stage->core, monotime_add(now, 15 * NS_PER_S));
     assert_int_equal(stage->router.status.state, VRRP_INITIALIZE);
     assert_true(stage->router.is_decided);
-    assert_int_equal(stage->router.left_active.ns, now.ns + 15 * NS_PER_S);
+    assert_int_equal(stage->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
     reports_handle_channel(&stage->core, WORLD_VRRP, true, now);
     assert_false(stage->router.is_decided); /* until it says whether it resumes */
 }
@@ -205,15 +205,15 @@ static void a_failover_is_measured_to_its_first_answer(void **slot)
     tell_vrrp(stage, &vrrp_message_transition, &transition);
     tell_launcher(stage, &registry_message_status, &status);
     reports_handle_probe(&stage->core, &state, false, now); /* asked before the start: not of it */
-    assert_int_equal(stage->registry.ready.count, 0);
+    assert_int_equal(stage->registry.time_to_ready.count, 0);
     state = success_at(101 * S, 102 * S);
     reports_handle_probe(&stage->core, &state, true, now);
     state = success_at(103 * S, 104 * S);
     reports_handle_probe(&stage->core, &state, false, now);
-    assert_int_equal(stage->registry.ready.count, 1);
-    assert_int_equal(stage->registry.ready.sum_ns, 1 * S);
-    assert_int_equal(stage->router.failovers.count, 1);
-    assert_int_equal(stage->router.failovers.sum_ns, 3 * S);
+    assert_int_equal(stage->registry.time_to_ready.count, 1);
+    assert_int_equal(stage->registry.time_to_ready.sum_ns, 1 * S);
+    assert_int_equal(stage->router.failover_times.count, 1);
+    assert_int_equal(stage->router.failover_times.sum_ns, 3 * S);
 }
 
 /* A reghad that was restarted sees a success, but not the first one; nor is a later start its end. */
@@ -229,16 +229,16 @@ static void a_start_before_our_time_is_not_measured(void **slot)
     tell_vrrp(stage, &vrrp_message_transition, &transition);
     tell_launcher(stage, &registry_message_status, &status);
     reports_handle_probe(&stage->core, &state, true, now);
-    assert_int_equal(stage->registry.ready.count, 0);
-    assert_int_equal(stage->router.failovers.count, 0);
+    assert_int_equal(stage->registry.time_to_ready.count, 0);
+    assert_int_equal(stage->router.failover_times.count, 0);
     assert_int_equal(stage->registry.ready_pid, 7);
     status.pid = 8;
     status.started_ns = 910 * S;
     tell_launcher(stage, &registry_message_status, &status);
     state = success_at(911 * S, 912 * S);
     reports_handle_probe(&stage->core, &state, true, now);
-    assert_int_equal(stage->registry.ready.sum_ns, 2 * S);
-    assert_int_equal(stage->router.failovers.count, 0);
+    assert_int_equal(stage->registry.time_to_ready.sum_ns, 2 * S);
+    assert_int_equal(stage->router.failover_times.count, 0);
 }
 
 /* What only people can mend is told once, not at each attempt. */
@@ -281,8 +281,8 @@ static void each_state_of_a_registry_has_its_own_cause(void **slot)
     struct registry_status status = {.name = "registry"};
 
     tell_launcher(stage, &registry_message_status, &status);
-    stage->registry.wanted = true;
-    snprintf(stage->registry.why, sizeof(stage->registry.why), "registry is active here");
+    stage->registry.should_run = true;
+    snprintf(stage->registry.reason, sizeof(stage->registry.reason), "registry is active here");
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         status.state = (uint8_t)rows[at].state;
         status.exits[rows[at].cause] += status.pid != 0 && status.pid != rows[at].pid;
@@ -327,7 +327,7 @@ static void a_death_in_the_launchers_absence_is_told(void **slot)
 
     tell_launcher(stage, &registry_message_status, &status);
     reports_handle_channel(&stage->core, WORLD_LAUNCHER, false, now);
-    assert_false(stage->registry.known);
+    assert_false(stage->registry.is_reported);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
     snprintf(status.detail, sizeof(status.detail), "killed by signal 9");
@@ -335,7 +335,7 @@ static void a_death_in_the_launchers_absence_is_told(void **slot)
     assert_string_equal(last_event(stage)->from, "running");
     assert_string_equal(last_event(stage)->to, registry_message_state_name(REGISTRY_BACKOFF));
     assert_string_equal(last_event(stage)->text, "killed by signal 9");
-    assert_true(stage->registry.known);
+    assert_true(stage->registry.is_reported);
 }
 
 static void tell_net(struct stage *stage, const struct kernel_status *status)
@@ -389,8 +389,8 @@ static void another_host_with_the_address_is_told_seldom(void **slot)
     tell_rival(stage, &rival);
     assert_int_equal(stage->core.world.event_count, 1);
     tell_rival(stage, &rival);
-    assert_int_equal(world_rival(&stage->router, &rival.address)->count, 2);
-    assert_int_equal(stage->core.world.routers[0]->conflicts[0].former_ns, NS_PER_S);
+    assert_int_equal(world_find_conflicting_host(&stage->router, &rival.address)->count, 2);
+    assert_int_equal(stage->core.world.routers[0]->conflicts[0].previous_ns, NS_PER_S);
     rival.mac[5] = 8;
     rival.at_ns += 10 * NS_PER_S;
     tell_rival(stage, &rival);

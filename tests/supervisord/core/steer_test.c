@@ -16,8 +16,8 @@
 #include "supervisord/core/operator.h"
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
-#include "supervisord/world/world_event.h"
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/event.h"
+#include "supervisord/world/leader.h"
 
 #define GIVE_UP_NS (20 * NS_PER_S)
 #define GOALS_MAX  8
@@ -163,7 +163,7 @@ static int setup(void **ret_stage)
     core->world.registries = stage->registries;
     core->world.router_count = core->world.registry_count = 1;
     core->world.events = stage->events;
-    world_lead_find(&core->world);
+    world_leader_assign(&core->world);
     core->loop = stage->loop;
     core->may_send_goals = true;
     loop_timer_init(&core->recheck_timer, "again", handle_timer, core);
@@ -173,7 +173,7 @@ static int setup(void **ret_stage)
     loop_timer_init(&stage->give_up, "give up", handle_give_up, stage);
     loop_timer_set(stage->loop, &stage->give_up, monotime_add(monotime_now(), GIVE_UP_NS));
     loop_set_pass_end(stage->loop, handle_pass_end, stage);
-    stage->router.known = true;
+    stage->router.is_reported = true;
     stage->router.status.state = VRRP_ACTIVE;
     stage->router.is_decided = true;
     open_client(stage, WORLD_LAUNCHER, stage->path);
@@ -228,7 +228,7 @@ static void a_late_launcher_is_not_told_what_was_judged_without_it(void **slot)
     stage->found.state = REGISTRY_RUNNING;
     stage->found.pid = 7;
     reconcile_run(&stage->core, monotime_now());
-    assert_false(stage->registry.wanted);
+    assert_false(stage->registry.should_run);
     launcher_comes(stage);
     assert_int_equal(stage->goal_count, 1);
     assert_true(stage->runs[0]);
@@ -242,17 +242,17 @@ static void a_restarted_router_stops_nothing_before_it_has_decided(void **slot)
     struct channel_message message = {&vrrp_message_status, &status, -1};
     struct monotime now = monotime_now();
 
-    stage->registry.facts_known = stage->registry.known = stage->registry.wanted = true;
+    stage->registry.facts_known = stage->registry.is_reported = stage->registry.should_run = true;
     stage->registry.status.run = true;
     reports_handle_channel(&stage->core, WORLD_VRRP, false, now);
     reports_handle_vrrp(&stage->core, &message, now);
     now = monotime_add(now, NS_PER_S);
     reconcile_run(&stage->core, now);
-    assert_true(stage->registry.wanted);
+    assert_true(stage->registry.should_run);
     status.state = VRRP_BACKUP;
     reports_handle_vrrp(&stage->core, &message, now);
     reconcile_run(&stage->core, now);
-    assert_false(stage->registry.wanted);
+    assert_false(stage->registry.should_run);
 }
 
 /* Of a virtual router of both families: the second election has no say, and wants what the first
@@ -270,10 +270,10 @@ static void the_second_family_follows_the_first(void **slot)
     routers[1].verdict.priority = 77;
     stage->core.world.routers = pointers;
     stage->core.world.router_count = 2;
-    world_lead_find(&stage->core.world);
-    stage->registry.facts_known = stage->registry.known = true;
+    world_leader_assign(&stage->core.world);
+    stage->registry.facts_known = stage->registry.is_reported = true;
     reconcile_run(&stage->core, monotime_now());
-    assert_true(stage->registry.wanted);
+    assert_true(stage->registry.should_run);
     assert_int_not_equal(routers[0].verdict.priority, 33);
     assert_memory_equal(&routers[1].verdict, &routers[0].verdict, sizeof(routers[0].verdict));
     assert_int_equal(routers[1].eligible, routers[0].eligible);
@@ -356,7 +356,7 @@ static void an_operator_decides_what_a_registry_does(void **slot)
     assert_false(stage->registry.readonly);
     word->run = OPERATOR_RUN_STOP;
     reconcile_run(&stage->core, monotime_now());
-    assert_false(stage->registry.wanted);
+    assert_false(stage->registry.should_run);
     stage->router.memory.readonly = false; /* the store is well: that word has had its effect */
     reconcile_run(&stage->core, monotime_now());
     assert_int_equal(word->write, OPERATOR_WRITE_AUTO);
@@ -373,11 +373,11 @@ static void what_failed_here_is_cleared_by_people(void **slot)
     stage->router.status.state = VRRP_BACKUP; /* an Active with nobody beside it tries by itself */
     stage->settings.policy.forget_ns = 300 * NS_PER_S;
     stage->registry.settings.start_timeout_ns = 10 * NS_PER_S;
-    stage->registry.facts_known = stage->registry.known = true;
+    stage->registry.facts_known = stage->registry.is_reported = true;
     stage->registry.status.state = REGISTRY_FAILED;
     reconcile_run(&stage->core, now);
     assert_false(stage->router.eligible);
-    assert_int_not_equal(stage->registry.failed.ns, 0);
+    assert_int_not_equal(stage->registry.failed_at.ns, 0);
     core_operator_clear_failures(&stage->core, "another", 0);
     reconcile_run(&stage->core, now);
     assert_false(stage->router.eligible);
@@ -385,7 +385,7 @@ static void what_failed_here_is_cleared_by_people(void **slot)
     core_operator_clear_failures(&stage->core, NULL, 0);
     reconcile_run(&stage->core, now);
     assert_true(stage->router.eligible);
-    assert_int_equal(stage->registry.failed.ns, 0); /* what the other nodes hear */
+    assert_int_equal(stage->registry.failed_at.ns, 0); /* what the other nodes hear */
     assert_int_equal(stage->registry.restart_serial, 1);
 }
 
@@ -415,14 +415,14 @@ static void what_runs_everywhere_stops_for_the_store(void **slot)
     struct stage *stage = *slot;
 
     stage->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
-    stage->registry.facts_known = stage->registry.known = stage->registry.wanted = true;
+    stage->registry.facts_known = stage->registry.is_reported = stage->registry.should_run = true;
     stage->router.memory.store_stop = true;
     reconcile_run(&stage->core, monotime_now());
-    assert_false(stage->registry.wanted);
-    assert_non_null(strstr(stage->registry.why, "the storage is out of order"));
+    assert_false(stage->registry.should_run);
+    assert_non_null(strstr(stage->registry.reason, "the storage is out of order"));
     stage->router.memory.store_stop = false;
     reconcile_run(&stage->core, monotime_now());
-    assert_true(stage->registry.wanted);
+    assert_true(stage->registry.should_run);
 }
 
 /* It may be the next one that is asked, if the one that is named does not get ready. */
@@ -430,13 +430,14 @@ static void who_steps_aside_for_others_is_eligible(void **slot)
 {
     struct stage *stage = *slot;
     const struct monotime now = monotime_now();
-    struct world_node other = {.reachable = true, .news_at = now}, *pointer = &other;
+    struct world_node other = {.reachable = true, .status_at = now}, *pointer = &other;
 
-    other.news.routers[stage->router.settings.params.vrid].successor_hash = peer_status_hash("n3");
+    other.status.routers[stage->router.settings.params.vrid].successor_hash =
+        peer_status_hash("n3");
     stage->core.world.nodes = &pointer;
     stage->core.world.node_count = 1;
     stage->router.status.state = VRRP_BACKUP;
-    stage->registry.facts_known = stage->registry.known = true;
+    stage->registry.facts_known = stage->registry.is_reported = true;
     stage->core.world.processes[WORLD_LAUNCHER].connected = true;
     reconcile_run(&stage->core, now);
     assert_int_equal(stage->router.verdict.cause, ROLE_STEPPING_ASIDE);

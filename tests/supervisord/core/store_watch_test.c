@@ -40,15 +40,16 @@ static void test_owes(void **unused)
         const struct row *row = &rows[at];
         struct probe_state state = {.health = row->health,
                                     .success_started = {now.ns - row->success_ago_ns}};
-        struct world_node node = {.self = row->is_self, .reachable = true, .news_at = {now.ns - S}};
+        struct world_node node = {
+            .self = row->is_self, .reachable = true, .status_at = {now.ns - S}};
         struct world_node *pointer = &node;
         const struct world world = {.nodes = &pointer, .node_count = 1};
 
         snprintf(state.params.name, sizeof(state.params.name), "store");
-        node.news.probe_count = 1;
-        node.news.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
-                                                         .health = PROBE_UP,
-                                                         .failure_age_ns = row->failure_age_ns};
+        node.status.probe_count = 1;
+        node.status.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
+                                                           .health = PROBE_UP,
+                                                           .failure_age_ns = row->failure_age_ns};
         if (store_watch_peer_needs_proof(&world, &state, now) != row->owes)
             fail_msg("%s", row->rule);
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Who leads whom, and what follows. */
-#include "supervisord/world/world_lead.h"
+#include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
 #include <setjmp.h>
@@ -53,7 +53,7 @@ static void lay_out(const struct row *row)
         snprintf(params->group, sizeof(params->group), "%s", row->routers[at].group);
     }
     snprintf(stage.registry.settings.follows, sizeof(stage.registry.settings.follows), "d");
-    world_lead_find(&stage.world);
+    world_leader_assign(&stage.world);
 }
 
 static void who_leads(void **unused)
@@ -62,7 +62,7 @@ static void who_leads(void **unused)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         lay_out(&rows[at]);
         for (size_t router = 0; router < ROUTERS; router++)
-            if (stage.routers[router].lead != &stage.routers[rows[at].leads[router]])
+            if (stage.routers[router].leader != &stage.routers[rows[at].leads[router]])
                 fail_msg("%s: %zu is led by another one", rows[at].rule, router);
     }
 }
@@ -73,10 +73,10 @@ static void who_follows(void **unused)
     (void)unused;
     lay_out(&rows[2]);
     for (size_t at = 0; at < ROUTERS; at++)
-        assert_int_equal(world_lead_follows(&stage.routers[at], &stage.registry), at == 1);
+        assert_int_equal(world_leader_has_registry(&stage.routers[at], &stage.registry), at == 1);
     lay_out(&rows[0]);
     for (size_t at = 0; at < ROUTERS; at++)
-        assert_int_equal(world_lead_follows(&stage.routers[at], &stage.registry), at == 3);
+        assert_int_equal(world_leader_has_registry(&stage.routers[at], &stage.registry), at == 3);
 }
 
 int main(void)

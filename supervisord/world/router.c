@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/world/world_router.h"
+#include "supervisord/world/router.h"
 
 #include <stdio.h>
 
@@ -10,7 +10,7 @@ static const char *family_name(const struct world_router *router)
     return router->settings.params.family == AF_INET6 ? "link-local IPv6" : "IPv4";
 }
 
-const char *world_router_lack(const struct world_router *router, char text[TEXT_BYTES])
+const char *world_router_interface_issue(const struct world_router *router, char text[TEXT_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
     const struct kernel_link *link = &router->link;
@@ -34,9 +34,10 @@ const char *world_router_lack(const struct world_router *router, char text[TEXT_
     return text;
 }
 
-const char *world_router_why_not(const struct world_router *router, char text[TEXT_BYTES])
+const char *world_router_ineligible_reason(const struct world_router *router, char text[TEXT_BYTES])
 {
-    if (router->known && router->status.state == VRRP_INITIALIZE && world_router_lack(router, text))
+    if (router->is_reported && router->status.state == VRRP_INITIALIZE &&
+        world_router_interface_issue(router, text))
         return text;
-    return router->why;
+    return router->ineligible_reason;
 }

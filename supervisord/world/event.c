@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/world/world_event.h"
+#include "supervisord/world/event.h"
 
 #include <assert.h>
 #include <string.h>
@@ -22,44 +22,44 @@ const char *world_event_kind_name(enum world_event_kind kind)
     return names[kind];
 }
 
-static size_t kept(const struct world *world)
+static size_t count_retained(const struct world *world)
 {
     return world->event_count < WORLD_EVENTS ? (size_t)world->event_count : WORLD_EVENTS;
 }
 
 /* The oldest one of the sort, probes' or not, that has more than half of the places. */
-static size_t find_place(const struct world *world)
+static size_t find_slot_to_evict(const struct world *world)
 {
     size_t probes = 0, oldest[2] = {WORLD_EVENTS, WORLD_EVENTS};
 
-    for (size_t at = WORLD_EVENTS; at-- > 0;) {
-        const bool is_probe = world->events[at].kind == WORLD_EVENT_PROBE;
+    for (size_t i = WORLD_EVENTS; i-- > 0;) {
+        const bool is_probe = world->events[i].kind == WORLD_EVENT_PROBE;
 
         probes += is_probe;
-        oldest[is_probe] = at;
+        oldest[is_probe] = i;
     }
     return oldest[probes > WORLD_EVENTS / 2];
 }
 
 struct world_event *world_event_add(struct world *world, const struct world_event *event)
 {
-    size_t place = (size_t)world->event_count;
+    size_t slot = (size_t)world->event_count;
 
     if (world->event_count >= WORLD_EVENTS) {
-        const size_t gone = find_place(world);
+        const size_t evicted = find_slot_to_evict(world);
 
-        place = WORLD_EVENTS - 1;
-        memmove(&world->events[gone], &world->events[gone + 1],
-                (place - gone) * sizeof(world->events[0]));
+        slot = WORLD_EVENTS - 1;
+        memmove(&world->events[evicted], &world->events[evicted + 1],
+                (slot - evicted) * sizeof(world->events[0]));
     }
-    world->events[place] = *event;
-    world->events[place].number = ++world->event_count;
-    return &world->events[place];
+    world->events[slot] = *event;
+    world->events[slot].number = ++world->event_count;
+    return &world->events[slot];
 }
 
 const struct world_event *world_event_at(const struct world *world, uint64_t number)
 {
-    size_t from = 0, to = kept(world);
+    size_t from = 0, to = count_retained(world);
 
     while (from < to) {
         const size_t middle = from + (to - from) / 2;

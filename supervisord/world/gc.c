@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/world/world_gc.h"
+#include "supervisord/world/gc.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-bool world_gc_is(const struct world_gc_close *close, const char *registry, unsigned effects)
+bool world_gc_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
+                         unsigned effects)
 {
-    return (close->effects & effects) && strcmp(close->registry, registry) == 0;
+    return (gc_pause->effects & effects) && strcmp(gc_pause->registry, registry) == 0;
 }
 
-static void write_count(FILE *out, const char *before, uint64_t count, const char *noun)
+static void write_count(FILE *out, const char *prefix, uint64_t count, const char *noun)
 {
-    fprintf(out, "%s%" PRIu64 " %s%s", before, count, noun, count == 1 ? "" : "s");
+    fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");
 }
 
-static void write_amount(FILE *out, const char *before, const struct gc_amount *amount)
+static void write_amount(FILE *out, const char *prefix, const struct gc_amount *amount)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     double size = (double)amount->bytes;
@@ -23,17 +24,17 @@ static void write_amount(FILE *out, const char *before, const struct gc_amount *
 
     for (; size >= 1024; unit++)
         size /= 1024;
-    fprintf(out, "%s%.*f %s", before, unit > 0, size, units[unit]);
+    fprintf(out, "%s%.*f %s", prefix, unit > 0, size, units[unit]);
     write_count(out, " in ", amount->blobs, "blob");
 }
 
 static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
 {
-    const struct gc_amount *won = dry_run ? &report->garbage : &report->deleted;
+    const struct gc_amount *freed = dry_run ? &report->garbage : &report->deleted;
 
-    write_amount(out, dry_run ? "would free " : "freed ", won);
-    if (won->manifests > 0)
-        write_count(out, " with ", won->manifests, "untagged manifest");
+    write_amount(out, dry_run ? "would free " : "freed ", freed);
+    if (freed->manifests > 0)
+        write_count(out, " with ", freed->manifests, "untagged manifest");
     write_amount(out, ", of ", &report->stored);
     if (report->closes > 0) {
         write_count(out, "; ", report->closes, "close");
@@ -47,7 +48,7 @@ static void write_result(FILE *out, const struct gc_report *report, bool dry_run
         fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
 }
 
-static void write_words(FILE *out, const struct world_gc *gc)
+static void write_summary(FILE *out, const struct world_gc *gc)
 {
     const struct gc_report *report = &gc->report;
 
@@ -69,12 +70,12 @@ static void write_words(FILE *out, const struct world_gc *gc)
     }
 }
 
-const char *world_gc_words(const struct world_gc *gc, char text[WORLD_GC_WORDS_BYTES])
+const char *world_gc_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES])
 {
-    FILE *out = fmemopen(memset(text, 0, WORLD_GC_WORDS_BYTES), WORLD_GC_WORDS_BYTES - 1, "w");
+    FILE *out = fmemopen(memset(text, 0, WORLD_GC_SUMMARY_BYTES), WORLD_GC_SUMMARY_BYTES - 1, "w");
 
     if (out) {
-        write_words(out, gc);
+        write_summary(out, gc);
         fclose(out);
     }
     return text;

@@ -4,8 +4,8 @@
  *
  * Without one, or while people have it disabled, running is all that is known.
  */
-#ifndef SUPERVISORD_WORLD_WORLD_READY_H
-#define SUPERVISORD_WORLD_WORLD_READY_H
+#ifndef SUPERVISORD_WORLD_READY_H
+#define SUPERVISORD_WORLD_READY_H
 
 #include "supervisord/world/world.h"
 
@@ -15,7 +15,7 @@ bool world_ready_is_alive(const struct world_registry *registry);
 /*
  * Whether a probe is to be asked: a registry's own only where it runs, that of
  * its clients only where its address is not, and none that is disabled. */
-bool world_ready_is_asked(const struct world *world, const char *probe);
+bool world_ready_should_run_probe(const struct world *world, const char *probe);
 
 /*
  * Whether a probe that would write as a registry does may: where that registry is to run. Writes are
@@ -34,8 +34,8 @@ const struct probe_state *world_ready_probe(const struct world *world,
  * The probe that reads the registry's bucket with the keys that it runs with, where the ready probe
  * is not known to read from there; else NULL.
  */
-const struct probe_state *world_ready_bucket(const struct world *world,
-                                             const struct world_registry *registry);
+const struct probe_state *world_ready_bucket_probe(const struct world *world,
+                                                   const struct world_registry *registry);
 
 /* It has answered its ready probe since it was started. */
 bool world_ready_serves(const struct world *world, const struct world_registry *registry);

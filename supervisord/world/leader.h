@@ -12,25 +12,26 @@
  * by the probes that any of them requires and the registries that follow any of them. The others
  * get its verdict. Nodes with one configuration have the same leads.
  */
-#ifndef SUPERVISORD_WORLD_WORLD_LEAD_H
-#define SUPERVISORD_WORLD_WORLD_LEAD_H
+#ifndef SUPERVISORD_WORLD_LEADER_H
+#define SUPERVISORD_WORLD_LEADER_H
 
 #include "supervisord/world/world.h"
 
 /* Set `lead` of each virtual router, and what each registry follows. */
-void world_lead_find(struct world *world);
+void world_leader_assign(struct world *world);
 
 /* Whether `registry` follows `lead` or one that it leads. Nothing follows one that is led. */
-bool world_lead_follows(const struct world_router *lead, const struct world_registry *registry);
+bool world_leader_has_registry(const struct world_router *leader,
+                               const struct world_registry *registry);
 
 /*
  * Whether a better node is to depose the one that holds them: one election does where all that it is
  * for do, after the longest delay.
  */
-bool world_lead_preempts(const struct world *world, const struct world_router *lead,
-                         int64_t *ret_delay_ns);
+bool world_leader_preempts(const struct world *world, const struct world_router *leader,
+                           int64_t *ret_delay_ns);
 
 /* The number by which nodes tell each other of a virtual router: one for both families. */
-uint8_t world_lead_number(const struct world_router *router);
+uint8_t world_leader_number(const struct world_router *router);
 
 #endif

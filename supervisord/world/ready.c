@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/world/world_ready.h"
+#include "supervisord/world/ready.h"
 
 #include <string.h>
 
-#include "supervisord/world/world_clients.h"
+#include "supervisord/world/clients.h"
 
-#define RESTART_NS (3 * NS_PER_S)
+#define LAUNCHER_RESTART_NS (3 * NS_PER_S)
 
 bool world_ready_is_alive(const struct world_registry *registry)
 {
@@ -13,29 +13,29 @@ bool world_ready_is_alive(const struct world_registry *registry)
            registry->status.state == REGISTRY_RUNNING;
 }
 
-bool world_ready_is_asked(const struct world *world, const char *probe)
+bool world_ready_should_run_probe(const struct world *world, const char *probe)
 {
-    bool is_free = true, runs = false;
+    bool is_independent = true, runs = false;
 
-    for (size_t at = 0; at < world->registry_count; at++) {
-        const bool is_its_own = strcmp(world->registries[at]->settings.ready, probe) == 0;
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const bool is_ready_probe = strcmp(world->registries[i]->settings.ready, probe) == 0;
 
-        is_free &= !is_its_own;
-        runs |= is_its_own && world_ready_is_alive(world->registries[at]);
+        is_independent &= !is_ready_probe;
+        runs |= is_ready_probe && world_ready_is_alive(world->registries[i]);
     }
-    const struct world_registry *asked = world_clients_asked_by(world, probe);
-    if (asked && (!asked->follows || asked->follows->status.state == VRRP_ACTIVE))
+    const struct world_registry *target = world_clients_registry_of_probe(world, probe);
+    if (target && (!target->follows || target->follows->status.state == VRRP_ACTIVE))
         return false; /* its own answer would tell nothing of the way to it */
-    return (is_free || runs) && !operator_probe(&world->operator, probe);
+    return (is_independent || runs) && !operator_probe(&world->operator, probe);
 }
 
 bool world_ready_may_write(const struct world *world, const struct probe_params *params)
 {
     if (params->keys_of[0] == '\0' || params->bucket.write_key[0] == '\0')
         return true;
-    for (size_t at = 0; at < world->registry_count; at++)
-        if (strcmp(world->registries[at]->settings.params.config, params->keys_of) == 0 &&
-            world->registries[at]->wanted)
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.params.config, params->keys_of) == 0 &&
+            world->registries[i]->should_run)
             return true;
     return false;
 }
@@ -56,15 +56,15 @@ const struct probe_state *world_ready_probe(const struct world *world,
                : NULL;
 }
 
-const struct probe_state *world_ready_bucket(const struct world *world,
-                                             const struct world_registry *registry)
+const struct probe_state *world_ready_bucket_probe(const struct world *world,
+                                                   const struct world_registry *registry)
 {
     const struct probe_state *ready = world_ready_probe(world, registry);
 
     if (!ready || (ready->params.type == PROBE_TYPE_REGISTRY && !ready->shallow))
         return NULL;
-    for (size_t at = 0; at < probe_set_count(world->probes); at++) {
-        const struct probe_state *probe = probe_set_state(world->probes, at);
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_state(world->probes, i);
 
         if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
             strcmp(probe->params.keys_of, registry->settings.params.config) == 0 &&
@@ -90,6 +90,6 @@ bool world_ready_is_lost(const struct world *world, const struct world_registry 
     const bool serves = world_ready_is_alive(registry) && !(ready && ready->health == PROBE_DOWN);
 
     /* Nothing is known of a registry that the launcher has never reported. */
-    return registry->wanted && registry->status.name[0] != '\0' && !serves &&
-           !launcher->connected && monotime_since(launcher->changed, now) >= RESTART_NS;
+    return registry->should_run && registry->status.name[0] != '\0' && !serves &&
+           !launcher->connected && monotime_since(launcher->changed, now) >= LAUNCHER_RESTART_NS;
 }

@@ -5,8 +5,8 @@
  * The newest are kept, in their order. Probes may change by the hundred: half of the places are for all
  * other events, so that the history still tells why an address moved.
  */
-#ifndef SUPERVISORD_WORLD_WORLD_EVENT_H
-#define SUPERVISORD_WORLD_WORLD_EVENT_H
+#ifndef SUPERVISORD_WORLD_EVENT_H
+#define SUPERVISORD_WORLD_EVENT_H
 
 #include "base/monotime.h"
 #include "supervisord/settings/settings.h"
@@ -35,7 +35,7 @@ enum world_event_kind {
 struct world_event {
     uint64_t number; /* 1, 2, ... */
     int64_t wall_ns; /* CLOCK_REALTIME, to show people */
-    struct monotime at;
+    struct monotime occurred_at;
     enum world_event_kind kind;
     char object[SETTINGS_NAME_BYTES]; /* name of router, probe, registry, process */
     char from[48], to[48];

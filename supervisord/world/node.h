@@ -2,8 +2,8 @@
 /*
  * world_node - another node, as its frames tell of it.
  */
-#ifndef SUPERVISORD_WORLD_WORLD_NODE_H
-#define SUPERVISORD_WORLD_WORLD_NODE_H
+#ifndef SUPERVISORD_WORLD_NODE_H
+#define SUPERVISORD_WORLD_NODE_H
 
 #include "base/monotime.h"
 #include "registry-launcher/message.h"
@@ -22,30 +22,31 @@ struct world_node {
     struct settings_node settings;
     bool self;
     bool reachable;
-    bool is_missed;        /* a frame or advert of it is overdue */
-    bool leaving;          /* it said so: its silence is none */
-    struct monotime since; /* of the last change of reachable; 0: never */
-    struct monotime seen;  /* 0: never */
+    bool is_overdue;           /* a frame or advert of it is overdue */
+    bool leaving;              /* it said so: its silence is none */
+    struct monotime since;     /* of the last change of reachable; 0: never */
+    struct monotime last_seen; /* 0: never */
     char version[32];
     uint8_t role;                          /* enum vrrp_state of the first router */
     char digest[PEER_STATUS_DIGEST_BYTES]; /* of its first registry */
     uint8_t registry_state;
-    struct peer_status news; /* all of it */
-    struct monotime news_at; /* when its serial was first seen; 0: never */
-    int64_t clock_ahead_ns;  /* of ours, then */
+    struct peer_status status; /* all of it */
+    struct monotime status_at; /* when its serial was first seen; 0: never */
+    int64_t clock_ahead_ns;    /* of ours, then */
     struct monotime
-        proves_since[PEER_STATUS_PROBES]; /* each probe of news: that ours fails alone */
-    uint64_t rejected[VRRP_FRAME_DROPS];  /* its frames that did not count; self: strangers' */
-    struct monotime other_key; /* when a frame of it that has another key came last; 0: never */
-    struct address outsider;   /* self: has our key, and is no node; the last one that was heard */
-    struct monotime outsider_at; /* 0: never */
+        contradicts_since[PEER_STATUS_PROBES]; /* each probe of news: that ours fails alone */
+    uint64_t rejected[VRRP_FRAME_DROPS];       /* its frames that did not count; self: strangers' */
+    struct monotime wrong_key_at; /* when a frame of it that has another key came last; 0: never */
+    struct address
+        unlisted_sender; /* self: has our key, and is no node; the last one that was heard */
+    struct monotime unlisted_sender_at; /* 0: never */
     size_t active_count;
     struct world_node_active active[VRRP_PEER_ROUTERS]; /* by its frames */
 };
 
 /* Take from regha-vrrp which frames of the node it rejected, and for what the node is Active. */
-void world_node_take(struct world_node *node, const struct vrrp_peer_state *state,
-                     struct monotime now);
+void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
+                       struct monotime now);
 
 /* Whether its news are of now. */
 bool world_node_is_fresh(const struct world_node *node, struct monotime now);

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/clients.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NAMES_BYTES 128
+
+static void add_name(char names[NAMES_BYTES], const char *name)
+{
+    const size_t used = strlen(names);
+
+    snprintf(names + used, NAMES_BYTES - used, "%s%s", used > 0 ? ", " : "", name);
+}
+
+enum world_clients world_clients_evaluate(const struct world *world,
+                                          const struct world_registry *registry,
+                                          struct monotime now, char ret_names[NAMES_BYTES])
+{
+    char names[NAMES_BYTES] = "";
+    size_t served = 0, refused = 0, blocked = 0;
+
+    for (size_t i = 0; i < world->node_count && registry->settings.vip_probe[0] != '\0'; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *result =
+            world_node_is_fresh(node, now)
+                ? peer_status_probe(&node->status, registry->settings.vip_probe)
+                : NULL;
+
+        served += result && result->health == PROBE_UP;
+        blocked += result && result->blocker != PROBE_BLOCKER_NONE;
+        refused += result && result->health == PROBE_DOWN;
+        if (result && result->health == PROBE_DOWN)
+            add_name(names, node->settings.name);
+    }
+    if (ret_names)
+        memcpy(ret_names, names, sizeof(names));
+    if (served == 0)
+        return refused == 0 ? WORLD_CLIENTS_UNKNOWN : WORLD_CLIENTS_NOT_SERVED;
+    return refused + blocked == 0 ? WORLD_CLIENTS_SERVED : WORLD_CLIENTS_PARTLY_SERVED;
+}
+
+const struct world_node *world_clients_find_blocked(const struct world *world,
+                                                    const struct world_registry *registry,
+                                                    struct monotime now, const char **ret_reason)
+{
+    static const char *const reasons[PROBE_BLOCKER_COUNT] = {
+        [PROBE_BLOCKER_BLOB] = "a manifest is read, but not its blob",
+        [PROBE_BLOCKER_REDIRECT] = "blobs are redirected to a server that does not hand them out",
+        [PROBE_BLOCKER_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
+        [PROBE_BLOCKER_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_BLOCKER_TOKEN] = "its token server is away, or fails",
+    };
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *result =
+            peer_status_probe(&node->status, registry->settings.vip_probe);
+
+        if (!result || result->blocker == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
+            continue;
+        *ret_reason =
+            result->blocker < PROBE_BLOCKER_COUNT ? reasons[result->blocker] : "see its probe";
+        return node;
+    }
+    return NULL;
+}
+
+const struct world_registry *world_clients_registry_of_probe(const struct world *world,
+                                                             const char *probe)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (strcmp(world->registries[i]->settings.vip_probe, probe) == 0)
+            return world->registries[i];
+    return NULL;
+}
+
+const char *world_clients_name(enum world_clients clients)
+{
+    static const char *const names[] = {"unknown", "served", "partly", "not served"};
+
+    return names[clients];
+}

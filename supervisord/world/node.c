@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/node.h"
+
+#include <string.h>
+
+#include "supervisord/settings/model/router_family.h"
+
+/* News come each second; if they are older, the reghad there is away. */
+#define FRESH_NS (10 * NS_PER_S)
+
+static struct monotime find_active_since(const struct world_node *node, uint8_t vrid,
+                                         uint8_t family)
+{
+    for (size_t i = 0; i < node->active_count; i++)
+        if (node->active[i].vrid == vrid && node->active[i].family == family)
+            return node->active[i].since;
+    return (struct monotime){0};
+}
+
+/* Frames name no interface, so several virtual routers with one VRID cannot be told apart. */
+static bool has_unique_vrid(const struct vrrp_peer_state *state,
+                            const struct vrrp_peer_router *router)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS; i++)
+        count +=
+            state->routers[i].vrid == router->vrid && state->routers[i].family == router->family;
+    return count == 1;
+}
+
+static void update_active_routers(struct world_node *node, const struct vrrp_peer_state *state,
+                                  struct monotime now)
+{
+    struct world_node_active active[VRRP_PEER_ROUTERS] = {0};
+    size_t count = 0;
+
+    for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS; i++) {
+        const struct vrrp_peer_router *router = &state->routers[i];
+        const struct monotime since = find_active_since(node, router->vrid, router->family);
+
+        if (router->state == VRRP_ACTIVE && has_unique_vrid(state, router))
+            active[count++] = (struct world_node_active){router->vrid, router->family,
+                                                         since.ns != 0 ? since : now};
+    }
+    memcpy(node->active, active, count * sizeof(active[0]));
+    node->active_count = count;
+}
+
+void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
+                       struct monotime now)
+{
+    if (state->rejected[VRRP_FRAME_SEAL] > node->rejected[VRRP_FRAME_SEAL])
+        node->wrong_key_at = now;
+    memcpy(node->rejected, state->rejected, sizeof(node->rejected));
+    node->unlisted_sender = state->outsider;
+    node->unlisted_sender_at = (struct monotime){state->outsider_ns};
+    update_active_routers(node, state, now);
+}
+
+bool world_node_is_fresh(const struct world_node *node, struct monotime now)
+{
+    return node->reachable && node->status_at.ns != 0 &&
+           monotime_since(node->status_at, now) < FRESH_NS;
+}
+
+struct monotime world_node_active_since(const struct world_node *node,
+                                        const struct vrrp_params *params)
+{
+    if (node->self || !node->reachable)
+        return (struct monotime){0};
+    return find_active_since(node, params->vrid, params->family);
+}
+
+bool world_node_sends_from(const struct world_node *node, const struct address *source)
+{
+    for (size_t i = 0; i < node->status.source_count; i++)
+        if (address_is_same(&node->status.sources[i], source))
+            return true;
+    return router_family_node_has_address(&node->settings, source);
+}
