@@ -14,7 +14,7 @@
  * fixed size: a host that forges sources fills it, and not the log. */
 
 #define DISCARD_LOG_EVERY_NS (30 * NS_PER_S)
-#define VRID_AT              1
+#define VRID_OFFSET          1
 
 static bool is_free(const struct vrrp_discards_source *slot, struct monotime now)
 {
@@ -22,14 +22,14 @@ static bool is_free(const struct vrrp_discards_source *slot, struct monotime now
 }
 
 /* The slot of this source and reason, or an empty one, or one whose limit has expired; or NULL. */
-static struct vrrp_discards_source *find(struct vrrp_discards *discards,
-                                         const struct address *source, enum vrrp_drop drop,
-                                         struct monotime now)
+static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
+                                              const struct address *source, enum vrrp_drop drop,
+                                              struct monotime now)
 {
     struct vrrp_discards_source *unused = NULL;
 
-    for (size_t at = 0; at < VRRP_DISCARDS_SOURCES; at++) {
-        struct vrrp_discards_source *slot = &discards->sources[at];
+    for (size_t i = 0; i < VRRP_DISCARDS_SOURCES; i++) {
+        struct vrrp_discards_source *slot = &discards->sources[i];
         if (slot->drop == drop && address_is_same(&slot->source, source))
             return slot;
         if (is_free(slot, now) && (!unused || slot->drop == VRRP_ACCEPTED))
@@ -41,7 +41,7 @@ static struct vrrp_discards_source *find(struct vrrp_discards *discards,
 }
 
 /* Another virtual router on the same segment is no fault: it is named once at the default level. */
-static enum log_level level_of(const struct vrrp_discards_source *slot)
+static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
 {
     if (slot->drop != VRRP_DROP_VRID)
         return LOG_LEVEL_WARNING;
@@ -52,16 +52,16 @@ static void vrrp_discards_log(struct vrrp_discards *discards, const char *interf
                               enum vrrp_drop drop, const struct vrrp_datagram *datagram,
                               struct monotime now)
 {
-    struct vrrp_discards_source *slot = find(discards, &datagram->source, drop, now);
+    struct vrrp_discards_source *slot = find_slot(discards, &datagram->source, drop, now);
     char source[ADDRESS_TEXT_BYTES];
     char name[4 * IFNAMSIZ];
     uint64_t suppressed;
 
     if (!slot) {
-        discards->unheard++;
+        discards->unlogged++;
         return;
     }
-    const enum log_level level = level_of(slot);
+    const enum log_level level = choose_log_level(slot);
     if (!log_limit_pass(&slot->limit, DISCARD_LOG_EVERY_NS, now, &suppressed))
         return;
     log_write(level, "packet discarded",
@@ -69,16 +69,16 @@ static void vrrp_discards_log(struct vrrp_discards *discards, const char *interf
               "unheard=%llu",
               vrrp_message_drop_name(drop), log_quote(interface, name, sizeof(name)),
               address_format_host(&datagram->source, source),
-              datagram->length_bytes > VRID_AT ? datagram->bytes[VRID_AT] : 0, datagram->ttl,
-              datagram->length_bytes, (unsigned long long)suppressed,
-              (unsigned long long)discards->unheard);
-    discards->unheard = 0;
+              datagram->length_bytes > VRID_OFFSET ? datagram->bytes[VRID_OFFSET] : 0,
+              datagram->ttl, datagram->length_bytes, (unsigned long long)suppressed,
+              (unsigned long long)discards->unlogged);
+    discards->unlogged = 0;
 }
 
 /* Dispatch of received adverts. */
 
 #define CACHE_LINE_BYTES 64 /* a hint: of another size it costs little */
-#define LOG_EVERY_NS     (60 * NS_PER_S)
+#define LOG_INTERVAL_NS  (60 * NS_PER_S)
 #define POLL_NS          (1 * NS_PER_MS)
 /* More than can wait in the socket: it is empty afterwards unless it is flooded, and a flood does
  * not keep the deadlines from running. */
@@ -86,7 +86,7 @@ static void vrrp_discards_log(struct vrrp_discards *discards, const char *interf
 
 static void handle_poll(struct loop_timer *timer, struct monotime now);
 
-static struct vrrp_rx *rx_of(struct vrrp_dispatch *dispatch, uint8_t family)
+static struct vrrp_rx *rx_for_family(struct vrrp_dispatch *dispatch, uint8_t family)
 {
     return &dispatch->rx[family == AF_INET6];
 }
@@ -102,14 +102,14 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_
     dispatch->batch = batch;
     memcpy(dispatch->interface, interface, strnlen(interface, IFNAMSIZ - 1));
     memcpy(dispatch->strays.interface, dispatch->interface, IFNAMSIZ);
-    rx_of(dispatch, AF_INET)->family = AF_INET;
-    rx_of(dispatch, AF_INET6)->family = AF_INET6;
-    for (size_t at = 0; at < VRRP_DISPATCH_FAMILIES; at++) {
-        struct vrrp_rx *rx = &dispatch->rx[at];
+    rx_for_family(dispatch, AF_INET)->family = AF_INET;
+    rx_for_family(dispatch, AF_INET6)->family = AF_INET6;
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++) {
+        struct vrrp_rx *rx = &dispatch->rx[i];
 
         rx->dispatch = dispatch;
         rx->io.fd = -1;
-        loop_timer_init(&rx->poll, "adverts in a row", handle_poll, rx);
+        loop_timer_init(&rx->poll_timer, "adverts in a row", handle_poll, rx);
     }
     return dispatch;
 }
@@ -118,11 +118,11 @@ static void close_socket(struct vrrp_rx *rx)
 {
     if (rx->io.fd < 0)
         return;
-    loop_timer_cancel(rx->dispatch->shared->loop, &rx->poll);
+    loop_timer_cancel(rx->dispatch->shared->loop, &rx->poll_timer);
     loop_io_stop(rx->dispatch->shared->loop, &rx->io);
     close(rx->io.fd);
     rx->io.fd = -1;
-    rx->index = 0;
+    rx->ifindex = 0;
     rx->vrids = (struct vrrp_filter_vrids){{0}};
 }
 
@@ -130,8 +130,8 @@ void vrrp_dispatch_free(struct vrrp_dispatch *dispatch)
 {
     if (!dispatch)
         return;
-    for (size_t at = 0; at < VRRP_DISPATCH_FAMILIES; at++)
-        close_socket(&dispatch->rx[at]);
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
+        close_socket(&dispatch->rx[i]);
     free(dispatch);
 }
 
@@ -141,10 +141,10 @@ bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
     return vrrp_filter_has(&dispatch->rx[params->family == AF_INET6].vrids, params->vrid);
 }
 
-void vrrp_dispatch_put(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
-                       struct vrrp_router *router)
+void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
+                              struct vrrp_router *router)
 {
-    struct vrrp_rx *rx = rx_of(dispatch, params->family);
+    struct vrrp_rx *rx = rx_for_family(dispatch, params->family);
     struct vrrp_router **slot = &rx->routers[params->vrid];
 
     rx->router_count += (router != NULL);
@@ -154,8 +154,8 @@ void vrrp_dispatch_put(struct vrrp_dispatch *dispatch, const struct vrrp_params 
 
 bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch)
 {
-    for (size_t at = 0; at < VRRP_DISPATCH_FAMILIES; at++)
-        if (dispatch->rx[at].router_count > 0)
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
+        if (dispatch->rx[i].router_count > 0)
             return false;
     return true;
 }
@@ -180,16 +180,16 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
     enum vrrp_drop drop = datagram->bytes ? vrrp_packet_peek(datagram, &vrid) : VRRP_DROP_IP_HEADER;
 
     if (drop == VRRP_ACCEPTED) {
-        router = rx_of(dispatch, datagram->source.family)->routers[vrid];
+        router = rx_for_family(dispatch, datagram->source.family)->routers[vrid];
         drop = router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_VRID;
     }
     if (drop == VRRP_ACCEPTED) {
         /* A frame may say that the sender took over while we stood still: no answer before. */
         if (shared->read_frames && vrrp_router_state(router) == VRRP_ACTIVE)
             shared->read_frames(shared->peers, now);
-        if (shared->heard)
-            shared->heard(shared->peers, &advert, now);
-        vrrp_group_hear(router, &advert, now);
+        if (shared->on_advert)
+            shared->on_advert(shared->peers, &advert, now);
+        vrrp_group_handle_advert(router, &advert, now);
         return drop;
     }
     if (!router)
@@ -200,14 +200,14 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
 
 /* The kernel's stamps are wall clock, which may step: a packet is no older than the last time
  * there was none. */
-static struct monotime heard_at(const struct vrrp_rx *rx, int64_t stamp_ns, int64_t wall_ns,
-                                struct monotime now)
+static struct monotime arrival_time(const struct vrrp_rx *rx, int64_t stamp_ns, int64_t wall_ns,
+                                    struct monotime now)
 {
-    const int64_t most_ns = monotime_since(rx->drained, now);
+    const int64_t max_age_ns = monotime_since(rx->last_drained, now);
     int64_t age_ns = stamp_ns > 0 ? wall_ns - stamp_ns : 0;
 
-    if (age_ns > most_ns)
-        age_ns = most_ns;
+    if (age_ns > max_age_ns)
+        age_ns = max_age_ns;
     return age_ns > 0 ? monotime_add(now, -age_ns) : now;
 }
 
@@ -228,22 +228,22 @@ static void prefetch_routers(const struct vrrp_rx *rx, const struct vrrp_datagra
                              int count)
 {
     const struct vrrp_router *routers[VRRP_SOCKET_BATCH];
-    int known = 0;
+    int router_count = 0;
 
-    for (int at = 0; at < count; at++) {
+    for (int i = 0; i < count; i++) {
         uint8_t vrid;
 
-        if (!datagrams[at].bytes || vrrp_packet_peek(&datagrams[at], &vrid) != VRRP_ACCEPTED ||
+        if (!datagrams[i].bytes || vrrp_packet_peek(&datagrams[i], &vrid) != VRRP_ACCEPTED ||
             !rx->routers[vrid])
             continue;
         const struct vrrp_router *router = rx->routers[vrid];
         prefetch(router, offsetof(struct vrrp_router, params.addresses[1]));
         prefetch(router->params.peers, sizeof(router->params.peers[0]));
         prefetch(&router->counters.adverts_received, sizeof(router->counters.adverts_received));
-        routers[known++] = router;
+        routers[router_count++] = router;
     }
-    for (int at = 0; at < known; at++)
-        prefetch(routers[at]->group, sizeof(struct vrrp_group));
+    for (int i = 0; i < router_count; i++)
+        prefetch(routers[i]->group, sizeof(struct vrrp_group));
 }
 
 static int receive_batch(struct vrrp_rx *rx, struct monotime now)
@@ -253,15 +253,15 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
     const int count = vrrp_socket_receive(rx->io.fd, batch);
     const int64_t wall_ns = wall_clock_ns();
 
-    for (int at = 0; at < count; at++) {
-        if (vrrp_socket_datagram(batch, at, rx->family, &datagrams[at]) != VRRP_ACCEPTED)
-            datagrams[at] = (struct vrrp_datagram){0};
-        datagrams[at].received = heard_at(rx, vrrp_socket_stamp_ns(batch, at), wall_ns, now);
+    for (int i = 0; i < count; i++) {
+        if (vrrp_socket_datagram(batch, i, rx->family, &datagrams[i]) != VRRP_ACCEPTED)
+            datagrams[i] = (struct vrrp_datagram){0};
+        datagrams[i].received = arrival_time(rx, vrrp_socket_timestamp_ns(batch, i), wall_ns, now);
     }
     if (count > 1)
         prefetch_routers(rx, datagrams, count);
-    for (int at = 0; at < count; at++)
-        (void)vrrp_dispatch_packet(rx->dispatch, &datagrams[at], now);
+    for (int i = 0; i < count; i++)
+        (void)vrrp_dispatch_packet(rx->dispatch, &datagrams[i], now);
     return count;
 }
 
@@ -270,25 +270,26 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
 static bool read_all(struct vrrp_rx *rx, struct monotime now)
 {
     int count = receive_batch(rx, now);
-    const bool any = count > 0;
+    const bool got_packets = count > 0;
 
     for (int batch = 1; batch < BATCHES_MAX && count == VRRP_SOCKET_BATCH; batch++)
         count = receive_batch(rx, now);
     if (count < VRRP_SOCKET_BATCH)
-        rx->drained = now;
-    return any;
+        rx->last_drained = now;
+    return got_packets;
 }
 
 /* A packet that comes alone is read at once, and so is the first of many. */
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct vrrp_rx *rx = io->owner;
-    const bool in_a_row = monotime_since(rx->woken, now) < POLL_NS;
+    const bool is_burst = monotime_since(rx->last_wakeup, now) < POLL_NS;
 
     (void)events;
-    rx->woken = now;
-    if (read_all(rx, now) && in_a_row &&
-        loop_timer_set(rx->dispatch->shared->loop, &rx->poll, monotime_add(now, POLL_NS)) == 0)
+    rx->last_wakeup = now;
+    if (read_all(rx, now) && is_burst &&
+        loop_timer_set(rx->dispatch->shared->loop, &rx->poll_timer, monotime_add(now, POLL_NS)) ==
+            0)
         (void)loop_io_start(rx->dispatch->shared->loop, io, 0);
 }
 
@@ -304,38 +305,38 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
 void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,
                          struct monotime now)
 {
-    for (size_t at = 0; at < VRRP_DISPATCH_FAMILIES; at++) {
-        struct vrrp_rx *rx = &dispatch->rx[at];
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++) {
+        struct vrrp_rx *rx = &dispatch->rx[i];
 
-        if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->drained))
+        if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->last_drained))
             (void)read_all(rx, now);
     }
 }
 
-static void complain(struct vrrp_rx *rx, const struct err *err, struct monotime now)
+static void log_listen_failure(struct vrrp_rx *rx, const struct err *err, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&rx->failed, LOG_EVERY_NS, now, &suppressed))
+    if (log_limit_pass(&rx->failure_log, LOG_INTERVAL_NS, now, &suppressed))
         log_warning("cannot listen for adverts", "interface=%s reason=\"%s\"",
                     rx->dispatch->interface, err->text);
 }
 
-static bool open_socket(struct vrrp_rx *rx, unsigned index, struct monotime now)
+static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime now)
 {
-    const struct vrrp_socket_place place = {
-        .interface = rx->dispatch->interface, .index = index, .family = rx->family};
+    const struct vrrp_socket_iface iface = {
+        .interface = rx->dispatch->interface, .ifindex = ifindex, .family = rx->family};
     const struct vrrp_filter_vrids vrids = our_vrids(rx);
     struct err err;
-    const int fd = vrrp_socket_open_receive(&place, &vrids, &err);
+    const int fd = vrrp_socket_open_receive(&iface, &vrids, &err);
 
     if (fd < 0) {
-        complain(rx, &err, now);
+        log_listen_failure(rx, &err, now);
         return false;
     }
     rx->io = (struct loop_io){.name = "adverts", .fd = fd, .handle = handle_readable, .owner = rx};
-    rx->index = index;
-    rx->drained = now;
+    rx->ifindex = ifindex;
+    rx->last_drained = now;
     rx->vrids = vrids;
     if (loop_io_start(rx->dispatch->shared->loop, &rx->io, LOOP_READ) == 0)
         return true;
@@ -343,37 +344,37 @@ static bool open_socket(struct vrrp_rx *rx, unsigned index, struct monotime now)
     return false;
 }
 
-static bool tell_vrids(struct vrrp_rx *rx, struct monotime now)
+static bool update_filter(struct vrrp_rx *rx, struct monotime now)
 {
     const struct vrrp_filter_vrids vrids = our_vrids(rx);
     struct err err;
 
     if (memcmp(&vrids, &rx->vrids, sizeof(vrids)) == 0)
         return true;
-    if (vrrp_socket_filter(rx->io.fd, rx->family, &vrids, &err) < 0) {
-        complain(rx, &err, now);
+    if (vrrp_socket_set_filter(rx->io.fd, rx->family, &vrids, &err) < 0) {
+        log_listen_failure(rx, &err, now);
         return false;
     }
     rx->vrids = vrids;
     return true;
 }
 
-static bool consider_rx(struct vrrp_rx *rx, unsigned index, struct monotime now)
+static bool reconcile_rx(struct vrrp_rx *rx, unsigned ifindex, struct monotime now)
 {
     if (rx->router_count == 0)
-        index = 0;
-    if (rx->io.fd >= 0 && rx->index == index)
-        return tell_vrids(rx, now);
+        ifindex = 0;
+    if (rx->io.fd >= 0 && rx->ifindex == ifindex)
+        return update_filter(rx, now);
     close_socket(rx);
-    return index == 0 || open_socket(rx, index, now);
+    return ifindex == 0 || open_socket(rx, ifindex, now);
 }
 
-bool vrrp_dispatch_consider(struct vrrp_dispatch *dispatch, struct monotime now)
+bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now)
 {
     const struct kernel_link *link = vrrp_view_link(&dispatch->shared->view, dispatch->interface);
     bool done = true;
 
-    for (size_t at = 0; at < VRRP_DISPATCH_FAMILIES; at++)
-        done &= consider_rx(&dispatch->rx[at], link ? link->index : 0, now);
+    for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
+        done &= reconcile_rx(&dispatch->rx[i], link ? link->index : 0, now);
     return done;
 }

@@ -31,7 +31,7 @@
 #define VRRP_DISPATCH_H
 
 #include "base/log.h"
-#include "vrrp/packet.h"
+#include "vrrp/protocol/packet.h"
 #include "vrrp/router.h"
 #include "vrrp/socket.h"
 
@@ -45,7 +45,7 @@ struct vrrp_discards_source {
 
 struct vrrp_discards {
     struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
-    uint64_t unheard; /* dropped without a line, because the table was full */
+    uint64_t unlogged; /* dropped without a line, because the table was full */
 };
 
 #define VRRP_DISPATCH_VRIDS    256
@@ -55,15 +55,15 @@ struct vrrp_discards {
 struct vrrp_rx {
     struct vrrp_dispatch *dispatch;
     uint8_t family;
-    unsigned index;                                   /* the interface to which it is bound */
+    unsigned ifindex;                                 /* the interface to which it is bound */
     struct loop_io io;                                /* fd -1: closed */
     struct vrrp_router *routers[VRRP_DISPATCH_VRIDS]; /* by VRID; borrowed */
     size_t router_count;
     struct vrrp_filter_vrids vrids; /* that the kernel lets through; none while it is closed */
-    struct log_limit failed;
-    struct loop_timer poll;  /* set: the socket is polled, and its descriptor is not watched */
-    struct monotime woken;   /* by its descriptor */
-    struct monotime drained; /* when it was last found empty */
+    struct log_limit failure_log;
+    struct loop_timer poll_timer; /* set: the socket is polled, and its descriptor is not watched */
+    struct monotime last_wakeup;  /* by its descriptor */
+    struct monotime last_drained; /* when it was last found empty */
 };
 
 struct vrrp_dispatch {
@@ -82,8 +82,8 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_
 void vrrp_dispatch_free(struct vrrp_dispatch *dispatch);
 
 /* From now on `router` gets the adverts of the family and VRID of `params`; NULL: none does. */
-void vrrp_dispatch_put(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
-                       struct vrrp_router *router);
+void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
+                              struct vrrp_router *router);
 
 /* Whether the kernel lets adverts for the virtual router of `params` through. */
 bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
@@ -93,7 +93,7 @@ bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch);
 
 /* Open, reopen or close the sockets as the link is now. Returns false if one should be open and is
  * not: try again. */
-bool vrrp_dispatch_consider(struct vrrp_dispatch *dispatch, struct monotime now);
+bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now);
 
 /* Read what arrived before `deadline`, whether or not the loop has come to it. */
 void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,

@@ -4,13 +4,13 @@
 #include <assert.h>
 #include <sys/socket.h>
 
-#define VRID_AT     1
-#define EVERYTHING  UINT32_MAX
-#define IP_HEADER_0 0
-#define LEAF        4 /* instructions for one range */
-#define BRANCH      2 /* for the choice between two halves */
+#define VRID_OFFSET         1
+#define ACCEPT_PACKET       UINT32_MAX
+#define IP_HEADER_OFFSET    0
+#define LEAF_INSTRUCTIONS   4 /* instructions for one range */
+#define BRANCH_INSTRUCTIONS 2 /* for the choice between two halves */
 /* Halves of halves of VRRP_FILTER_RANGES, and one more. */
-#define DEPTH 16
+#define SEARCH_DEPTH_MAX 16
 
 struct writer {
     struct sock_filter *program;
@@ -27,7 +27,7 @@ bool vrrp_filter_has(const struct vrrp_filter_vrids *vrids, uint8_t vrid)
     return vrids->words[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
 }
 
-static void put(struct writer *writer, struct sock_filter instruction)
+static void emit(struct writer *writer, struct sock_filter instruction)
 {
     writer->program[writer->count++] = instruction;
 }
@@ -39,25 +39,26 @@ struct part {
 };
 
 /* A number in the range passes, any other one goes on at `miss`. */
-static void put_leaf(struct writer *writer, const struct vrrp_filter_range *range, size_t miss)
+static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range, size_t miss)
 {
-    put(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
-    put(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
-    put(writer,
-        (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, (uint32_t)(miss - writer->count - 1)));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, EVERYTHING));
+    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
+    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
+    emit(writer,
+         (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, (uint32_t)(miss - writer->count - 1)));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
 }
 
 /* Look for A among the ranges; what follows in the program is for a number in none of them. */
-static void put_search(struct writer *writer, const struct vrrp_filter_range *ranges, size_t count)
+static void emit_search(struct writer *writer, const struct vrrp_filter_range *ranges, size_t count)
 {
-    const size_t miss = writer->count + count * (LEAF + BRANCH) - BRANCH;
-    struct part parts[DEPTH] = {{0, count, 0}};
-    size_t waiting = count > 0;
+    const size_t miss =
+        writer->count + count * (LEAF_INSTRUCTIONS + BRANCH_INSTRUCTIONS) - BRANCH_INSTRUCTIONS;
+    struct part parts[SEARCH_DEPTH_MAX] = {{0, count, 0}};
+    size_t depth = count > 0;
 
     assert(count <= VRRP_FILTER_RANGES);
-    while (waiting > 0) {
-        struct part part = parts[--waiting];
+    while (depth > 0) {
+        struct part part = parts[--depth];
 
         /* Short jumps reach 255 instructions, so a long one leads to the upper half. */
         if (part.first > 0)
@@ -65,13 +66,13 @@ static void put_search(struct writer *writer, const struct vrrp_filter_range *ra
         while (part.end - part.first > 1) {
             const size_t middle = part.first + (part.end - part.first) / 2;
 
-            put(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
-                                                     ranges[middle].first, 0, 1));
-            parts[waiting++] = (struct part){middle, part.end, writer->count};
-            put(writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
+            emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
+                                                      ranges[middle].first, 0, 1));
+            parts[depth++] = (struct part){middle, part.end, writer->count};
+            emit(writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
             part.end = middle;
         }
-        put_leaf(writer, &ranges[part.first], miss);
+        emit_leaf(writer, &ranges[part.first], miss);
     }
 }
 
@@ -79,26 +80,26 @@ static void put_search(struct writer *writer, const struct vrrp_filter_range *ra
 static void load_vrid(struct writer *writer, uint8_t family)
 {
     if (family == AF_INET6)
-        put(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
+        emit(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
     else
-        put(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_0));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
+        emit(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
     /* A header that is longer than the packet makes it huge, and the load then drops it; the
      * kernel's IP has thrown that away before. */
-    put(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_AT, 1, 0));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, EVERYTHING));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_AT));
+    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
 }
 
-static void put_sample(struct writer *writer)
+static void emit_sample(struct writer *writer)
 {
-    put(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-                                             (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
-    put(writer,
-        (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, VRRP_FILTER_SAMPLE - 1, 1, 0));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, EVERYTHING));
-    put(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+                                              (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
+    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
+                                              VRRP_FILTER_SAMPLE_RATE - 1, 1, 0));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
 }
 
 unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
@@ -116,33 +117,34 @@ unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t 
         ranges[count - 1].last = vrid;
     }
     load_vrid(&writer, family);
-    put_search(&writer, ranges, count);
-    put_sample(&writer);
+    emit_search(&writer, ranges, count);
+    emit_sample(&writer);
     return writer.count;
 }
 
-static size_t join_gaps(struct vrrp_filter_range *ranges, size_t count, uint32_t gap)
+static size_t merge_close_ranges(struct vrrp_filter_range *ranges, size_t count, uint32_t gap)
 {
     size_t kept = 0;
 
-    for (size_t at = 1; at < count; at++)
-        if (ranges[at].first - ranges[kept].last <= gap)
-            ranges[kept].last = ranges[at].last;
+    for (size_t i = 1; i < count; i++)
+        if (ranges[i].first - ranges[kept].last <= gap)
+            ranges[kept].last = ranges[i].last;
         else
-            ranges[++kept] = ranges[at];
+            ranges[++kept] = ranges[i];
     return count == 0 ? 0 : kept + 1;
 }
 
-size_t vrrp_filter_join(const uint32_t *numbers, size_t count, struct vrrp_filter_range *ranges)
+size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
+                                struct vrrp_filter_range *ranges)
 {
     uint32_t gap = 1;
 
-    for (size_t at = 0; at < count; at++)
-        ranges[at] = (struct vrrp_filter_range){numbers[at], numbers[at]};
-    count = join_gaps(ranges, count, gap);
+    for (size_t i = 0; i < count; i++)
+        ranges[i] = (struct vrrp_filter_range){numbers[i], numbers[i]};
+    count = merge_close_ranges(ranges, count, gap);
     while (count > VRRP_FILTER_RANGES) {
         gap = gap > UINT32_MAX / 2 ? UINT32_MAX : gap * 2;
-        count = join_gaps(ranges, count, gap);
+        count = merge_close_ranges(ranges, count, gap);
     }
     return count;
 }
@@ -153,8 +155,8 @@ unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, 
 {
     struct writer writer = {program, 0};
 
-    put(&writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
-    put_search(&writer, ranges, count);
-    put(&writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit(&writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
+    emit_search(&writer, ranges, count);
+    emit(&writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
     return writer.count;
 }

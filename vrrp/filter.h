@@ -34,7 +34,7 @@ struct vrrp_filter_range {
 #define VRRP_FILTER_WORDS     (VRRP_FILTER_VRIDS / VRRP_FILTER_WORD_BITS)
 
 /* One in so many packets with another VRID passes, on average. */
-#define VRRP_FILTER_SAMPLE 16
+#define VRRP_FILTER_SAMPLE_RATE 16
 
 /* A set of VRIDs. */
 struct vrrp_filter_vrids {
@@ -52,7 +52,8 @@ unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t 
  * `numbers`, ascending, become at most VRRP_FILTER_RANGES ranges, in the same order; `ranges` has
  * room for as many as there are numbers. Returns how many.
  */
-size_t vrrp_filter_join(const uint32_t *numbers, size_t count, struct vrrp_filter_range *ranges);
+size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
+                                struct vrrp_filter_range *ranges);
 
 /* For packets with 4 bytes at `offset` that are in one of the ranges. Returns its length. */
 unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, size_t count,

@@ -3,7 +3,7 @@
 
 #define HEARTBEAT_MIN_NS (10 * NS_PER_MS)
 
-static const char *version_mistake(const struct vrrp_params *params)
+static const char *version_error(const struct vrrp_params *params)
 {
     if (params->family != AF_INET && params->family != AF_INET6)
         return "it is of no family that is known";
@@ -22,8 +22,8 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
 
     if (params->name[0] == '\0' || params->interface[0] == '\0' || params->vrid == 0)
         return "it has no name, interface or VRID";
-    if (version_mistake(params))
-        return version_mistake(params);
+    if (version_error(params))
+        return version_error(params);
     if (params->priority == 0 || goal->priority == 0)
         return "its priority is 0, which means resigning";
     if (params->advert_interval_ns < VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS)
@@ -33,8 +33,8 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
     if (params->transport == VRRP_TRANSPORT_UNICAST && params->peer_count == 0 &&
         params->foreign_count == 0)
         return "it is unicast and has no peers";
-    for (size_t at = 0; at < params->address_count; at++)
-        if (params->addresses[at].family != params->family)
+    for (size_t i = 0; i < params->address_count; i++)
+        if (params->addresses[i].family != params->family)
             return "one of its addresses is of another family";
     if (params->family == AF_INET6 && !address_is_link_local(&params->addresses[0]))
         return "its first address is not link-local";
@@ -51,8 +51,8 @@ const char *vrrp_goal_check_cluster(const struct vrrp_cluster_goal *goal)
         return "its port is 0";
     if (goal->heartbeat_ns < HEARTBEAT_MIN_NS)
         return "its heartbeat is below 10 ms";
-    for (size_t at = 0; at < goal->node_count; at++)
-        if (goal->nodes[at].address.family != AF_INET && goal->nodes[at].address.family != AF_INET6)
+    for (size_t i = 0; i < goal->node_count; i++)
+        if (goal->nodes[i].address.family != AF_INET && goal->nodes[i].address.family != AF_INET6)
             return "one of its nodes has no address";
     return NULL;
 }

@@ -9,8 +9,8 @@
 #define GOALS_MAX 512
 
 /* Send to one connection, or to all if `peer` is NULL. */
-static void tell(struct vrrp_goals *goals, struct channel_peer *peer,
-                 const struct wire_layout *layout, const void *value)
+static void send_state(struct vrrp_goals *goals, struct channel_peer *peer,
+                       const struct wire_layout *layout, const void *value)
 {
     if (peer)
         (void)channel_send(peer, layout, value,
@@ -19,116 +19,116 @@ static void tell(struct vrrp_goals *goals, struct channel_peer *peer,
         channel_broadcast(goals->channel, layout, value);
 }
 
-static void tell_process(struct vrrp_goals *goals, struct channel_peer *peer)
+static void send_process_state(struct vrrp_goals *goals, struct channel_peer *peer)
 {
     struct process_state state;
 
     process_state_read(goals->routers->shared.loop, &state);
-    tell(goals, peer, &process_state_layout, &state);
+    send_state(goals, peer, &process_state_layout, &state);
 }
 
-static void tell_rivals(struct vrrp_goals *goals, struct channel_peer *peer,
-                        const struct vrrp_router *router)
+static void send_conflicts(struct vrrp_goals *goals, struct channel_peer *peer,
+                           const struct vrrp_router *router)
 {
     for (const struct vrrp_conflict *conflict = router->conflicts.first; conflict;
          conflict = conflict->next) {
-        struct vrrp_address_conflict rival = {
+        struct vrrp_address_conflict message = {
             .family = router->params.family,
             .held = conflict->held,
-            .address = conflict->neighbour.address,
-            .source = conflict->neighbour.source,
+            .address = conflict->claim.address,
+            .source = conflict->claim.source,
             .count = conflict->count,
-            .at_ns = conflict->at.ns,
+            .at_ns = conflict->detected_at.ns,
         };
 
-        memcpy(rival.name, router->params.name, sizeof(rival.name));
-        memcpy(rival.interface, router->params.interface, sizeof(rival.interface));
-        memcpy(rival.mac, conflict->neighbour.mac, sizeof(rival.mac));
+        memcpy(message.name, router->params.name, sizeof(message.name));
+        memcpy(message.interface, router->params.interface, sizeof(message.interface));
+        memcpy(message.mac, conflict->claim.mac, sizeof(message.mac));
         if (conflict->count > 0)
-            tell(goals, peer, &vrrp_message_address_conflict, &rival);
+            send_state(goals, peer, &vrrp_message_address_conflict, &message);
     }
 }
 
-static void tell_status(struct vrrp_goals *goals, struct channel_peer *peer,
+static void send_status(struct vrrp_goals *goals, struct channel_peer *peer,
                         const struct vrrp_router *router)
 {
     struct vrrp_status status;
 
     vrrp_router_status(router, &status);
-    tell(goals, peer, &vrrp_message_status, &status);
-    tell_rivals(goals, peer, router);
+    send_state(goals, peer, &vrrp_message_status, &status);
+    send_conflicts(goals, peer, router);
 }
 
-static void tell_transitions(struct vrrp_goals *goals, struct channel_peer *peer,
+static void send_transitions(struct vrrp_goals *goals, struct channel_peer *peer,
                              const struct vrrp_router *router, uint64_t from)
 {
     if (router->transition_count > from + VRRP_ROUTER_TRANSITIONS)
         from = router->transition_count - VRRP_ROUTER_TRANSITIONS;
-    for (uint64_t at = from; at < router->transition_count; at++)
-        tell(goals, peer, &vrrp_message_transition,
-             &router->transitions[at % VRRP_ROUTER_TRANSITIONS]);
+    for (uint64_t i = from; i < router->transition_count; i++)
+        send_state(goals, peer, &vrrp_message_transition,
+                   &router->transitions[i % VRRP_ROUTER_TRANSITIONS]);
 }
 
-static void tell_peer(struct vrrp_goals *goals, struct channel_peer *peer, size_t at)
+static void send_peer_state(struct vrrp_goals *goals, struct channel_peer *peer, size_t node_index)
 {
     struct vrrp_peer_state state;
 
-    vrrp_peers_state(goals->peers, at, &state);
-    tell(goals, peer, &vrrp_message_peer, &state);
+    vrrp_peers_state(goals->peers, node_index, &state);
+    send_state(goals, peer, &vrrp_message_peer, &state);
 }
 
-static void tell_peers(struct vrrp_goals *goals, struct channel_peer *peer)
+static void send_peer_states(struct vrrp_goals *goals, struct channel_peer *peer)
 {
-    for (size_t at = 0; at < vrrp_peers_count(goals->peers); at++)
-        tell_peer(goals, peer, at);
+    for (size_t i = 0; i < vrrp_peers_count(goals->peers); i++)
+        send_peer_state(goals, peer, i);
 }
 
-static void tell_ring(void *owner, const struct vrrp_ring_state *state)
+static void send_ring_state(void *owner, const struct vrrp_ring_state *state)
 {
-    tell(owner, NULL, &vrrp_message_ring_state, state);
+    send_state(owner, NULL, &vrrp_message_ring_state, state);
 }
 
-static void tell_counters(struct vrrp_goals *goals, struct channel_peer *peer)
+static void send_counters(struct vrrp_goals *goals, struct channel_peer *peer)
 {
     const struct vrrp_routers *routers = goals->routers;
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        tell(goals, peer, &vrrp_message_counters, &router->counters);
+        send_state(goals, peer, &vrrp_message_counters, &router->counters);
     for (const struct vrrp_dispatch *dispatch = routers->dispatches; dispatch;
          dispatch = dispatch->next)
-        tell(goals, peer, &vrrp_message_strays, &dispatch->strays);
+        send_state(goals, peer, &vrrp_message_strays, &dispatch->strays);
 }
 
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct vrrp_goals *goals = owner;
 
-    tell_process(goals, peer);
+    send_process_state(goals, peer);
     for (const struct vrrp_router *router = goals->routers->first; router; router = router->next) {
-        tell_status(goals, peer, router);
-        tell_transitions(goals, peer, router, 0);
+        send_status(goals, peer, router);
+        send_transitions(goals, peer, router, 0);
     }
-    tell_counters(goals, peer);
-    tell_peers(goals, peer);
+    send_counters(goals, peer);
+    send_peer_states(goals, peer);
 }
 
 /* The cluster's goal is one more object of the set: a whole set without it ends the peer frames. */
-static void want_peers(struct vrrp_goals *goals, const struct vrrp_cluster_goal *cluster,
-                       bool partial, struct monotime now)
+static void apply_cluster_goal(struct vrrp_goals *goals, const struct vrrp_cluster_goal *cluster,
+                               bool partial, struct monotime now)
 {
-    const char *mistake = cluster ? vrrp_goal_check_cluster(cluster) : NULL;
+    const char *error = cluster ? vrrp_goal_check_cluster(cluster) : NULL;
 
-    if (mistake)
-        log_err("the cluster's goal is refused", "reason=\"%s\"", mistake);
+    if (error)
+        log_err("the cluster's goal is refused", "reason=\"%s\"", error);
     else if (cluster || !partial)
-        vrrp_peers_want(goals->peers, cluster, now);
+        vrrp_peers_set_goal(goals->peers, cluster, now);
 }
 
-static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *set,
-                          struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer, const struct channel_goals *set,
+                         struct monotime now)
 {
     struct vrrp_goals *goals = owner;
-    const struct vrrp_goal *wanted[GOALS_MAX] = {NULL};
+    const struct vrrp_goal *router_goals[GOALS_MAX] = {NULL};
     const struct vrrp_cluster_goal *cluster = NULL;
     struct kernel_share_goals shares;
     size_t count = 0;
@@ -136,7 +136,7 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
     if (goals->stopping)
         return;
     if (kernel_message_shares(set, &shares)) {
-        vrrp_ring_want(&goals->ring, &shares, now);
+        vrrp_ring_set_goals(&goals->ring, &shares, now);
         return;
     }
     if (set->count > GOALS_MAX + 1) {
@@ -145,15 +145,15 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
                 "count=%zu", set->count);
         return;
     }
-    for (size_t at = 0; at < set->count; at++) {
-        if (set->messages[at].layout == &vrrp_message_cluster)
-            cluster = set->messages[at].value;
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->messages[i].layout == &vrrp_message_cluster)
+            cluster = set->messages[i].value;
         else if (count < GOALS_MAX)
-            wanted[count++] = set->messages[at].value;
+            router_goals[count++] = set->messages[i].value;
     }
     goals->reghad = peer;
-    vrrp_routers_want(goals->routers, wanted, count, set->partial, now);
-    want_peers(goals, cluster, set->partial, now);
+    vrrp_routers_set_goals(goals->routers, router_goals, count, set->partial, now);
+    apply_cluster_goal(goals, cluster, set->partial, now);
     goals->applied(goals->owner, now);
 }
 
@@ -165,7 +165,7 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
         return;
     goals->reghad = NULL;
     log_info("connection to reghad lost" LOG_ID("whoever told us what to do is gone"), "");
-    vrrp_routers_lost_goals(goals->routers, now);
+    vrrp_routers_handle_disconnect(goals->routers, now);
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
@@ -173,12 +173,12 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     struct vrrp_goals *goals = timer->owner;
 
     (void)loop_timer_set(goals->routers->shared.loop, timer, monotime_add(now, TICK_NS));
-    vrrp_routers_watch(goals->routers, now);
+    vrrp_routers_check_addresses(goals->routers, now);
     if (channel_server_peer_count(goals->channel) == 0)
         return;
-    tell_process(goals, NULL);
-    tell_counters(goals, NULL);
-    tell_peers(goals, NULL);
+    send_process_state(goals, NULL);
+    send_counters(goals, NULL);
+    send_peer_states(goals, NULL);
 }
 
 int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *access,
@@ -195,19 +195,19 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .goals_received = handle_wanted,
+        .goals_received = handle_goals,
         .closed = handle_closed,
     };
 
     goals->ring.loop = loop;
     goals->ring.peers = goals->peers;
-    goals->ring.tell = tell_ring;
+    goals->ring.report = send_ring_state;
     goals->ring.owner = goals;
     vrrp_ring_init(&goals->ring);
     loop_timer_init(&goals->tick, "counters", handle_tick, goals);
-    const int failed = channel_server_open(loop, &params, &goals->channel, err);
-    if (failed < 0)
-        return failed;
+    const int r = channel_server_open(loop, &params, &goals->channel, err);
+    if (r < 0)
+        return r;
     return loop_timer_set(loop, &goals->tick, monotime_now());
 }
 
@@ -226,13 +226,13 @@ void vrrp_goals_report(struct vrrp_goals *goals)
             continue;
         router->status_dirty = false;
         /* The transitions first: reghad shows a state with its cause. */
-        tell_transitions(goals, NULL, router, router->transition_reported);
+        send_transitions(goals, NULL, router, router->transition_reported);
         router->transition_reported = router->transition_count;
-        tell_status(goals, NULL, router);
+        send_status(goals, NULL, router);
     }
-    for (size_t at = 0; at < vrrp_peers_count(goals->peers); at++) {
-        if (goals->peers->nodes[at].dirty)
-            tell_peer(goals, NULL, at);
-        goals->peers->nodes[at].dirty = false;
+    for (size_t i = 0; i < vrrp_peers_count(goals->peers); i++) {
+        if (goals->peers->nodes[i].dirty)
+            send_peer_state(goals, NULL, i);
+        goals->peers->nodes[i].dirty = false;
     }
 }

@@ -4,8 +4,8 @@
 #define VRRP_GOALS_H
 
 #include "base/ipc/channel.h"
-#include "vrrp/peers.h"
-#include "vrrp/ring.h"
+#include "vrrp/peers/peers.h"
+#include "vrrp/share/ring.h"
 
 struct vrrp_goals {
     struct vrrp_routers *routers;

@@ -3,33 +3,33 @@
 
 #include <stdlib.h>
 
-#define LATE_FRACTION 10 /* an advert that is later than a tenth of the interval */
+#define LATE_DIVISOR 10 /* an advert that is later than a tenth of the interval */
 /* A router that cannot run for so long holds the others up no more. */
-#define LEAVE_OUT_NS (5 * NS_PER_S)
+#define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
 /* The priority of a group that runs without a member: a node with all of them takes over. */
 #define PARTIAL_PRIORITY VRRP_PRIORITY_DEGRADED_MAX
 
-static struct vrrp_router *first(const struct vrrp_group *group)
+static struct vrrp_router *first_router(const struct vrrp_group *group)
 {
     return group->election.first ? group->election.first->owner : NULL;
 }
 
-static struct vrrp_router *next(const struct vrrp_router *router)
+static struct vrrp_router *next_router(const struct vrrp_router *router)
 {
     return router->member.next ? router->member.next->owner : NULL;
 }
 
 /* The conditions of all routers as one. There is one at least. */
-static struct vrrp_conditions conditions_of(const struct vrrp_group *group)
+static struct vrrp_conditions merged_conditions(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = group->election.first->owner;
     struct vrrp_conditions all = vrrp_router_conditions(router);
 
-    while ((router = next(router))) {
+    while ((router = next_router(router))) {
         const struct vrrp_conditions one = vrrp_router_conditions(router);
         all = vrrp_conditions_merge(&all, &one);
     }
-    all.kernel_fails = group->none.fails;
+    all.addresses_failed = group->no_address.has_failed;
     if (group->is_partial && all.priority > PARTIAL_PRIORITY)
         all.priority = PARTIAL_PRIORITY;
     return all;
@@ -45,14 +45,14 @@ static void set_timer(struct vrrp_group *group)
         (void)loop_timer_set(group->shared->loop, &group->timer, group->election.fsm.deadline);
 }
 
-static void note_status(const struct vrrp_group *group)
+static void mark_status_dirty(const struct vrrp_group *group)
 {
-    for (struct vrrp_router *router = first(group); router; router = next(router))
-        vrrp_router_note_status(router);
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
+        vrrp_router_mark_status_dirty(router);
 }
 
 /* Whether reghad is to be sent another status. */
-static bool is_reported_the_same(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
+static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 {
     return a->state == b->state && address_is_same(&a->active, &b->active) &&
            a->active_priority == b->active_priority &&
@@ -60,21 +60,23 @@ static bool is_reported_the_same(const struct vrrp_fsm *a, const struct vrrp_fsm
 }
 
 /* The adverts of all routers leave before anything is logged: peers wait for them. */
-static void carry_out(struct vrrp_group *group, unsigned actions, const struct vrrp_fsm *before,
-                      struct monotime now)
+static void execute_actions(struct vrrp_group *group, unsigned actions,
+                            const struct vrrp_fsm *before, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const bool moves = before->state != fsm->state;
+    const bool state_changed = before->state != fsm->state;
 
-    for (struct vrrp_router *router = actions ? first(group) : NULL; router; router = next(router))
+    for (struct vrrp_router *router = actions ? first_router(group) : NULL; router;
+         router = next_router(router))
         vrrp_router_perform(router, actions, now);
-    if (moves && group->shared->tx)
+    if (state_changed && group->shared->tx)
         vrrp_outbox_flush(&group->shared->tx->outbox);
-    for (struct vrrp_router *router = moves ? first(group) : NULL; router; router = next(router))
+    for (struct vrrp_router *router = state_changed ? first_router(group) : NULL; router;
+         router = next_router(router))
         if (router->member.joined)
-            vrrp_router_note_move(router, before->state, fsm->reason, now);
-    if (!is_reported_the_same(before, fsm))
-        note_status(group);
+            vrrp_router_record_transition(router, before->state, fsm->reason, now);
+    if (!has_same_status(before, fsm))
+        mark_status_dirty(group);
     set_timer(group);
 }
 
@@ -83,7 +85,7 @@ void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
 {
     const struct vrrp_fsm before = group->election.fsm;
 
-    carry_out(group, vrrp_election_handle(&group->election, event, now), &before, now);
+    execute_actions(group, vrrp_election_handle(&group->election, event, now), &before, now);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -97,8 +99,8 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     if (fsm->state == VRRP_BACKUP && group->shared->drain)
         group->shared->drain(group->shared->rx, fsm->deadline, now);
     if (fsm->state == VRRP_ACTIVE &&
-        monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns / LATE_FRACTION)
-        for (struct vrrp_router *router = first(group); router; router = next(router))
+        monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns / LATE_DIVISOR)
+        for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
             router->counters.adverts_late++;
     vrrp_group_handle(group, &event, now);
 }
@@ -107,7 +109,7 @@ static void log_gap(struct vrrp_router *router, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->limits.gap, VRRP_ROUTER_LOG_NS, now, &suppressed))
+    if (log_limit_pass(&router->log_limits.gap, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
         log_warning("no adverts for this virtual router, while another one of its group has an "
                     "Active: its segment may be cut" LOG_ID(
                         "nobody is heard for this virtual router, while another one of its group "
@@ -122,10 +124,11 @@ static void check_gap(struct vrrp_group *group, struct monotime now)
     if (!group->election.first->next || !monotime_reached(group->next_gap_check, now))
         return;
     group->next_gap_check = monotime_add(now, vrrp_fsm_active_down_ns(&group->election.fsm));
-    const struct vrrp_election_member *silent = vrrp_election_gap(&group->election, now);
-    for (struct vrrp_router *router = first(group); router; router = next(router)) {
+    const struct vrrp_election_member *silent =
+        vrrp_election_find_silent_member(&group->election, now);
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
         if (router->gap != (&router->member == silent))
-            vrrp_router_note_status(router);
+            vrrp_router_mark_status_dirty(router);
         router->gap = &router->member == silent;
         if (router->gap)
             log_gap(router, now);
@@ -138,7 +141,8 @@ static void log_second_active(struct vrrp_router *router, const struct vrrp_adve
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->limits.second_active, VRRP_ROUTER_LOG_NS, now, &suppressed))
+    if (log_limit_pass(&router->log_limits.second_active, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                       &suppressed))
         log_warning("a router of lower rank is Active at the same time as this one" LOG_ID(
                         "a lesser router advertises while we are active"),
                     "vrouter=%s vrid=%u source=%s priority=%u suppressed=%llu", router->params.name,
@@ -146,20 +150,21 @@ static void log_second_active(struct vrrp_router *router, const struct vrrp_adve
                     advert->priority, (unsigned long long)suppressed);
 }
 
-void vrrp_group_hear(struct vrrp_router *router, const struct vrrp_advert *advert,
-                     struct monotime now)
+void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
+                              struct monotime now)
 {
     struct vrrp_group *group = router->group;
     const struct vrrp_fsm *fsm = &group->election.fsm;
     const struct vrrp_fsm before = *fsm;
     const struct address active = router->member.active;
 
-    carry_out(group, vrrp_election_hear(&group->election, &router->member, advert, now), &before,
-              now);
+    execute_actions(group,
+                    vrrp_election_handle_advert(&group->election, &router->member, advert, now),
+                    &before, now);
     if (fsm->asserted != before.asserted)
         log_second_active(router, advert, now);
     if (!address_is_same(&active, &router->member.active))
-        vrrp_router_note_status(router);
+        vrrp_router_mark_status_dirty(router);
     router->counters.asserted += fsm->asserted - before.asserted;
     router->counters.resignations_ignored +=
         fsm->resignations_ignored - before.resignations_ignored;
@@ -170,58 +175,58 @@ void vrrp_group_peer_resigned(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm before = group->election.fsm;
 
-    carry_out(group, vrrp_election_peer_resigned(&group->election, now), &before, now);
+    execute_actions(group, vrrp_election_peer_resigned(&group->election, now), &before, now);
 }
 
-static void change(struct vrrp_group *group, struct monotime now)
+static void update_conditions(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_CONDITIONS,
-                                     .conditions = conditions_of(group)};
+                                     .conditions = merged_conditions(group)};
 
-    if (vrrp_conditions_are_same(&event.conditions, &group->election.fsm.conditions))
+    if (vrrp_conditions_equal(&event.conditions, &group->election.fsm.conditions))
         return;
     vrrp_group_handle(group, &event, now);
-    note_status(group);
+    mark_status_dirty(group);
 }
 
 /* Addresses that are missing. */
 
 static bool has_any_address(const struct vrrp_group *group)
 {
-    const struct vrrp_router *router = first(group);
+    const struct vrrp_router *router = first_router(group);
 
     while (router && !vrrp_view_has_any(&group->shared->view, &router->params))
-        router = next(router);
+        router = next_router(router);
     return router != NULL;
 }
 
-void vrrp_group_watch(struct vrrp_group *group, struct monotime now)
+void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const enum vrrp_no_address_count count = fsm->state != VRRP_ACTIVE || fsm->yielding
-                                                 ? VRRP_NO_ADDRESS_WANTED
-                                             : has_any_address(group) ? VRRP_NO_ADDRESS_SOME
-                                                                      : VRRP_NO_ADDRESS_HERE;
+    const enum vrrp_address_presence count = fsm->state != VRRP_ACTIVE || fsm->yielding
+                                                 ? VRRP_PRESENCE_NOT_WANTED
+                                             : has_any_address(group) ? VRRP_PRESENCE_SOME
+                                                                      : VRRP_PRESENCE_NONE;
 
-    vrrp_no_address_watch(&group->none, count, group->shared->kernel_ready, fsm->active_priority,
-                          now);
+    vrrp_no_address_update(&group->no_address, count, group->shared->kernel_ready,
+                           fsm->active_priority, now);
     if (group->election.first)
-        change(group, now);
+        update_conditions(group, now);
 }
 
 /* Routers come and go. */
 
 struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now)
 {
-    static const struct vrrp_conditions nothing = {.advert_interval_ns = NS_PER_S};
+    static const struct vrrp_conditions defaults = {.advert_interval_ns = NS_PER_S};
     struct vrrp_group *group = calloc(1, sizeof(*group));
 
     if (!group)
         return NULL;
     group->shared = shared;
     loop_timer_init(&group->timer, "virtual router", handle_timer, group);
-    vrrp_fsm_init(&group->election.fsm, &nothing);
-    group->election.fsm.changed = now; /* it has been as it is since then */
+    vrrp_fsm_init(&group->election.fsm, &defaults);
+    group->election.fsm.changed_at = now; /* it has been as it is since then */
     return group;
 }
 
@@ -235,18 +240,18 @@ void vrrp_group_free(struct vrrp_group *group)
 
 static bool has_joined(const struct vrrp_group *group)
 {
-    const struct vrrp_router *router = first(group);
+    const struct vrrp_router *router = first_router(group);
 
     while (router && !router->member.joined)
-        router = next(router);
+        router = next_router(router);
     return router != NULL;
 }
 
-static void join(struct vrrp_router *router, struct monotime now)
+static void mark_joined(struct vrrp_router *router, struct monotime now)
 {
     if (vrrp_state_file_is_waiting(&router->state_file))
-        vrrp_state_file_note_end(&router->state_file);
-    router->waits = false;
+        vrrp_state_file_record_inactive(&router->state_file);
+    router->waiting_to_join = false;
     router->member.joined = true;
     router->member.joined_at = now;
 }
@@ -255,63 +260,63 @@ void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struc
 {
     const bool is_first = !group->election.first;
 
-    router->waits |= has_joined(group);
+    router->waiting_to_join |= has_joined(group);
     router->group = group;
     router->fsm = &group->election.fsm;
     router->gap = router->member.joined = false;
     vrrp_election_add(&group->election, &router->member);
     if (is_first && group->election.fsm.state == VRRP_INITIALIZE) {
-        const struct vrrp_conditions conditions = conditions_of(group);
+        const struct vrrp_conditions conditions = merged_conditions(group);
         vrrp_fsm_init(&group->election.fsm, &conditions);
-        group->election.fsm.changed = now;
+        group->election.fsm.changed_at = now;
     }
 }
 
 /* While others of its group go on, the router sends no advert of priority 0: peers on which it
  * still belongs to the group would take that for a resignation of the whole group. */
-static void leave(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
+static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
 {
     const enum vrrp_state state = vrrp_router_state(router);
     const bool resigns = state == VRRP_ACTIVE && !router->group->election.first->next;
 
     vrrp_router_perform(router, VRRP_REMOVE_ADDRESSES | (resigns ? VRRP_SEND_RESIGNATION : 0), now);
     router->member.joined = false;
-    vrrp_router_note_move(router, state, reason, now);
+    vrrp_router_record_transition(router, state, reason, now);
     router->resigned = resigns; /* peer frames say the same */
 }
 
 void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
 {
     if (vrrp_router_state(router) != VRRP_INITIALIZE)
-        leave(router, reason, now);
+        leave_election(router, reason, now);
 }
 
 /* An election that runs in one group goes on in the other. */
-static void inherit(struct vrrp_group *to, const struct vrrp_group *from)
+static void inherit_election(struct vrrp_group *to, const struct vrrp_group *from)
 {
     to->election.fsm = from->election.fsm;
-    to->begun = from->begun;
-    to->resumes = from->resumes;
-    to->none = from->none;
+    to->goals_enabled = from->goals_enabled;
+    to->wants_resume = from->wants_resume;
+    to->no_address = from->no_address;
 }
 
-void vrrp_group_change(struct vrrp_router *router, struct vrrp_group *to, struct monotime now)
+void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, struct monotime now)
 {
     struct vrrp_group *from = router->group;
     const bool joined = router->member.joined;
     const bool yielded = from->election.fsm.yielding;
 
     if (!to->election.first)
-        inherit(to, from);
-    const bool goes_on = joined && to->election.fsm.state == from->election.fsm.state;
-    if (joined && !goes_on && from->election.fsm.state == VRRP_ACTIVE)
-        leave(router, VRRP_REASON_NOT_CANDIDATE, now);
+        inherit_election(to, from);
+    const bool keeps_state = joined && to->election.fsm.state == from->election.fsm.state;
+    if (joined && !keeps_state && from->election.fsm.state == VRRP_ACTIVE)
+        leave_election(router, VRRP_REASON_NOT_CANDIDATE, now);
     vrrp_election_remove(&from->election, &router->member);
     vrrp_group_join(to, router, now);
-    if (goes_on)
-        join(router, now);
+    if (keeps_state)
+        mark_joined(router, now);
     /* Both are Active, and one is about to give it up: its addresses are gone already. */
-    if (goes_on && to->election.fsm.yielding != yielded)
+    if (keeps_state && to->election.fsm.yielding != yielded)
         vrrp_router_perform(
             router, yielded ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
     set_timer(to);
@@ -323,32 +328,34 @@ static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
 {
     bool any = false;
 
-    for (const struct vrrp_router *router = first(group); router; router = next(router)) {
-        if (!router->waits && !vrrp_router_may_resume(router, now))
+    for (const struct vrrp_router *router = first_router(group); router;
+         router = next_router(router)) {
+        if (!router->waiting_to_join && !vrrp_router_may_resume(router, now))
             return false;
-        any |= !router->waits;
+        any |= !router->waiting_to_join;
     }
     return any;
 }
 
 /* regha-net reports a link once it has a goal for it. Until then it is open whether the group
  * resumes: the first goal keeps the addresses. */
-static void begin(struct vrrp_group *group, struct monotime now)
+static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
-    if (!group->begun)
-        group->resumes = may_all_resume(group, now);
-    group->begun = true;
-    for (struct vrrp_router *router = first(group); router; router = next(router))
-        vrrp_router_begin(router, group->resumes && !router->waits);
+    if (!group->goals_enabled)
+        group->wants_resume = may_all_resume(group, now);
+    group->goals_enabled = true;
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
+        vrrp_router_enable_kernel_goal(router, group->wants_resume && !router->waiting_to_join);
 }
 
 static void end_resumption(struct vrrp_group *group)
 {
-    const bool lets_go = group->resumes && group->election.fsm.state != VRRP_ACTIVE;
+    const bool must_release = group->wants_resume && group->election.fsm.state != VRRP_ACTIVE;
 
-    for (struct vrrp_router *router = lets_go ? first(group) : NULL; router; router = next(router))
-        vrrp_router_let_go(router);
-    group->resumes = false;
+    for (struct vrrp_router *router = must_release ? first_router(group) : NULL; router;
+         router = next_router(router))
+        vrrp_router_release_addresses(router);
+    group->wants_resume = false;
 }
 
 /* Routers that were added to a running group do as it does. */
@@ -357,27 +364,28 @@ static void join_running(struct vrrp_group *group, struct monotime now)
     const struct vrrp_fsm *fsm = &group->election.fsm;
     const bool holds = fsm->state == VRRP_ACTIVE && !fsm->yielding;
 
-    for (struct vrrp_router *router = first(group); router; router = next(router)) {
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
         if (router->member.joined || router->readiness != VRRP_ROUTER_READY)
             continue;
-        join(router, now);
+        mark_joined(router, now);
         vrrp_router_perform(router,
                             holds ? VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE
                                   : VRRP_REMOVE_ADDRESSES,
                             now);
-        vrrp_router_note_move(router, VRRP_INITIALIZE, VRRP_REASON_STARTUP, now);
+        vrrp_router_record_transition(router, VRRP_INITIALIZE, VRRP_REASON_STARTUP, now);
     }
 }
 
 /* The least readiness of all routers, or of those that the others wait for. */
-static enum vrrp_router_readiness least_of(const struct vrrp_group *group, bool all)
+static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group, bool all)
 {
-    enum vrrp_router_readiness least = VRRP_ROUTER_READY;
+    enum vrrp_router_readiness lowest = VRRP_ROUTER_READY;
 
-    for (const struct vrrp_router *router = first(group); router; router = next(router))
-        if ((all || !router->waits) && router->readiness < least)
-            least = router->readiness;
-    return least;
+    for (const struct vrrp_router *router = first_router(group); router;
+         router = next_router(router))
+        if ((all || !router->waiting_to_join) && router->readiness < lowest)
+            lowest = router->readiness;
+    return lowest;
 }
 
 static void log_not_ready(struct vrrp_router *router, struct monotime now)
@@ -385,7 +393,8 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
     const struct vrrp_params *params = &router->params;
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->limits.not_ready, VRRP_ROUTER_LOG_NS, now, &suppressed))
+    if (log_limit_pass(&router->log_limits.not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                       &suppressed))
         log_warning("virtual router cannot run with its group yet",
                     "vrouter=%s vrid=%u interface=%s family=%s missing=\"%s\"", params->name,
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",
@@ -395,16 +404,16 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
 }
 
 /* Returns whether all of them wait. */
-static bool prepare(struct vrrp_group *group, struct monotime now)
+static bool prepare_routers(struct vrrp_group *group, struct monotime now)
 {
     const bool is_alone = !group->election.first->next;
     bool all_wait = true;
 
-    for (struct vrrp_router *router = first(group); router; router = next(router)) {
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
         router->readiness = vrrp_router_prepare(router, now);
-        all_wait &= router->waits;
-        if (router->waits && router->readiness != VRRP_ROUTER_READY)
-            vrrp_state_file_note_waiting(&router->state_file);
+        all_wait &= router->waiting_to_join;
+        if (router->waiting_to_join && router->readiness != VRRP_ROUTER_READY)
+            vrrp_state_file_record_waiting(&router->state_file);
         if (!is_alone && !router->member.joined && router->readiness < VRRP_ROUTER_UNKNOWN)
             log_not_ready(router, now);
     }
@@ -412,82 +421,85 @@ static bool prepare(struct vrrp_group *group, struct monotime now)
 }
 
 /* Some have been ready for long, and others are not: what can be had is better than nothing. */
-static void leave_out(struct vrrp_group *group, struct monotime now)
+static void update_partial_mode(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
     bool any_ready = false, any_unknown = false, all_ready = true;
 
-    for (const struct vrrp_router *router = first(group); router; router = next(router)) {
+    for (const struct vrrp_router *router = first_router(group); router;
+         router = next_router(router)) {
         any_ready |= router->readiness == VRRP_ROUTER_READY;
         any_unknown |= router->readiness == VRRP_ROUTER_UNKNOWN;
         all_ready &= router->readiness == VRRP_ROUTER_READY;
     }
     if (all_ready && group->is_partial) {
         group->is_partial = false;
-        change(group, now);
+        update_conditions(group, now);
     }
     if (fsm->state != VRRP_INITIALIZE || !any_ready || any_unknown || all_ready ||
-        monotime_since(fsm->changed, now) < LEAVE_OUT_NS)
+        monotime_since(fsm->changed_at, now) < PARTIAL_START_DELAY_NS)
         return;
-    for (struct vrrp_router *router = first(group); router; router = next(router))
-        router->waits |= router->readiness != VRRP_ROUTER_READY;
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
+        router->waiting_to_join |= router->readiness != VRRP_ROUTER_READY;
     group->is_partial = true;
-    change(group, now);
+    update_conditions(group, now);
 }
 
-static void start(struct vrrp_group *group, struct monotime now)
+static void start_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_STARTUP,
-        .resume = group->resumes && may_all_resume(group, now),
+        .resume = group->wants_resume && may_all_resume(group, now),
     };
 
-    for (struct vrrp_router *router = first(group); router; router = next(router))
+    for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
         if (router->readiness == VRRP_ROUTER_READY)
-            join(router, now);
+            mark_joined(router, now);
     vrrp_group_handle(group, &event, now);
 }
 
 /* The group hands over, or has lost to another Active: tell the state machine once regha-net has
  * removed the addresses of all routers. */
-static void release(struct vrrp_group *group, struct monotime now)
+static void check_released(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_RELEASED};
 
     if (!group->election.fsm.yielding && !group->election.fsm.conceding)
         return;
-    for (const struct vrrp_router *router = first(group); router; router = next(router))
+    for (const struct vrrp_router *router = first_router(group); router;
+         router = next_router(router))
         if (router->member.joined && !vrrp_router_is_released(router))
             return;
     vrrp_group_handle(group, &event, now);
 }
 
-bool vrrp_group_consider(struct vrrp_group *group, struct monotime now)
+bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
 {
     /* Before regha-net is connected nothing is known; after it is gone, what it reported last. */
-    if (group->shared->stopping || (!group->begun && !group->shared->kernel_ready))
+    if (group->shared->stopping || (!group->goals_enabled && !group->shared->kernel_ready))
         return true;
     /* Another regha-net may get the addresses that this one could not. */
     if (!group->shared->kernel_ready)
-        group->none.retry_ns = 0;
-    change(group, now);
-    release(group, now);
-    begin(group, now);
+        group->no_address.retry_ns = 0;
+    update_conditions(group, now);
+    check_released(group, now);
+    enable_kernel_goals(group, now);
 
-    const bool all_wait = prepare(group, now);
-    leave_out(group, now);
-    const enum vrrp_router_readiness readiness = least_of(group, all_wait && !group->is_partial);
-    const bool runs = group->election.fsm.state != VRRP_INITIALIZE;
-    if (readiness == VRRP_ROUTER_READY && !runs)
-        start(group, now);
-    else if (readiness < VRRP_ROUTER_UNKNOWN && runs)
+    const bool all_wait = prepare_routers(group, now);
+    update_partial_mode(group, now);
+    const enum vrrp_router_readiness readiness =
+        min_readiness(group, all_wait && !group->is_partial);
+    const bool is_running = group->election.fsm.state != VRRP_INITIALIZE;
+    if (readiness == VRRP_ROUTER_READY && !is_running)
+        start_election(group, now);
+    else if (readiness < VRRP_ROUTER_UNKNOWN && is_running)
         vrrp_group_stop(group, VRRP_REASON_INTERFACE_DOWN, now);
-    else if (runs)
+    else if (is_running)
         join_running(group, now);
     if (readiness != VRRP_ROUTER_UNKNOWN)
         end_resumption(group);
     /* A link that is down reports when it is up; but others may have waited for it long enough. */
-    return least_of(group, true) != VRRP_ROUTER_MUTE &&
+    return min_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
            (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first->next);
 }
 

@@ -26,18 +26,18 @@
 #ifndef VRRP_GROUP_H
 #define VRRP_GROUP_H
 
-#include "vrrp/no_address.h"
+#include "vrrp/protocol/no_address.h"
 #include "vrrp/router.h"
 
 struct vrrp_group {
     struct vrrp_shared *shared;
     struct vrrp_election election; /* its members' owners are routers */
     struct loop_timer timer;
-    bool begun;                     /* regha-net may be sent the routers' goals */
-    bool resumes;                   /* once the links are known, if nothing prevents it then */
-    struct monotime next_gap_check; /* for a router without adverts */
-    struct vrrp_no_address none;    /* of its addresses is there */
-    bool is_partial;                /* it runs without routers that cannot run here */
+    bool goals_enabled;                /* regha-net may be sent the routers' goals */
+    bool wants_resume;                 /* once the links are known, if nothing prevents it then */
+    struct monotime next_gap_check;    /* for a router without adverts */
+    struct vrrp_no_address no_address; /* of its addresses is there */
+    bool is_partial;                   /* it runs without routers that cannot run here */
     struct vrrp_group *next;
 };
 
@@ -54,27 +54,27 @@ void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, stru
 /*
  * Move a router to another group; it keeps its state if both are in the same one or `to` is empty.
  */
-void vrrp_group_change(struct vrrp_router *router, struct vrrp_group *to, struct monotime now);
+void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, struct monotime now);
 
 /*
  * Something changed in `shared`, in a goal or on a link: start, stop, or go on accordingly. Returns
  * false if a socket is missing: try again.
  */
-bool vrrp_group_consider(struct vrrp_group *group, struct monotime now);
+bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now);
 
 /* Give the election an event that is no advert, and carry out what follows. */
 void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
                        struct monotime now);
 
 /* An advert for `router` that passed every check. */
-void vrrp_group_hear(struct vrrp_router *router, const struct vrrp_advert *advert,
-                     struct monotime now);
+void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
+                              struct monotime now);
 
 /* A peer frame says that the Active which the group follows has resigned. */
 void vrrp_group_peer_resigned(struct vrrp_group *group, struct monotime now);
 
 /* Once a second: resign if none of the addresses is there for long. */
-void vrrp_group_watch(struct vrrp_group *group, struct monotime now);
+void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now);
 
 /* Resign if Active, and do nothing more. */
 void vrrp_group_stop(struct vrrp_group *group, enum vrrp_reason reason, struct monotime now);

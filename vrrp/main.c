@@ -35,11 +35,11 @@
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
 
-#define PROGRAM      "regha-vrrp"
-#define PURPOSE      "Elects, for each virtual router, the node that holds its addresses."
-#define FOLDER       PROCESS_RUNTIME_DIR "/vrrp"
-#define STALL_NS     (1 * NS_PER_MS)
-#define STOP_WAIT_NS (1 * NS_PER_S)
+#define PROGRAM         "regha-vrrp"
+#define PURPOSE         "Elects, for each virtual router, the node that holds its addresses."
+#define STATE_DIR       PROCESS_RUNTIME_DIR "/vrrp"
+#define STALL_NS        (1 * NS_PER_MS)
+#define STOP_TIMEOUT_NS (1 * NS_PER_S)
 /* More urgent than regha-net (-10): its work on thousands of addresses must not delay the adverts
  * by which this node keeps them. */
 #define NICE (-15)
@@ -51,13 +51,13 @@ struct program {
     struct vrrp_peers peers;
     struct vrrp_goals goals;
     struct vrrp_net_client net;
-    struct loop_timer stop_wait; /* for regha-net to remove the addresses */
-    int64_t interval_ns;         /* vrrp_realtime_fit() was last called with it */
+    struct loop_timer stop_timer; /* for regha-net to remove the addresses */
+    int64_t interval_ns;          /* vrrp_realtime_fit() was last called with it */
     bool stopping;
 };
 
 /* The users of the processes at the other ends of the sockets. */
-struct neighbours {
+struct peer_users {
     uid_t reghad, net;
     gid_t group;
 };
@@ -82,36 +82,36 @@ static void handle_pass_end(void *owner, struct monotime now)
 
     vrrp_routers_flush(&program->routers);
     vrrp_peers_flush(&program->peers, now);
-    if (!program->routers.shared.pending)
+    if (!program->routers.shared.flush_pending)
         return;
-    program->routers.shared.pending = false;
+    program->routers.shared.flush_pending = false;
     vrrp_net_client_flush(&program->net);
     vrrp_goals_report(&program->goals);
     write_status(program);
     if (program->stopping &&
-        (!program->routers.shared.kernel_ready || vrrp_routers_are_gone(&program->routers)))
+        (!program->routers.shared.kernel_ready || vrrp_routers_are_released(&program->routers)))
         loop_stop(program->loop, EXIT_SUCCESS);
 }
 
 static void handle_applied(void *owner, struct monotime now)
 {
     struct program *program = owner;
-    const int64_t interval_ns = vrrp_routers_interval_ns(&program->routers);
+    const int64_t interval_ns = vrrp_routers_min_interval_ns(&program->routers);
 
     (void)now;
     if (interval_ns == program->interval_ns)
         return;
     program->interval_ns = interval_ns;
-    vrrp_realtime_fit(interval_ns);
+    vrrp_realtime_configure(interval_ns);
 }
 
-static void handle_stop_wait(struct loop_timer *timer, struct monotime now)
+static void handle_stop_timeout(struct loop_timer *timer, struct monotime now)
 {
     struct program *program = timer->owner;
 
     (void)now;
     log_warning("regha-net did not say that the addresses are gone", "waited_ms=%lld",
-                (long long)(STOP_WAIT_NS / NS_PER_MS));
+                (long long)(STOP_TIMEOUT_NS / NS_PER_MS));
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
@@ -127,22 +127,21 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
     vrrp_peers_leave(&program->peers, now);
-    program->routers.shared.pending = true;
-    (void)loop_timer_set(program->loop, &program->stop_wait, monotime_add(now, STOP_WAIT_NS));
+    program->routers.shared.flush_pending = true;
+    (void)loop_timer_set(program->loop, &program->stop_timer, monotime_add(now, STOP_TIMEOUT_NS));
 }
 
 /* Looked up before the privileges go; nothing is read from a file of the system afterwards. */
-static int find_neighbours(struct neighbours *neighbours, struct err *err)
+static int lookup_peer_users(struct peer_users *peer_users, struct err *err)
 {
     gid_t group;
-    const int failed =
-        confine_lookup_user(PROCESS_REGHAD_USER, &neighbours->reghad, &neighbours->group, err);
+    const int r =
+        confine_lookup_user(PROCESS_REGHAD_USER, &peer_users->reghad, &peer_users->group, err);
 
-    return failed < 0 ? failed
-                      : confine_lookup_user(PROCESS_NET_USER, &neighbours->net, &group, err);
+    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &peer_users->net, &group, err);
 }
 
-static int confine(struct err *err)
+static int drop_privileges(struct err *err)
 {
     static const struct confine_params params = {
         .user = PROCESS_VRRP_USER,
@@ -156,52 +155,53 @@ static int confine(struct err *err)
     return confine_self(&params, err);
 }
 
-static int open_doors(struct program *program, const struct neighbours *neighbours, struct err *err)
+static int open_channels(struct program *program, const struct peer_users *peer_users,
+                         struct err *err)
 {
     const struct vrrp_goals_access access = {
         .path = PROCESS_VRRP_SOCKET,
-        .user = neighbours->reghad,
-        .group = neighbours->group,
+        .user = peer_users->reghad,
+        .group = peer_users->group,
     };
-    const int failed = vrrp_goals_open(&program->goals, &access, err);
+    const int r = vrrp_goals_open(&program->goals, &access, err);
 
-    return failed < 0 ? failed
-                      : vrrp_net_client_open(&program->net, &program->routers, PROCESS_NET_SOCKET,
-                                             neighbours->net, err);
+    return r < 0 ? r
+                 : vrrp_net_client_open(&program->net, &program->routers, PROCESS_NET_SOCKET,
+                                        peer_users->net, err);
 }
 
 static int start(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
-    struct neighbours neighbours;
-    int failed = find_neighbours(&neighbours, err);
+    struct peer_users peer_users;
+    int r = lookup_peer_users(&peer_users, err);
 
     process_raise_priority(NICE);
     process_exit_on_signal(SIGUSR2);
-    if (failed == 0)
-        failed = confine(err);
-    if (failed == 0)
-        failed = loop_new(STALL_NS, &program->loop, err);
-    if (failed < 0)
-        return failed;
-    failed = loop_signals(program->loop, signals, handle_signal, program);
-    if (failed < 0)
-        return err_set(err, -failed, "cannot wait for signals: %s", strerror(-failed));
-    vrrp_realtime_fit(INT64_MAX); /* until goals say otherwise */
+    if (r == 0)
+        r = drop_privileges(err);
+    if (r == 0)
+        r = loop_new(STALL_NS, &program->loop, err);
+    if (r < 0)
+        return r;
+    r = loop_signals(program->loop, signals, handle_signal, program);
+    if (r < 0)
+        return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
+    vrrp_realtime_configure(INT64_MAX); /* until goals say otherwise */
     service_start(&program->service, program->loop);
     loop_set_pass_end(program->loop, handle_pass_end, program);
-    loop_timer_init(&program->stop_wait, "stop", handle_stop_wait, program);
-    vrrp_routers_init(&program->routers, program->loop, FOLDER);
-    failed = vrrp_peers_init(&program->peers, &program->routers, err);
-    if (failed < 0)
-        return failed;
+    loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);
+    vrrp_routers_init(&program->routers, program->loop, STATE_DIR);
+    r = vrrp_peers_init(&program->peers, &program->routers, err);
+    if (r < 0)
+        return r;
     program->goals = (struct vrrp_goals){
         .routers = &program->routers,
         .peers = &program->peers,
         .applied = handle_applied,
         .owner = program,
     };
-    return open_doors(program, &neighbours, err);
+    return open_channels(program, &peer_users, err);
 }
 
 static void finish(struct program *program)

@@ -21,12 +21,13 @@
         WIRE_BYTES(owner, name.bytes)
 
 /* An array without a count is its members, one by one. */
-#define FOUR(owner, array, at)                                                                     \
-    WIRE_INT(owner, array[at]), WIRE_INT(owner, array[at + 1]), WIRE_INT(owner, array[at + 2]),    \
-        WIRE_INT(owner, array[at + 3])
+#define FOUR_INTS(owner, array, first)                                                             \
+    WIRE_INT(owner, array[first]), WIRE_INT(owner, array[first + 1]),                              \
+        WIRE_INT(owner, array[first + 2]), WIRE_INT(owner, array[first + 3])
 #define DISCARDED(owner)                                                                           \
-    FOUR(owner, discarded, 0), FOUR(owner, discarded, 4), FOUR(owner, discarded, 8),               \
-        FOUR(owner, discarded, 12), FOUR(owner, discarded, 16), WIRE_INT(owner, discarded[20])
+    FOUR_INTS(owner, discarded, 0), FOUR_INTS(owner, discarded, 4),                                \
+        FOUR_INTS(owner, discarded, 8), FOUR_INTS(owner, discarded, 12),                           \
+        FOUR_INTS(owner, discarded, 16), WIRE_INT(owner, discarded[20])
 static_assert(VRRP_DROP_REASONS == 21, "DISCARDED() lists each reason");
 
 static const struct wire_field goal_fields[] = {
@@ -43,7 +44,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOOL(vrrp_goal, params.virtual_mac),
     WIRE_ARRAY(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
     ADDRESS(vrrp_goal, params.source),
-    WIRE_BOOL(vrrp_goal, params.hears_anybody),
+    WIRE_BOOL(vrrp_goal, params.accept_any_source),
     WIRE_ARRAY(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
     WIRE_ARRAY(vrrp_goal, params.foreign, params.foreign_count, wire_address_fields),
     WIRE_UPTO(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD),
@@ -80,7 +81,7 @@ static const struct wire_field status_fields[] = {
     WIRE_INT(vrrp_status, down_interval_ns),
     WIRE_BOOL(vrrp_status, gap),
     ADDRESS(vrrp_status, source),
-    WIRE_INT(vrrp_status, stood_still_ns),
+    WIRE_INT(vrrp_status, last_stall_ns),
     WIRE_END,
 };
 LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
@@ -167,11 +168,11 @@ static const struct wire_field peer_fields[] = {
     WIRE_BOOL(vrrp_peer_state, silent),
     WIRE_INT(vrrp_peer_state, incarnation),
     WIRE_INT(vrrp_peer_state, received),
-    FOUR(vrrp_peer_state, rejected, 0),
-    FOUR(vrrp_peer_state, rejected, 4),
+    FOUR_INTS(vrrp_peer_state, rejected, 0),
+    FOUR_INTS(vrrp_peer_state, rejected, 4),
     WIRE_INT(vrrp_peer_state, rejected[8]),
-    ADDRESS(vrrp_peer_state, outsider),
-    WIRE_INT(vrrp_peer_state, outsider_ns),
+    ADDRESS(vrrp_peer_state, unlisted_node),
+    WIRE_INT(vrrp_peer_state, unlisted_node_ns),
     WIRE_ARRAY(vrrp_peer_state, routers, router_count, router_fields),
     WIRE_BLOCK(vrrp_peer_state, blob, blob_bytes),
     WIRE_END,
@@ -179,7 +180,7 @@ static const struct wire_field peer_fields[] = {
 static_assert(VRRP_FRAME_DROPS == 9, "peer_fields lists each reason");
 LAYOUT_OF(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
 
-static const struct wire_field rival_fields[] = {
+static const struct wire_field conflict_fields[] = {
     WIRE_TEXT(vrrp_address_conflict, name),
     WIRE_TEXT(vrrp_address_conflict, interface),
     WIRE_UPTO(vrrp_address_conflict, family, AF_INET6),
@@ -191,7 +192,7 @@ static const struct wire_field rival_fields[] = {
     WIRE_UPTO(vrrp_address_conflict, at_ns, INT64_MAX),
     WIRE_END,
 };
-LAYOUT(address_conflict, VRRP_MESSAGE_RIVAL, 1, rival_fields);
+LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
 
 static const struct wire_field ring_node_fields[] = {
     WIRE_INT(vrrp_ring_node, id),
@@ -232,7 +233,7 @@ const char *vrrp_message_reason_name(enum vrrp_reason reason)
         [VRRP_REASON_NOT_CANDIDATE] = "not-candidate",
         [VRRP_REASON_INTERFACE_DOWN] = "interface-down",
         [VRRP_REASON_NO_KERNEL] = "no-kernel",
-        [VRRP_REASON_OVERSLEPT] = "overslept",
+        [VRRP_REASON_STALLED] = "overslept",
         [VRRP_REASON_REMOVED] = "removed",
         [VRRP_REASON_SHUTDOWN] = "shutdown",
         [VRRP_REASON_HANDED_OVER] = "handed-over",
@@ -275,8 +276,8 @@ const char *vrrp_message_drop_name(enum vrrp_drop drop)
 const char *vrrp_message_frame_drop_name(enum vrrp_frame_drop drop)
 {
     static const char *const names[] = {
-        [VRRP_FRAME_ACCEPTED] = "accepted", [VRRP_FRAME_STRANGER] = "stranger",
-        [VRRP_FRAME_LENGTH] = "length",     [VRRP_FRAME_SEAL] = "seal",
+        [VRRP_FRAME_ACCEPTED] = "accepted", [VRRP_FRAME_UNKNOWN_SENDER] = "stranger",
+        [VRRP_FRAME_LENGTH] = "length",     [VRRP_FRAME_AUTHENTICATION] = "seal",
         [VRRP_FRAME_VERSION] = "version",   [VRRP_FRAME_MALFORMED] = "malformed",
         [VRRP_FRAME_RECEIVER] = "receiver", [VRRP_FRAME_INCARNATION] = "incarnation",
         [VRRP_FRAME_REPLAY] = "replay",

@@ -24,7 +24,7 @@
 /* The way to a node's rules and back, by test packets. */
 enum vrrp_ring_path {
     VRRP_RING_UNTESTED,
-    VRRP_RING_ANSWERS,
+    VRRP_RING_REACHABLE,
     VRRP_RING_LATE,   /* no answer for half a second */
     VRRP_RING_BROKEN, /* none for five seconds */
 };
@@ -63,7 +63,7 @@ enum vrrp_reason {
     VRRP_REASON_NOT_CANDIDATE,  /* reghad withdrew the candidacy */
     VRRP_REASON_INTERFACE_DOWN, /* no link or device, or no socket to send or receive on it */
     VRRP_REASON_NO_KERNEL,      /* regha-net is not connected, or cannot add any address */
-    VRRP_REASON_OVERSLEPT,      /* the process stood still for longer than a peer waits */
+    VRRP_REASON_STALLED,        /* the process stood still for longer than a peer waits */
     VRRP_REASON_REMOVED,        /* no longer in the configuration */
     VRRP_REASON_SHUTDOWN,
     VRRP_REASON_HANDED_OVER, /* the Active resigned, and this node is its successor */
@@ -112,8 +112,8 @@ struct vrrp_status {
     int64_t advert_interval_ns; /* in force: ours, or learnt */
     int64_t down_interval_ns;
     bool gap; /* no Active is heard, while another virtual router of the group has one */
-    struct address source;  /* of our adverts; family 0: there is nothing to send from */
-    int64_t stood_still_ns; /* when this node last noticed that it had; 0: never */
+    struct address source; /* of our adverts; family 0: there is nothing to send from */
+    int64_t last_stall_ns; /* when this node last noticed that it had; 0: never */
 };
 
 struct vrrp_transition {
@@ -167,14 +167,14 @@ struct vrrp_address_conflict {
 /* Why a peer frame did not count. */
 enum vrrp_frame_drop {
     VRRP_FRAME_ACCEPTED,
-    VRRP_FRAME_STRANGER,    /* from an address that is no node's */
-    VRRP_FRAME_LENGTH,      /* too short or too long for any frame */
-    VRRP_FRAME_SEAL,        /* of another key, or forged */
-    VRRP_FRAME_VERSION,     /* sealed rightly, of a version that is not understood */
-    VRRP_FRAME_MALFORMED,   /* sealed rightly, but it cannot be decoded */
-    VRRP_FRAME_RECEIVER,    /* for a former process of this node, or for an unknown one */
-    VRRP_FRAME_INCARNATION, /* of a process that has not answered a challenge yet */
-    VRRP_FRAME_REPLAY,      /* as old as one that was accepted, or older */
+    VRRP_FRAME_UNKNOWN_SENDER, /* from an address that is no node's */
+    VRRP_FRAME_LENGTH,         /* too short or too long for any frame */
+    VRRP_FRAME_AUTHENTICATION, /* of another key, or forged */
+    VRRP_FRAME_VERSION,        /* sealed rightly, of a version that is not understood */
+    VRRP_FRAME_MALFORMED,      /* sealed rightly, but it cannot be decoded */
+    VRRP_FRAME_RECEIVER,       /* for a former process of this node, or for an unknown one */
+    VRRP_FRAME_INCARNATION,    /* of a process that has not answered a challenge yet */
+    VRRP_FRAME_REPLAY,         /* as old as one that was accepted, or older */
     VRRP_FRAME_DROPS,
 };
 
@@ -190,8 +190,9 @@ struct vrrp_peer_state {
     uint64_t incarnation; /* of its regha-vrrp; 0: not known */
     uint64_t received;    /* that counted */
     uint64_t rejected[VRRP_FRAME_DROPS];
-    struct address outsider; /* our own: the last with our key that is no node; family 0: none */
-    int64_t outsider_ns;     /* CLOCK_MONOTONIC */
+    struct address
+        unlisted_node;        /* our own: the last with our key that is no node; family 0: none */
+    int64_t unlisted_node_ns; /* CLOCK_MONOTONIC */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS];
     uint16_t blob_bytes;
@@ -206,7 +207,7 @@ enum vrrp_message_type {
     VRRP_MESSAGE_STRAYS,
     VRRP_MESSAGE_CLUSTER,
     VRRP_MESSAGE_PEER,
-    VRRP_MESSAGE_RIVAL,
+    VRRP_MESSAGE_CONFLICT,
     VRRP_MESSAGE_RING,
 };
 

@@ -3,31 +3,31 @@
 
 #include "base/os/process.h"
 
-#define LIFE_NS NS_PER_S
-#define SOON_NS (10 * NS_PER_MS)
+#define KEEPALIVE_INTERVAL_NS NS_PER_S
+#define AFTER_STALL_DELAY_NS  (10 * NS_PER_MS)
 
 static void handle_state(void *owner, struct channel_message *state, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
     struct vrrp_routers *routers = client->routers;
     struct vrrp_view *view = &routers->shared.view;
-    int failed = 0;
+    int r = 0;
 
     if (state->layout == &kernel_message_status)
-        failed = vrrp_view_put_status(view, state->value);
+        r = vrrp_view_put_status(view, state->value);
     if (state->layout == &kernel_message_link)
-        failed = vrrp_view_put_link(view, state->value);
+        r = vrrp_view_put_link(view, state->value);
     if (state->layout == &kernel_message_macs)
         memcpy(&client->conflicts.macs, state->value, sizeof(client->conflicts.macs));
-    if (failed < 0)
+    if (r < 0)
         log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
                 "message=%s", state->layout->name);
-    routers->shared.pending = true; /* what waits for it is done at the end of the pass */
+    routers->shared.flush_pending = true; /* what waits for it is done at the end of the pass */
     /* The snapshot on connect is judged as a whole, when it is complete. */
     if (routers->shared.kernel_ready && state->layout == &kernel_message_link)
-        vrrp_routers_consider(routers, now);
+        vrrp_routers_reconcile(routers, now);
     else if (routers->shared.kernel_ready && state->layout == &kernel_message_status)
-        vrrp_routers_settle(routers, state->value, now);
+        vrrp_routers_handle_kernel_status(routers, state->value, now);
 }
 
 static void handle_ready(void *owner, struct monotime now)
@@ -36,8 +36,8 @@ static void handle_ready(void *owner, struct monotime now)
 
     log_info("regha-net is there", "");
     client->routers->shared.kernel_ready = true;
-    client->routers->set_changed = client->routers->shared.pending = true;
-    vrrp_routers_consider(client->routers, now);
+    client->routers->set_changed = client->routers->shared.flush_pending = true;
+    vrrp_routers_reconcile(client->routers, now);
 }
 
 static void handle_lost(void *owner, struct monotime now)
@@ -47,7 +47,7 @@ static void handle_lost(void *owner, struct monotime now)
     log_warning("regha-net is gone: what is active resigns unless it is back soon", "");
     client->routers->shared.kernel_ready = false;
     vrrp_view_forget_statuses(&client->routers->shared.view);
-    vrrp_routers_consider(client->routers, now);
+    vrrp_routers_reconcile(client->routers, now);
 }
 
 /*
@@ -55,20 +55,20 @@ static void handle_lost(void *owner, struct monotime now)
  * regha-vrrp left. Nor is one sent right after this process stood still, when another node may have
  * taken over: first the timers that are due run, and goals follow from them.
  */
-static void handle_life(struct loop_timer *timer, struct monotime now)
+static void handle_keepalive(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_net_client *client = timer->owner;
 
-    const bool stood_still = monotime_since(client->lived, now) > 2 * LIFE_NS;
+    const bool stalled = monotime_since(client->last_keepalive, now) > 2 * KEEPALIVE_INTERVAL_NS;
 
-    client->lived = now;
-    if (!stood_still && client->routers->goals_known && channel_client_is_ready(client->channel))
+    client->last_keepalive = now;
+    if (!stalled && client->routers->goals_known && channel_client_is_ready(client->channel))
         (void)channel_client_commit(client->channel,
                                     true); /* a broken connection sends all goals again */
-    vrrp_conflicts_look(&client->conflicts, now);
+    vrrp_conflicts_check(&client->conflicts, now);
     /* -ENOMEM: goals that change are signs of life, too. */
     (void)loop_timer_set(client->routers->shared.loop, timer,
-                         monotime_add(now, stood_still ? SOON_NS : LIFE_NS));
+                         monotime_add(now, stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
 }
 
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,
@@ -88,18 +88,19 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
     };
 
     client->routers = routers;
-    loop_timer_init(&client->life, "sign of life to regha-net", handle_life, client);
-    int failed = vrrp_conflicts_open(&client->conflicts, routers, err);
-    if (failed == 0)
-        failed = channel_client_open(routers->shared.loop, &params, &client->channel, err);
-    if (failed == 0)
-        handle_life(&client->life, monotime_now());
-    return failed;
+    loop_timer_init(&client->keepalive_timer, "sign of life to regha-net", handle_keepalive,
+                    client);
+    int r = vrrp_conflicts_open(&client->conflicts, routers, err);
+    if (r == 0)
+        r = channel_client_open(routers->shared.loop, &params, &client->channel, err);
+    if (r == 0)
+        handle_keepalive(&client->keepalive_timer, monotime_now());
+    return r;
 }
 
 void vrrp_net_client_close(struct vrrp_net_client *client)
 {
-    loop_timer_cancel(client->routers->shared.loop, &client->life);
+    loop_timer_cancel(client->routers->shared.loop, &client->keepalive_timer);
     channel_client_close(client->channel);
     vrrp_conflicts_close(&client->conflicts);
 }
@@ -107,14 +108,14 @@ void vrrp_net_client_close(struct vrrp_net_client *client)
 void vrrp_net_client_flush(struct vrrp_net_client *client)
 {
     struct vrrp_routers *routers = client->routers;
-    const bool whole = routers->set_changed;
+    const bool send_all = routers->set_changed;
     size_t count = 0;
 
     /* An empty set would remove the addresses that a former regha-vrrp left to be resumed. */
     if (!routers->goals_known || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
-        if (!router->begun || !(whole || router->kernel_dirty))
+        if (!router->goal_enabled || !(send_all || router->kernel_dirty))
             continue;
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
@@ -122,8 +123,8 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
         router->kernel_dirty = false;
         count++;
     }
-    if (count == 0 && !whole)
+    if (count == 0 && !send_all)
         return;
-    if (channel_client_commit(client->channel, !whole) == 0)
+    if (channel_client_commit(client->channel, !send_all) == 0)
         routers->set_changed = false;
 }

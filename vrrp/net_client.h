@@ -10,14 +10,14 @@
 #define VRRP_NET_CLIENT_H
 
 #include "base/ipc/channel.h"
-#include "vrrp/conflicts.h"
+#include "vrrp/conflict/conflicts.h"
 
 struct vrrp_net_client {
     struct vrrp_routers *routers;
     struct vrrp_conflicts conflicts;
     struct channel_client *channel;
-    struct loop_timer life;
-    struct monotime lived; /* when it last ran */
+    struct loop_timer keepalive_timer;
+    struct monotime last_keepalive; /* when it last ran */
 };
 
 /* `server_user`: the user of regha-net. Returns 0, or a negative errno and `err`. */

@@ -24,23 +24,23 @@ static void put_mark(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t mark)
     memcpy(control + CMSG_LEN(0), &mark, sizeof(mark));
 }
 
-static void put_header(struct vrrp_outbox *outbox, size_t at)
+static void put_header(struct vrrp_outbox *outbox, size_t slot)
 {
-    struct vrrp_outbox_packet *packet = &outbox->packets[at];
-    struct msghdr *message = &outbox->headers[at].msg_hdr;
+    struct vrrp_outbox_packet *packet = &outbox->packets[slot];
+    struct msghdr *message = &outbox->headers[slot].msg_hdr;
 
-    outbox->vectors[at] = (struct iovec){packet->bytes, packet->length_bytes};
+    outbox->vectors[slot] = (struct iovec){packet->bytes, packet->length_bytes};
     *message = (struct msghdr){
         .msg_name = &packet->to,
         .msg_namelen = packet->to_bytes,
-        .msg_iov = &outbox->vectors[at],
+        .msg_iov = &outbox->vectors[slot],
         .msg_iovlen = 1,
     };
     if (packet->mark == 0)
         return;
-    message->msg_control = outbox->controls[at];
-    message->msg_controllen = sizeof(outbox->controls[at]);
-    put_mark(outbox->controls[at], packet->mark);
+    message->msg_control = outbox->controls[slot];
+    message->msg_controllen = sizeof(outbox->controls[slot]);
+    put_mark(outbox->controls[slot], packet->mark);
 }
 
 /* The packets from `first` to before `end` are of one socket. */
@@ -53,8 +53,8 @@ static void send_run(struct vrrp_outbox *outbox, size_t first, size_t end)
             first += (size_t)sent;
             continue;
         }
-        if (outbox->packets[first].failed)
-            outbox->packets[first].failed(outbox->packets[first].owner, errno);
+        if (outbox->packets[first].on_error)
+            outbox->packets[first].on_error(outbox->packets[first].owner, errno);
         first++;
     }
 }
@@ -64,12 +64,12 @@ void vrrp_outbox_flush(struct vrrp_outbox *outbox)
     const size_t count = outbox->count;
     size_t first = 0;
 
-    for (size_t at = 0; at < count; at++)
-        put_header(outbox, at);
-    for (size_t at = 1; at <= count; at++)
-        if (at == count || outbox->packets[at].fd != outbox->packets[first].fd) {
-            send_run(outbox, first, at);
-            first = at;
+    for (size_t i = 0; i < count; i++)
+        put_header(outbox, i);
+    for (size_t i = 1; i <= count; i++)
+        if (i == count || outbox->packets[i].fd != outbox->packets[first].fd) {
+            send_run(outbox, first, i);
+            first = i;
         }
     outbox->count = 0;
 }

@@ -18,7 +18,7 @@ struct vrrp_outbox_packet {
     struct sockaddr_storage to;
     socklen_t to_bytes;
     /* Called if it could not be sent; NULL: it does not matter. */
-    void (*failed)(void *owner, int error);
+    void (*on_error)(void *owner, int error);
     void *owner;
     size_t length_bytes;
     uint8_t bytes[VRRP_PACKET_BYTES];

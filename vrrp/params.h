@@ -63,9 +63,9 @@ struct vrrp_params {
     uint8_t priority; /* 1..255 */
     uint8_t transport;
     uint8_t checksum;
-    bool preempt;       /* false also where reghad hands over to the better node instead */
-    bool virtual_mac;   /* the addresses, and multicast adverts, have the virtual router's */
-    bool hears_anybody; /* accept adverts from any address: not all of the peers' are known */
+    bool preempt;           /* false also where reghad hands over to the better node instead */
+    bool virtual_mac;       /* the addresses, and multicast adverts, have the virtual router's */
+    bool accept_any_source; /* accept adverts from any address: not all of the peers' are known */
     uint8_t address_count;
     uint8_t peer_count;
     uint8_t foreign_count;
@@ -94,9 +94,9 @@ struct vrrp_params {
  */
 static inline const struct address *vrrp_params_client_address(const struct vrrp_params *params)
 {
-    for (size_t at = 0; at < params->address_count; at++)
-        if (!address_is_link_local(&params->addresses[at]))
-            return &params->addresses[at];
+    for (size_t i = 0; i < params->address_count; i++)
+        if (!address_is_link_local(&params->addresses[i]))
+            return &params->addresses[i];
     return &params->addresses[0];
 }
 
@@ -111,7 +111,7 @@ static inline int64_t vrrp_params_skew_ns(uint8_t version, uint8_t priority,
 }
 
 /* The Active_Down_Interval without the skew: before that no Backup takes over. */
-static inline int64_t vrrp_params_patience_ns(int64_t interval_ns)
+static inline int64_t vrrp_params_down_timeout_ns(int64_t interval_ns)
 {
     return 3 * interval_ns;
 }
@@ -138,8 +138,8 @@ struct vrrp_cluster_node {
     struct address link_local; /* its adverts' over IPv6; family 0: not known */
 };
 
-static inline bool vrrp_cluster_node_is(const struct vrrp_cluster_node *node,
-                                        const struct address *source)
+static inline bool vrrp_cluster_node_has_address(const struct vrrp_cluster_node *node,
+                                                 const struct address *source)
 {
     return address_is_same(&node->address, source) || address_is_same(&node->link_local, source);
 }

@@ -16,8 +16,8 @@
 
 #define FIFO_PRIORITY 50
 /* A real-time process that never waits would stop its core: the kernel ends it, and it restarts. */
-#define RUNAWAY_US 500000
-#define IN_WORD_0  (CAP_TO_MASK(CAP_SYS_NICE) | CAP_TO_MASK(CAP_IPC_LOCK))
+#define RUNAWAY_US         500000
+#define REALTIME_CAPS_MASK (CAP_TO_MASK(CAP_SYS_NICE) | CAP_TO_MASK(CAP_IPC_LOCK))
 
 static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0,
               "both are in the first word");
@@ -35,7 +35,8 @@ static uint32_t use_capabilities(bool needed)
     if (syscall(SYS_capget, &header, data) < 0)
         return 0;
     const uint32_t before = data[0].effective;
-    data[0].effective = (before & ~IN_WORD_0) | (needed ? data[0].permitted & IN_WORD_0 : 0);
+    data[0].effective =
+        (before & ~REALTIME_CAPS_MASK) | (needed ? data[0].permitted & REALTIME_CAPS_MASK : 0);
     if (syscall(SYS_capset, &header, data) == 0)
         return data[0].effective;
     log_warning("cannot set the capabilities for real-time scheduling" LOG_ID(
@@ -59,19 +60,19 @@ static void lock_memory(bool is_capable)
         log_warning("memory is not locked", "error=\"%s\"", strerror(errno));
 }
 
-static bool is_scheduled(int policy)
+static bool has_sched_policy(int policy)
 {
     return (sched_getscheduler(0) & ~SCHED_RESET_ON_FORK) == policy;
 }
 
-static int schedule(int policy, int priority)
+static int set_sched_policy(int policy, int priority)
 {
     const struct sched_param param = {.sched_priority = priority};
 
     return sched_setscheduler(0, policy | SCHED_RESET_ON_FORK, &param);
 }
 
-static void hurry(int64_t interval_ns)
+static void enable_realtime(int64_t interval_ns)
 {
     const struct rlimit runaway = {RUNAWAY_US, RUNAWAY_US};
 
@@ -80,15 +81,15 @@ static void hurry(int64_t interval_ns)
         log_warning(
             "the CPU time of a runaway process is not limited" LOG_ID("a runaway is not limited"),
             "error=\"%s\"", strerror(errno));
-    if (schedule(SCHED_FIFO, FIFO_PRIORITY) < 0)
+    if (set_sched_policy(SCHED_FIFO, FIFO_PRIORITY) < 0)
         log_warning("adverts may be late under load: SCHED_FIFO is not allowed",
                     "interval_ms=%lld needs=CAP_SYS_NICE error=\"%s\"",
                     (long long)(interval_ns / NS_PER_MS), strerror(errno));
 }
 
-static void relax(void)
+static void disable_realtime(void)
 {
-    if (!is_scheduled(SCHED_OTHER) && schedule(SCHED_OTHER, 0) < 0)
+    if (!has_sched_policy(SCHED_OTHER) && set_sched_policy(SCHED_OTHER, 0) < 0)
         log_warning("cannot return from SCHED_FIFO to the ordinary scheduler" LOG_ID(
                         "SCHED_FIFO cannot be given back"),
                     "error=\"%s\"", strerror(errno));
@@ -96,10 +97,10 @@ static void relax(void)
     (void)use_capabilities(false);
 }
 
-void vrrp_realtime_fit(int64_t interval_ns)
+void vrrp_realtime_configure(int64_t interval_ns)
 {
-    if (interval_ns >= VRRP_REALTIME_BELOW_NS)
-        relax();
-    else if (!is_scheduled(SCHED_FIFO))
-        hurry(interval_ns);
+    if (interval_ns >= VRRP_REALTIME_THRESHOLD_NS)
+        disable_realtime();
+    else if (!has_sched_policy(SCHED_FIFO))
+        enable_realtime(interval_ns);
 }

@@ -11,10 +11,10 @@
 
 /* With shorter intervals the delays of the ordinary scheduler are a third of the time that peers
  * wait. */
-#define VRRP_REALTIME_BELOW_NS (100 * INT64_C(1000000))
+#define VRRP_REALTIME_THRESHOLD_NS (100 * INT64_C(1000000))
 
 /* Prepare for adverts at `interval_ns`. Below the limit: SCHED_FIFO and locked memory, or a warning
  * where that is not allowed. Else neither, and the capabilities for it are not effective. */
-void vrrp_realtime_fit(int64_t interval_ns);
+void vrrp_realtime_configure(int64_t interval_ns);
 
 #endif

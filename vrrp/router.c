@@ -7,19 +7,19 @@
 #include "base/macro.h"
 #include "vrrp/kernel_goal.h"
 
-static void note_kernel(struct vrrp_router *router)
+static void mark_kernel_dirty(struct vrrp_router *router)
 {
-    router->kernel_dirty = router->shared->pending = true;
+    router->kernel_dirty = router->shared->flush_pending = true;
 }
 
-bool vrrp_router_is_vacant(const struct vrrp_router *router)
+bool vrrp_router_has_no_active(const struct vrrp_router *router)
 {
     return vrrp_router_state(router) == VRRP_BACKUP && router->fsm->active.family == 0;
 }
 
-void vrrp_router_note_status(struct vrrp_router *router)
+void vrrp_router_mark_status_dirty(struct vrrp_router *router)
 {
-    router->status_dirty = router->shared->pending = true;
+    router->status_dirty = router->shared->flush_pending = true;
 }
 
 struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router)
@@ -37,7 +37,7 @@ struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router)
         .yield = router->goal.yield,
         .successor = router->goal.successor,
         .kernel_ready = router->shared->kernel_ready,
-        .unattended = router->shared->unattended,
+        .unsupervised = router->shared->unsupervised,
     };
 }
 
@@ -63,15 +63,16 @@ static bool is_guarded(const struct vrrp_router *router)
     return router->kernel_goal.guard_ns > 0 && (!status || status->guarded);
 }
 
-static void handle_failure(void *owner, int error)
+static void handle_send_error(void *owner, int error)
 {
     struct vrrp_router *router = owner;
     const struct vrrp_params *params = &router->params;
     uint64_t suppressed;
 
     router->counters.send_errors++;
-    router->shared->fails_to_send = true;
-    if (log_limit_pass(&router->limits.send, VRRP_ROUTER_LOG_NS, monotime_now(), &suppressed))
+    router->shared->send_failed = true;
+    if (log_limit_pass(&router->log_limits.send, VRRP_ROUTER_LOG_INTERVAL_NS, monotime_now(),
+                       &suppressed))
         log_warning("an advert could not be sent",
                     "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
                     params->vrid, params->interface, strerror(error),
@@ -83,26 +84,27 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
     const struct vrrp_params *params = &router->params;
     const struct vrrp_advert advert = {
         .priority = priority,
-        .checksum = vrrp_packet_form(&router->peer_quirks, (enum vrrp_checksum)params->checksum),
+        .checksum =
+            vrrp_packet_choose_checksum(&router->peer_quirks, (enum vrrp_checksum)params->checksum),
         .lacks_link_local = router->peer_quirks.lacks_link_local,
     };
     const bool active = router->fsm->state == VRRP_ACTIVE; /* not after losing to a better router */
-    const struct vrrp_sender_order order = {
+    const struct vrrp_sender_options options = {
         .pulse = active && params->transport == VRRP_TRANSPORT_UNICAST && is_guarded(router),
-        .failed = handle_failure,
+        .on_error = handle_send_error,
         .owner = router,
     };
 
     if (!router->sender.is_open)
         return;
-    vrrp_sender_advert(&router->sender, params, &advert, &order);
+    vrrp_sender_queue_advert(&router->sender, params, &advert, &options);
     if (priority == 0) {
         router->counters.resignations_sent++;
         return;
     }
     router->counters.adverts_sent++;
     if (active)
-        vrrp_state_file_note_advert(&router->state_file, now);
+        vrrp_state_file_record_advert(&router->state_file, now);
 }
 
 /* In the order of the bits, RFC 9568 section 6.4.2: peers first, then the kernel. */
@@ -119,17 +121,17 @@ void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct mo
     if (actions & VRRP_ANNOUNCE)
         router->kernel_goal.announce_serial++;
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE))
-        note_kernel(router);
+        mark_kernel_dirty(router);
 }
 
-void vrrp_router_note_move(struct vrrp_router *router, enum vrrp_state from,
-                           enum vrrp_reason reason, struct monotime now)
+void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
+                                   enum vrrp_reason reason, struct monotime now)
 {
     const enum vrrp_state to = vrrp_router_state(router);
     struct vrrp_transition *transition =
         &router->transitions[router->transition_count++ % VRRP_ROUTER_TRANSITIONS];
-    const bool trouble = reason == VRRP_REASON_INTERFACE_DOWN || reason == VRRP_REASON_OVERSLEPT ||
-                         reason == VRRP_REASON_NO_KERNEL;
+    const bool is_abnormal = reason == VRRP_REASON_INTERFACE_DOWN ||
+                             reason == VRRP_REASON_STALLED || reason == VRRP_REASON_NO_KERNEL;
 
     *transition = (struct vrrp_transition){
         .vrid = router->params.vrid,
@@ -138,17 +140,17 @@ void vrrp_router_note_move(struct vrrp_router *router, enum vrrp_state from,
         .to = (uint8_t)to,
         .reason = (uint8_t)reason,
         .at_ns = now.ns,
-        .last_advert_ns = router->fsm->last_heard.ns,
+        .last_advert_ns = router->fsm->last_received.ns,
     };
     memcpy(transition->name, router->params.name, sizeof(transition->name));
     if (from == VRRP_ACTIVE)
-        vrrp_state_file_note_end(&router->state_file);
-    if (reason == VRRP_REASON_OVERSLEPT)
-        router->shared->stood_still = now;
+        vrrp_state_file_record_inactive(&router->state_file);
+    if (reason == VRRP_REASON_STALLED)
+        router->shared->last_stall = now;
     router->resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
     router->shared->resigned |= router->resigned;
-    vrrp_router_note_status(router);
-    log_write(trouble ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "virtual router changed its state",
+    vrrp_router_mark_status_dirty(router);
+    log_write(is_abnormal ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "virtual router changed its state",
               "vrouter=%s vrid=%u interface=%s from=%s to=%s reason=%s priority=%u",
               router->params.name, router->params.vrid, router->params.interface,
               vrrp_message_state_name(from), vrrp_message_state_name(to),
@@ -158,38 +160,38 @@ void vrrp_router_note_move(struct vrrp_router *router, enum vrrp_state from,
 /* Receiving. */
 
 /* Count each difference from our own adverts, and log it once in a while. */
-static void note_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
-                             struct monotime now)
+static void log_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
+                            struct monotime now)
 {
     struct vrrp_counters *counters = &router->counters;
-    struct vrrp_router_limits *limits = &router->limits;
+    struct vrrp_router_log_limits *log_limits = &router->log_limits;
     const struct {
         bool seen;
         uint64_t *counter;
         struct log_limit *limit;
-        const char *sentence;
+        const char *message;
     } differences[] = {
-        {advert->interval_differs, &counters->interval_mismatches, &limits->interval,
+        {advert->interval_differs, &counters->interval_mismatches, &log_limits->interval,
          "another router advertises at another interval"},
-        {advert->addresses_differ, &counters->address_mismatches, &limits->addresses,
+        {advert->addresses_differ, &counters->address_mismatches, &log_limits->addresses,
          "another router advertises other addresses"},
         {advert->lacks_link_local && !router->peer_quirks.lacks_link_local,
-         &counters->address_mismatches, &limits->link_local,
+         &counters->address_mismatches, &log_limits->link_local,
          "another router advertises no link-local address: this one leaves it out, too" LOG_ID(
              "another router advertises no link-local address: so do we, for it drops what has "
              "one")},
-        {advert->checksum == VRRP_CHECKSUM_RFC9568, &counters->checksums_rfc9568, &limits->checksum,
-         "another router uses the checksum without pseudo-header"},
+        {advert->checksum == VRRP_CHECKSUM_RFC9568, &counters->checksums_rfc9568,
+         &log_limits->checksum, "another router uses the checksum without pseudo-header"},
     };
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
-    for (size_t at = 0; at < ARRAY_SIZE(differences); at++) {
-        if (!differences[at].seen)
+    for (size_t i = 0; i < ARRAY_SIZE(differences); i++) {
+        if (!differences[i].seen)
             continue;
-        ++*differences[at].counter;
-        if (log_limit_pass(differences[at].limit, VRRP_ROUTER_LOG_NS, now, &suppressed))
-            log_warning(differences[at].sentence, "vrouter=%s vrid=%u source=%s suppressed=%llu",
+        ++*differences[i].counter;
+        if (log_limit_pass(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
+            log_warning(differences[i].message, "vrouter=%s vrid=%u source=%s suppressed=%llu",
                         router->params.name, router->params.vrid,
                         address_format_host(&advert->sender, text), (unsigned long long)suppressed);
     }
@@ -206,9 +208,9 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
     }
     router->counters.adverts_received++;
     router->counters.resignations_received += ret_advert->priority == 0;
-    note_differences(router, ret_advert, now);
-    vrrp_packet_note_quirks(&router->peer_quirks, ret_advert);
-    vrrp_state_file_note_quirks(&router->state_file, &router->peer_quirks);
+    log_differences(router, ret_advert, now);
+    vrrp_packet_update_quirks(&router->peer_quirks, ret_advert);
+    vrrp_state_file_record_quirks(&router->state_file, &router->peer_quirks);
     return VRRP_ACCEPTED;
 }
 
@@ -225,14 +227,14 @@ static void set_guard(struct vrrp_router *router)
 
     if (vrrp_kernel_goal_write(&router->kernel_goal, &router->params,
                                can_mark ? router->params.guard_ns : 0))
-        router->conflicts.standing.watched = false; /* vrrp/conflicts looks at other addresses */
-    note_kernel(router);
+        router->conflicts.ownership.watched = false; /* vrrp/conflicts looks at other addresses */
+    mark_kernel_dirty(router);
 }
 
 /*
  * The source is the configured one, or else the interface's own; until that is known, the socket's.
  */
-static void take_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
+static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
     memcpy(&router->goal, goal, sizeof(*goal)); /* holes too: it is compared as bytes */
     router->params = goal->params;
@@ -242,7 +244,7 @@ static void take_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
     router->counters.vrid = goal->params.vrid;
     router->counters.family = goal->params.family;
     set_guard(router);
-    vrrp_router_note_status(router);
+    vrrp_router_mark_status_dirty(router);
 }
 
 struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrrp_goal *goal)
@@ -254,18 +256,18 @@ struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrr
         return NULL;
     router->shared = shared;
     vrrp_sender_init(&router->sender, shared->tx);
-    take_goal(router, goal);
+    apply_goal(router, goal);
     router->member = (struct vrrp_election_member){
         .vrid = goal->params.vrid,
         .family = goal->params.family,
         .name = router->counters.name,
         .owner = router,
     };
-    if (vrrp_state_file_open(&router->state_file, shared->folder, &goal->params, &err) < 0)
+    if (vrrp_state_file_open(&router->state_file, shared->state_dir, &goal->params, &err) < 0)
         log_warning("without a state file a restart of regha-vrrp will not resume this virtual "
                     "router" LOG_ID("a restart of regha-vrrp will not resume this virtual router"),
                     "vrouter=%s reason=\"%s\"", goal->params.name, err.text);
-    router->waits = vrrp_state_file_is_waiting(&router->state_file);
+    router->waiting_to_join = vrrp_state_file_is_waiting(&router->state_file);
     router->peer_quirks = vrrp_state_file_quirks(&router->state_file);
     return router;
 }
@@ -285,16 +287,16 @@ void vrrp_router_free(struct vrrp_router *router, bool forget)
     free(router);
 }
 
-void vrrp_router_want(struct vrrp_router *router, const struct vrrp_goal *goal)
+void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
     if (memcmp(goal, &router->goal, sizeof(*goal)) != 0)
-        take_goal(router, goal);
+        apply_goal(router, goal);
 }
 
 /* Multicast of IPv6 comes from a link-local address, RFC 9568 section 5.1.2.1: the configured one,
  * because peers may accept no other, or else the interface's first. */
-static const struct address *source_of(const struct vrrp_router *router,
-                                       const struct kernel_link *link)
+static const struct address *choose_source(const struct vrrp_router *router,
+                                           const struct kernel_link *link)
 {
     const struct vrrp_params *params = &router->goal.params;
     const bool is_usable = params->family != AF_INET6 ||
@@ -311,24 +313,24 @@ static const struct address *source_of(const struct vrrp_router *router,
  * section 7.3, so that bridges learn where it is: for that regha-net makes a device. Unicast ones
  * do not: a Backup's ARP requests for its neighbours would draw the virtual MAC address to itself.
  */
-static enum vrrp_router_readiness find_place(const struct vrrp_router *router,
-                                             const struct kernel_link *link,
-                                             struct vrrp_socket_place *place)
+static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *router,
+                                                      const struct kernel_link *link,
+                                                      struct vrrp_socket_iface *iface)
 {
     const struct vrrp_params *params = &router->params;
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, params);
 
-    *place = (struct vrrp_socket_place){
-        .interface = link->interface, .index = link->index, .family = params->family};
+    *iface = (struct vrrp_socket_iface){
+        .interface = link->interface, .ifindex = link->index, .family = params->family};
     if (!params->virtual_mac || params->transport != VRRP_TRANSPORT_MULTICAST)
         return VRRP_ROUTER_READY;
     /* A status without a device answers a former goal. */
     if (!status || strcmp(status->device, status->interface) == 0)
         return VRRP_ROUTER_UNKNOWN;
-    place->interface = status->device;
-    place->index = status->device_index;
-    place->borrows = true;
-    return place->index == 0 ? VRRP_ROUTER_MUTE : VRRP_ROUTER_READY;
+    iface->interface = status->device;
+    iface->ifindex = status->device_index;
+    iface->nonlocal_source = true;
+    return iface->ifindex == 0 ? VRRP_ROUTER_NO_SOCKET : VRRP_ROUTER_READY;
 }
 
 /* The interface's first IPv4 address exists: regha-net has just reported it. */
@@ -339,7 +341,8 @@ static bool has_source(const struct vrrp_router *router, const struct kernel_lin
            vrrp_sender_may_send(router->sender.tx, link->interface, link->index, source, now);
 }
 
-static int lose_source(struct vrrp_router *router, const struct address *source, struct err *err)
+static int fail_missing_source(struct vrrp_router *router, const struct address *source,
+                               struct err *err)
 {
     char text[ADDRESS_TEXT_BYTES];
 
@@ -349,10 +352,10 @@ static int lose_source(struct vrrp_router *router, const struct address *source,
 }
 
 /* Returns false if there can be no socket on the link as it is now. */
-static bool open_send(struct vrrp_router *router, const struct kernel_link *link,
-                      const struct vrrp_socket_place *place, struct monotime now)
+static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
+                              const struct vrrp_socket_iface *iface, struct monotime now)
 {
-    const struct address *wanted = source_of(router, link);
+    const struct address *wanted = choose_source(router, link);
     uint64_t suppressed;
     struct err err;
 
@@ -360,30 +363,32 @@ static bool open_send(struct vrrp_router *router, const struct kernel_link *link
         vrrp_sender_close(&router->sender);
         return false;
     }
-    const int fit = has_source(router, link, wanted, now)
-                        ? vrrp_sender_fit(&router->sender, &router->params, place, wanted, &err)
-                        : lose_source(router, wanted, &err);
-    if (fit < 0) {
-        if (log_limit_pass(&router->limits.socket, VRRP_ROUTER_LOG_NS, now, &suppressed))
+    const int r = has_source(router, link, wanted, now)
+                      ? vrrp_sender_configure(&router->sender, &router->params, iface, wanted, &err)
+                      : fail_missing_source(router, wanted, &err);
+    if (r < 0) {
+        if (log_limit_pass(&router->log_limits.socket, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                           &suppressed))
             log_warning("virtual router cannot send", "vrouter=%s vrid=%u reason=\"%s\"",
                         router->params.name, router->params.vrid, err.text);
         return false;
     }
     router->params.source = *wanted;
-    if (fit == 0)
+    if (r == 0)
         return true;
     if (!router->sender.can_mark && router->params.guard_ns > 0)
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
     set_guard(router);
-    vrrp_router_note_status(router); /* the other nodes accept adverts from the reported source */
+    vrrp_router_mark_status_dirty(
+        router); /* the other nodes accept adverts from the reported source */
     return true;
 }
 
 /*
  * A Backup that receives no adverts would take a live Active for dead. An Active goes on without.
  */
-static bool is_deaf(const struct vrrp_router *router)
+static bool is_unable_to_receive(const struct vrrp_router *router)
 {
     const struct vrrp_shared *shared = router->shared;
 
@@ -395,26 +400,27 @@ enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struc
 {
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
-    struct vrrp_socket_place place;
+    struct vrrp_socket_iface iface;
 
     if (!link)
         return VRRP_ROUTER_UNKNOWN;
     if (link->index == 0 || !link->up)
         return VRRP_ROUTER_DOWN;
-    const enum vrrp_router_readiness readiness = find_place(router, link, &place);
+    const enum vrrp_router_readiness readiness = find_send_interface(router, link, &iface);
     if (readiness != VRRP_ROUTER_READY)
         return readiness;
-    return open_send(router, link, &place, now) && !is_deaf(router) ? VRRP_ROUTER_READY
-                                                                    : VRRP_ROUTER_MUTE;
+    return open_send_sockets(router, link, &iface, now) && !is_unable_to_receive(router)
+               ? VRRP_ROUTER_READY
+               : VRRP_ROUTER_NO_SOCKET;
 }
 
-void vrrp_router_begin(struct vrrp_router *router, bool hold)
+void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold)
 {
-    if (router->begun)
+    if (router->goal_enabled)
         return;
-    router->begun = true;
+    router->goal_enabled = true;
     router->kernel_goal.hold = hold;
-    note_kernel(router);
+    mark_kernel_dirty(router);
 }
 
 /*
@@ -426,7 +432,7 @@ void vrrp_router_begin(struct vrrp_router *router, bool hold)
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
 {
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
-    int64_t within_ns = vrrp_params_patience_ns(router->params.advert_interval_ns);
+    int64_t within_ns = vrrp_params_down_timeout_ns(router->params.advert_interval_ns);
 
     if ((!status || status->guarded) && router->params.guard_ns > 0 &&
         router->params.guard_ns < within_ns)
@@ -435,10 +441,10 @@ bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime no
            vrrp_state_file_is_fresh(&router->state_file, within_ns, now);
 }
 
-void vrrp_router_let_go(struct vrrp_router *router)
+void vrrp_router_release_addresses(struct vrrp_router *router)
 {
     router->kernel_goal.hold = false;
-    note_kernel(router);
+    mark_kernel_dirty(router);
 }
 
 bool vrrp_router_is_released(const struct vrrp_router *router)
@@ -463,7 +469,7 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
         .candidate = fsm->conditions.candidate,
         .orphaned = router->shared->orphaned,
         .kernel_ready = router->shared->kernel_ready,
-        .since_ns = fsm->changed.ns,
+        .since_ns = fsm->changed_at.ns,
         .active = active ? router->params.source : router->member.active,
         .active_priority = active ? fsm->conditions.priority : fsm->active_priority,
         .advert_interval_ns =
@@ -471,7 +477,7 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
         .down_interval_ns = vrrp_fsm_active_down_ns(fsm),
         .gap = router->gap && state == VRRP_BACKUP && fsm->active.family != 0,
         .source = router->params.source,
-        .stood_still_ns = router->shared->stood_still.ns,
+        .last_stall_ns = router->shared->last_stall.ns,
     };
     memcpy(ret_status->name, router->params.name, sizeof(ret_status->name));
     memcpy(ret_status->interface, router->params.interface, sizeof(ret_status->interface));

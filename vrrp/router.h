@@ -22,51 +22,52 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "vrrp/conflict.h"
-#include "vrrp/election.h"
+#include "vrrp/protocol/conflict.h"
+#include "vrrp/protocol/election.h"
+#include "vrrp/protocol/view.h"
 #include "vrrp/sender.h"
 #include "vrrp/state_file.h"
-#include "vrrp/view.h"
 
 #define VRRP_ROUTER_TRANSITIONS 8
 
 /* Shared by all virtual routers of the process. The functions belong to files above this one. */
 struct vrrp_shared {
     struct loop *loop;
-    const char *folder; /* of the state files */
+    const char *state_dir; /* of the state files */
     struct vrrp_view view;
     struct vrrp_tx *tx;
     bool kernel_ready; /* regha-net is connected and has sent all it knows */
     bool orphaned;     /* no connection to reghad for orphan_grace */
-    bool unattended; /* no connection to reghad, or not yet for orphan_grace after being orphaned */
-    bool resigned;   /* a router lost its link while Active: peers are told by a frame */
-    bool fails_to_send; /* some advert, since the last second */
+    bool
+        unsupervised; /* no connection to reghad, or not yet for orphan_grace after being orphaned */
+    bool resigned;    /* a router lost its link while Active: peers are told by a frame */
+    bool send_failed;   /* some advert, since the last second */
     bool stopping;      /* nothing starts any more */
-    bool pending;       /* there is something to send at the end of the pass */
+    bool flush_pending; /* there is something to send at the end of the pass */
     /* Read every advert that arrived before `deadline`. NULL: no adverts arrive. */
     void (*drain)(void *rx, struct monotime deadline, struct monotime now);
     /* Whether the virtual router of `params` would receive adverts. NULL: yes. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
     void *rx;
     /* An advert was accepted. NULL: no peers are watched. */
-    void (*heard)(void *peers, const struct vrrp_advert *advert, struct monotime now);
+    void (*on_advert)(void *peers, const struct vrrp_advert *advert, struct monotime now);
     /* Read the peer frames that wait. NULL: as above. */
     void (*read_frames)(void *peers, struct monotime now);
     void *peers;
-    struct monotime stood_still; /* when a standstill was last noticed; 0: never */
+    struct monotime last_stall; /* when a standstill was last noticed; 0: never */
 };
 
 /* In order: a group is as ready as the least ready of its routers. */
 enum vrrp_router_readiness {
-    VRRP_ROUTER_MUTE,    /* there is a link, but no socket to send or to receive: try again */
-    VRRP_ROUTER_DOWN,    /* no link */
-    VRRP_ROUTER_UNKNOWN, /* regha-net has not reported the link yet */
+    VRRP_ROUTER_NO_SOCKET, /* there is a link, but no socket to send or to receive: try again */
+    VRRP_ROUTER_DOWN,      /* no link */
+    VRRP_ROUTER_UNKNOWN,   /* regha-net has not reported the link yet */
     VRRP_ROUTER_READY,
 };
 
 /* Each of these is logged once in such a span, as long as it lasts. */
-#define VRRP_ROUTER_LOG_NS (60 * NS_PER_S)
-struct vrrp_router_limits {
+#define VRRP_ROUTER_LOG_INTERVAL_NS (60 * NS_PER_S)
+struct vrrp_router_log_limits {
     struct log_limit interval, addresses, link_local, checksum, second_active, send, socket,
         not_ready, gap;
 };
@@ -81,17 +82,17 @@ struct vrrp_router {
     struct vrrp_sender sender;
     struct vrrp_state_file state_file;
     struct vrrp_counters counters;
-    struct vrrp_router_limits limits;
+    struct vrrp_router_log_limits log_limits;
     struct vrrp_goal goal; /* as reghad sent it */
     struct kernel_goal kernel_goal;
     struct vrrp_conflict_watch conflicts; /* other hosts with its addresses: vrrp/conflicts */
     struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS]; /* number n is at n % size */
     uint64_t transition_count;
     uint64_t transition_reported;
-    bool begun; /* regha-net may be sent its goal */
+    bool goal_enabled; /* regha-net may be sent its goal */
     bool
-        waits; /* it was added to a running group, which does not wait for it until it has joined */
-    bool gap;  /* no advert arrives for it, but one does for another member of its group */
+        waiting_to_join; /* it was added to a running group, which does not wait for it until it has joined */
+    bool gap; /* no advert arrives for it, but one does for another member of its group */
     enum vrrp_router_readiness readiness;
     bool resigned; /* Active until its link went down, and not up again */
     bool kernel_dirty;
@@ -109,7 +110,7 @@ struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrr
 void vrrp_router_free(struct vrrp_router *router, bool forget);
 
 /* Another goal for the same virtual router; its group considers it. Nothing moves that need not. */
-void vrrp_router_want(struct vrrp_router *router, const struct vrrp_goal *goal);
+void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal);
 
 /*
  * A packet with its VRID that passed vrrp_packet_peek(): check, count and log it. Returns
@@ -119,7 +120,7 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
                                    struct vrrp_advert *ret_advert, struct monotime now);
 
 /* Whether no node of ours is known to be Active. */
-bool vrrp_router_is_vacant(const struct vrrp_router *router);
+bool vrrp_router_has_no_active(const struct vrrp_router *router);
 
 /* That of its group; INITIALIZE as long as it has not joined. */
 enum vrrp_state vrrp_router_state(const struct vrrp_router *router);
@@ -133,17 +134,17 @@ struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router);
 void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct monotime now);
 
 /* Record, log and report that its state was `from` and is another one now. */
-void vrrp_router_note_move(struct vrrp_router *router, enum vrrp_state from,
-                           enum vrrp_reason reason, struct monotime now);
-void vrrp_router_note_status(struct vrrp_router *router);
+void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
+                                   enum vrrp_reason reason, struct monotime now);
+void vrrp_router_mark_status_dirty(struct vrrp_router *router);
 
 /* Open the sockets to send, or fit them to the link as it is now. */
 enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struct monotime now);
 
 /* From now on regha-net is sent its goal; `hold`: to keep the addresses for the time being. */
-void vrrp_router_begin(struct vrrp_router *router, bool hold);
+void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold);
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now);
-void vrrp_router_let_go(struct vrrp_router *router);
+void vrrp_router_release_addresses(struct vrrp_router *router);
 
 /* Whether regha-net has removed the addresses since it was told to. */
 bool vrrp_router_is_released(const struct vrrp_router *router);

@@ -9,7 +9,7 @@
 
 static void handle_retry(struct loop_timer *timer, struct monotime now)
 {
-    vrrp_routers_consider(timer->owner, now);
+    vrrp_routers_reconcile(timer->owner, now);
 }
 
 static void handle_orphan(struct loop_timer *timer, struct monotime now)
@@ -20,32 +20,32 @@ static void handle_orphan(struct loop_timer *timer, struct monotime now)
                     "nobody tells us what to do: degraded until somebody does"),
                 "routers=%s", routers->first ? "kept" : "none");
     routers->shared.orphaned = true;
-    vrrp_routers_consider(routers, now);
+    vrrp_routers_reconcile(routers, now);
 }
 
-static bool is_set(const struct loop_timer *timer)
+static bool is_timer_armed(const struct loop_timer *timer)
 {
     return timer->deadline.ns != MONOTIME_NEVER.ns;
 }
 
-static void handle_attend(struct loop_timer *timer, struct monotime now)
+static void handle_recovery(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_routers *routers = timer->owner;
 
-    if (routers->shared.orphaned || is_set(&routers->orphan))
+    if (routers->shared.orphaned || is_timer_armed(&routers->orphan_timer))
         return;
-    routers->shared.unattended = false;
-    vrrp_routers_consider(routers, now);
+    routers->shared.unsupervised = false;
+    vrrp_routers_reconcile(routers, now);
 }
 
 static int64_t grace_ns(const struct vrrp_routers *routers)
 {
-    int64_t least_ns = INT64_MAX;
+    int64_t min_ns = INT64_MAX;
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (router->goal.orphan_grace_ns < least_ns)
-            least_ns = router->goal.orphan_grace_ns;
-    return least_ns;
+        if (router->goal.orphan_grace_ns < min_ns)
+            min_ns = router->goal.orphan_grace_ns;
+    return min_ns;
 }
 
 /*
@@ -53,18 +53,18 @@ static int64_t grace_ns(const struct vrrp_routers *routers)
  * Active for another orphan_grace: that one may have been orphaned by the same cause, and is
  * healthy again as soon as its own reghad is back.
  */
-static void end_orphanhood(struct vrrp_routers *routers, struct monotime now)
+static void clear_orphaned(struct vrrp_routers *routers, struct monotime now)
 {
-    loop_timer_cancel(routers->shared.loop, &routers->orphan);
+    loop_timer_cancel(routers->shared.loop, &routers->orphan_timer);
     if (routers->shared.orphaned && routers->first)
-        (void)loop_timer_set(routers->shared.loop, &routers->attend,
+        (void)loop_timer_set(routers->shared.loop, &routers->recovery_timer,
                              monotime_add(now, grace_ns(routers)));
-    else if (!is_set(&routers->attend))
-        routers->shared.unattended = false;
+    else if (!is_timer_armed(&routers->recovery_timer))
+        routers->shared.unsupervised = false;
     routers->shared.orphaned = false;
 }
 
-static void drain(void *owner, struct monotime deadline, struct monotime now)
+static void drain_sockets(void *owner, struct monotime deadline, struct monotime now)
 {
     struct vrrp_routers *routers = owner;
 
@@ -89,20 +89,20 @@ static bool can_receive(void *owner, const struct vrrp_params *params)
     return dispatch && vrrp_dispatch_can_receive(dispatch, params);
 }
 
-void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *folder)
+void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir)
 {
     memset(routers, 0, sizeof(*routers));
     routers->shared = (struct vrrp_shared){
         .loop = loop,
-        .folder = folder,
+        .state_dir = dir,
         .tx = &routers->tx,
-        .drain = drain,
+        .drain = drain_sockets,
         .can_receive = can_receive,
         .rx = routers,
     };
-    loop_timer_init(&routers->retry, "open sockets", handle_retry, routers);
-    loop_timer_init(&routers->orphan, "orphan grace", handle_orphan, routers);
-    loop_timer_init(&routers->attend, "attended again", handle_attend, routers);
+    loop_timer_init(&routers->retry_timer, "open sockets", handle_retry, routers);
+    loop_timer_init(&routers->orphan_timer, "orphan grace", handle_orphan, routers);
+    loop_timer_init(&routers->recovery_timer, "attended again", handle_recovery, routers);
 }
 
 static struct vrrp_dispatch *get_dispatch(struct vrrp_routers *routers, const char *interface)
@@ -179,7 +179,7 @@ static void remove_router(struct vrrp_routers *routers, struct vrrp_router **lin
 
     assert(dispatch); /* it is made with its first router and freed with its last */
     *link = router->next;
-    vrrp_dispatch_put(dispatch, &router->params, NULL);
+    vrrp_dispatch_set_router(dispatch, &router->params, NULL);
     if (vrrp_dispatch_is_empty(dispatch))
         drop_dispatch(routers, dispatch);
     vrrp_election_remove(&router->group->election, &router->member);
@@ -191,9 +191,9 @@ void vrrp_routers_fini(struct vrrp_routers *routers)
 {
     while (routers->first)
         remove_router(routers, &routers->first, false);
-    loop_timer_cancel(routers->shared.loop, &routers->retry);
-    loop_timer_cancel(routers->shared.loop, &routers->orphan);
-    loop_timer_cancel(routers->shared.loop, &routers->attend);
+    loop_timer_cancel(routers->shared.loop, &routers->retry_timer);
+    loop_timer_cancel(routers->shared.loop, &routers->orphan_timer);
+    loop_timer_cancel(routers->shared.loop, &routers->recovery_timer);
     vrrp_view_fini(&routers->shared.view);
 }
 
@@ -226,7 +226,7 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
         last = &(*last)->next;
     *last = router;
     vrrp_group_join(group, router, now);
-    vrrp_dispatch_put(dispatch, &goal->params, router);
+    vrrp_dispatch_set_router(dispatch, &goal->params, router);
     routers->set_changed = true;
 }
 
@@ -239,117 +239,119 @@ static void change_router(struct vrrp_routers *routers, struct vrrp_router *rout
 
     /* regha-net knows goals by name: a whole set ends what it held under the former one. */
     routers->set_changed |= strcmp(router->goal.params.name, goal->params.name) != 0;
-    vrrp_router_want(router, goal);
+    vrrp_router_set_goal(router, goal);
     if (!group)
         log_err("no memory for another group", "vrouter=%s", goal->params.name);
     else if (group != router->group)
-        vrrp_group_change(router, group, now);
+        vrrp_group_move_router(router, group, now);
     drop_empty_groups(routers);
 }
 
-static bool is_named(const struct vrrp_router *router, const struct vrrp_goal *const *goals,
-                     size_t count)
+static bool is_in_goals(const struct vrrp_router *router, const struct vrrp_goal *const *goals,
+                        size_t count)
 {
-    for (size_t at = 0; at < count; at++)
-        if (vrrp_router_is_same(&router->goal, goals[at]))
+    for (size_t i = 0; i < count; i++)
+        if (vrrp_router_is_same(&router->goal, goals[i]))
             return true;
     return false;
 }
 
 /* A group that loses all its routers resigns on each segment: foreign routers there do not know
  * that they form a group. */
-static void stop_unnamed(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                         size_t count, struct monotime now)
+static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
+                                size_t count, struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_election_member *member = group->election.first;
 
-        while (member && !(member->joined && is_named(member->owner, goals, count)))
+        while (member && !(member->joined && is_in_goals(member->owner, goals, count)))
             member = member->next;
         if (!member)
             vrrp_group_stop(group, VRRP_REASON_REMOVED, now);
     }
 }
 
-static void remove_unnamed(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                           size_t count, struct monotime now)
+static void remove_unlisted_routers(struct vrrp_routers *routers,
+                                    const struct vrrp_goal *const *goals, size_t count,
+                                    struct monotime now)
 {
-    stop_unnamed(routers, goals, count, now);
+    stop_removed_groups(routers, goals, count, now);
     for (struct vrrp_router **link = &routers->first; *link;) {
-        if (is_named(*link, goals, count)) {
+        if (is_in_goals(*link, goals, count)) {
             link = &(*link)->next;
             continue;
         }
         vrrp_group_retire(*link, VRRP_REASON_REMOVED, now);
         remove_router(routers, link, true);
-        routers->set_changed = routers->shared.pending = true;
+        routers->set_changed = routers->shared.flush_pending = true;
     }
 }
 
-void vrrp_routers_want(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                       size_t count, bool partial, struct monotime now)
+void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
+                            size_t count, bool partial, struct monotime now)
 {
-    end_orphanhood(routers, now);
+    clear_orphaned(routers, now);
     if (!routers->goals_known)
-        routers->goals_known = routers->set_changed = routers->shared.pending = true;
+        routers->goals_known = routers->set_changed = routers->shared.flush_pending = true;
     if (!partial)
-        remove_unnamed(routers, goals, count, now);
-    for (size_t at = 0; at < count; at++) {
-        const char *mistake = vrrp_goal_check_router(goals[at]);
-        struct vrrp_router *router = find_router(routers, goals[at]);
+        remove_unlisted_routers(routers, goals, count, now);
+    for (size_t i = 0; i < count; i++) {
+        const char *error = vrrp_goal_check_router(goals[i]);
+        struct vrrp_router *router = find_router(routers, goals[i]);
 
-        if (mistake)
+        if (error)
             log_err("a virtual router is refused", "vrouter=%s vrid=%u reason=\"%s\"",
-                    goals[at]->params.name, goals[at]->params.vrid, mistake);
+                    goals[i]->params.name, goals[i]->params.vrid, error);
         else if (router)
-            change_router(routers, router, goals[at], now);
+            change_router(routers, router, goals[i], now);
         else
-            add_router(routers, goals[at], now);
+            add_router(routers, goals[i], now);
     }
-    vrrp_routers_consider(routers, now);
+    vrrp_routers_reconcile(routers, now);
 }
 
-void vrrp_routers_lost_goals(struct vrrp_routers *routers, struct monotime now)
+void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotime now)
 {
     if (!routers->first)
         return;
-    routers->shared.unattended = true;
-    (void)loop_timer_set(routers->shared.loop, &routers->orphan,
+    routers->shared.unsupervised = true;
+    (void)loop_timer_set(routers->shared.loop, &routers->orphan_timer,
                          monotime_add(now, grace_ns(routers)));
-    vrrp_routers_consider(routers, now);
+    vrrp_routers_reconcile(routers, now);
 }
 
-void vrrp_routers_consider(struct vrrp_routers *routers, struct monotime now)
+void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
 {
     bool done = true;
 
     /* Receive sockets first: a router that begins to wait for adverts needs one. */
     for (struct vrrp_dispatch *dispatch = routers->dispatches; dispatch; dispatch = dispatch->next)
-        done &= vrrp_dispatch_consider(dispatch, now);
+        done &= vrrp_dispatch_reconcile(dispatch, now);
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
-        done &= vrrp_group_consider(group, now);
+        done &= vrrp_group_reconcile(group, now);
     if (!done)
-        (void)loop_timer_set(routers->shared.loop, &routers->retry, monotime_add(now, RETRY_NS));
+        (void)loop_timer_set(routers->shared.loop, &routers->retry_timer,
+                             monotime_add(now, RETRY_NS));
 }
 
-void vrrp_routers_watch(struct vrrp_routers *routers, struct monotime now)
+void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
-        vrrp_group_watch(group, now);
+        vrrp_group_check_addresses(group, now);
     /* The source address may be gone: regha-net reports changes of the interface's first address
      * only. */
-    if (routers->shared.fails_to_send)
-        vrrp_routers_consider(routers, now);
-    routers->shared.fails_to_send = false;
+    if (routers->shared.send_failed)
+        vrrp_routers_reconcile(routers, now);
+    routers->shared.send_failed = false;
 }
 
-void vrrp_routers_settle(struct vrrp_routers *routers, const struct kernel_status *status,
-                         struct monotime now)
+void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
+                                       const struct kernel_status *status, struct monotime now)
 {
     for (struct vrrp_router *router = routers->first; router; router = router->next)
         if (router->params.vrid == status->vrid && router->params.family == status->family &&
             strcmp(router->params.interface, status->interface) == 0)
-            (void)vrrp_group_consider(router->group, now); /* the retry timer is set already */
+            (void)vrrp_group_reconcile(router->group, now); /* the retry timer is set already */
 }
 
 void vrrp_routers_flush(struct vrrp_routers *routers)
@@ -364,7 +366,7 @@ void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now)
         vrrp_group_stop(group, VRRP_REASON_SHUTDOWN, now);
 }
 
-bool vrrp_routers_are_gone(const struct vrrp_routers *routers)
+bool vrrp_routers_are_released(const struct vrrp_routers *routers)
 {
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
         if (!vrrp_view_has_removed(&routers->shared.view, &router->params))
@@ -372,7 +374,7 @@ bool vrrp_routers_are_gone(const struct vrrp_routers *routers)
     return true;
 }
 
-int64_t vrrp_routers_interval_ns(const struct vrrp_routers *routers)
+int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers)
 {
     int64_t interval_ns = INT64_MAX;
 
@@ -382,16 +384,16 @@ int64_t vrrp_routers_interval_ns(const struct vrrp_routers *routers)
     return interval_ns;
 }
 
-struct vrrp_timers_adverts vrrp_routers_adverts(const struct vrrp_routers *routers)
+struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers)
 {
-    struct vrrp_timers_adverts adverts = {0};
+    struct vrrp_advert_schedule adverts = {0};
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next) {
         const struct vrrp_fsm *fsm = &router->group->election.fsm;
-        const int64_t every_ns = fsm->conditions.advert_interval_ns;
+        const int64_t interval_ns = fsm->conditions.advert_interval_ns;
         if (vrrp_router_state(router) == VRRP_ACTIVE &&
-            (adverts.every_ns == 0 || every_ns < adverts.every_ns))
-            adverts = (struct vrrp_timers_adverts){every_ns, fsm->deadline};
+            (adverts.interval_ns == 0 || interval_ns < adverts.interval_ns))
+            adverts = (struct vrrp_advert_schedule){interval_ns, fsm->deadline};
     }
     return adverts;
 }

@@ -9,7 +9,7 @@
 
 #define PULSE_BYTES 8
 /* One answer serves all virtual routers that are considered in the same pass. */
-#define ASK_AGAIN_NS (20 * NS_PER_MS)
+#define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
 {
@@ -18,12 +18,12 @@ void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
 
 /* Sockets, shared. */
 
-static void drop_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
+static void release_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
 {
     struct vrrp_tx_socket **link = &tx->first;
 
-    if (--socket->users > 0) {
-        vrrp_socket_limit_queue(socket->fd, socket->users);
+    if (--socket->refcount > 0) {
+        vrrp_socket_limit_queue(socket->fd, socket->refcount);
         return;
     }
     while (*link != socket)
@@ -33,22 +33,22 @@ static void drop_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
     free(socket);
 }
 
-static bool is_same(const struct vrrp_tx_socket *a, const struct vrrp_tx_socket *b)
+static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_socket *b)
 {
-    return a->index == b->index && address_is_same(&a->source, &b->source) &&
+    return a->ifindex == b->ifindex && address_is_same(&a->source, &b->source) &&
            address_is_same(&a->destination, &b->destination);
 }
 
 /* One as `wanted`. Returns NULL and `err` if it cannot be opened. */
-static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_socket_place *place,
+static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_socket_iface *iface,
                                          const struct vrrp_tx_socket *wanted, struct err *err)
 {
     struct vrrp_tx_socket *socket = tx->first;
 
-    while (socket && !is_same(socket, wanted))
+    while (socket && !is_same_socket(socket, wanted))
         socket = socket->next;
     if (!socket) {
-        const int fd = vrrp_socket_open_send(place, &wanted->source, err);
+        const int fd = vrrp_socket_open_send(iface, &wanted->source, err);
         if (fd < 0)
             return NULL;
         socket = malloc(sizeof(*socket));
@@ -63,7 +63,7 @@ static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_s
         socket->next = tx->first;
         tx->first = socket;
     }
-    vrrp_socket_limit_queue(socket->fd, ++socket->users);
+    vrrp_socket_limit_queue(socket->fd, ++socket->refcount);
     return socket;
 }
 
@@ -72,8 +72,8 @@ void vrrp_sender_close(struct vrrp_sender *sender)
     if (!sender->tx)
         return;
     vrrp_outbox_flush(&sender->tx->outbox); /* its packets, while the sockets are open */
-    for (size_t at = 0; at < sender->socket_count; at++)
-        drop_socket(sender->tx, sender->sockets[at]);
+    for (size_t i = 0; i < sender->socket_count; i++)
+        release_socket(sender->tx, sender->sockets[i]);
     vrrp_sender_init(sender, sender->tx);
 }
 
@@ -82,64 +82,65 @@ static size_t list_destinations(const struct vrrp_params *params,
 {
     size_t count = 0;
 
-    destinations[count++] = vrrp_packet_group(params->family);
+    destinations[count++] = vrrp_packet_multicast_group(params->family);
     if (params->transport == VRRP_TRANSPORT_MULTICAST)
         return count;
-    for (size_t at = 0; at < params->peer_count; at++)
-        destinations[count++] = params->peers[at];
-    for (size_t at = 0; at < params->foreign_count; at++)
-        destinations[count++] = params->foreign[at];
+    for (size_t i = 0; i < params->peer_count; i++)
+        destinations[count++] = params->peers[i];
+    for (size_t i = 0; i < params->foreign_count; i++)
+        destinations[count++] = params->foreign[i];
     return count;
 }
 
-static bool fits(const struct vrrp_sender *sender, unsigned index, const struct address *source,
-                 const struct address *destinations, size_t count)
+static bool is_up_to_date(const struct vrrp_sender *sender, unsigned ifindex,
+                          const struct address *source, const struct address *destinations,
+                          size_t count)
 {
-    if (!sender->is_open || sender->index != index || sender->socket_count != count ||
+    if (!sender->is_open || sender->ifindex != ifindex || sender->socket_count != count ||
         !address_is_same(&sender->source, source))
         return false;
-    for (size_t at = 0; at < count; at++)
-        if (!address_is_same(&sender->sockets[at]->destination, &destinations[at]))
+    for (size_t i = 0; i < count; i++)
+        if (!address_is_same(&sender->sockets[i]->destination, &destinations[i]))
             return false;
     return true;
 }
 
-bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned index,
+bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
                           const struct address *source, struct monotime now)
 {
-    const struct vrrp_socket_place place = {
-        .interface = interface, .index = index, .family = source->family};
-    struct vrrp_tx_answer *answer = &tx->answer;
+    const struct vrrp_socket_iface iface = {
+        .interface = interface, .ifindex = ifindex, .family = source->family};
+    struct vrrp_source_check *source_check = &tx->source_check;
 
-    if (answer->index != index || !address_is_same(&answer->source, source) ||
-        monotime_since(answer->at, now) >= ASK_AGAIN_NS)
-        *answer =
-            (struct vrrp_tx_answer){index, *source, now, vrrp_socket_may_send(&place, source)};
-    return answer->may_send;
+    if (source_check->ifindex != ifindex || !address_is_same(&source_check->source, source) ||
+        monotime_since(source_check->checked_at, now) >= SOURCE_CHECK_TTL_NS)
+        *source_check =
+            (struct vrrp_source_check){ifindex, *source, now, vrrp_socket_may_send(&iface, source)};
+    return source_check->may_send;
 }
 
-int vrrp_sender_fit(struct vrrp_sender *sender, const struct vrrp_params *params,
-                    const struct vrrp_socket_place *place, const struct address *source,
-                    struct err *err)
+int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *params,
+                          const struct vrrp_socket_iface *iface, const struct address *source,
+                          struct err *err)
 {
     struct address destinations[VRRP_SENDER_SOCKETS];
     const size_t count = list_destinations(params, destinations);
 
-    if (fits(sender, place->index, source, destinations, count))
+    if (is_up_to_date(sender, iface->ifindex, source, destinations, count))
         return 0;
     vrrp_sender_close(sender);
-    for (size_t at = 0; at < count; at++) {
+    for (size_t i = 0; i < count; i++) {
         const struct vrrp_tx_socket wanted = {
-            .index = place->index, .source = *source, .destination = destinations[at]};
-        sender->sockets[at] = get_socket(sender->tx, place, &wanted, err);
-        if (!sender->sockets[at]) {
+            .ifindex = iface->ifindex, .source = *source, .destination = destinations[i]};
+        sender->sockets[i] = get_socket(sender->tx, iface, &wanted, err);
+        if (!sender->sockets[i]) {
             vrrp_sender_close(sender);
             return -EIO;
         }
         sender->socket_count++;
     }
     sender->is_open = true;
-    sender->index = place->index;
+    sender->ifindex = iface->ifindex;
     sender->source = *source;
     sender->can_mark = sender->sockets[0]->can_mark;
     return 1;
@@ -147,8 +148,8 @@ int vrrp_sender_fit(struct vrrp_sender *sender, const struct vrrp_params *params
 
 /* Packets. */
 
-static uint32_t mark_of(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                        uint8_t priority)
+static uint32_t packet_mark(const struct vrrp_sender *sender, const struct vrrp_params *params,
+                            uint8_t priority)
 {
     if (!sender->can_mark || params->guard_ns == 0 || priority == 0)
         return 0;
@@ -156,49 +157,50 @@ static uint32_t mark_of(const struct vrrp_sender *sender, const struct vrrp_para
            params->vrid;
 }
 
-static struct vrrp_outbox_packet *address_packet(const struct vrrp_sender *sender, size_t at)
+static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, size_t socket_index)
 {
-    const struct vrrp_tx_socket *socket = sender->sockets[at];
+    const struct vrrp_tx_socket *socket = sender->sockets[socket_index];
     struct vrrp_outbox_packet *packet = vrrp_outbox_next(&sender->tx->outbox);
 
     packet->fd = socket->fd;
-    packet->to_bytes = address_to_socket(&socket->destination, 0, socket->index, &packet->to);
-    packet->failed = NULL;
+    packet->to_bytes = address_to_socket(&socket->destination, 0, socket->ifindex, &packet->to);
+    packet->on_error = NULL;
     packet->owner = NULL;
     return packet;
 }
 
 /* Its VRRP version is 0: if it leaves while the guard's rules are replaced, every router discards
  * it. The guard's drop comes back as an error, which means nothing here. */
-static void put_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                      uint8_t priority)
+static void queue_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
+                        uint8_t priority)
 {
     const uint8_t bytes[PULSE_BYTES] = {0, params->vrid, priority};
-    const uint32_t mark = mark_of(sender, params, priority);
+    const uint32_t mark = packet_mark(sender, params, priority);
 
     if (mark == 0)
         return;
-    struct vrrp_outbox_packet *packet = address_packet(sender, 0);
+    struct vrrp_outbox_packet *packet = new_packet(sender, 0);
     packet->mark = mark | KERNEL_GUARD_MARK_PULSE;
     packet->length_bytes = sizeof(bytes);
     memcpy(packet->bytes, bytes, sizeof(bytes));
 }
 
-void vrrp_sender_advert(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                        const struct vrrp_advert *advert, const struct vrrp_sender_order *order)
+void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrrp_params *params,
+                              const struct vrrp_advert *advert,
+                              const struct vrrp_sender_options *options)
 {
     const bool multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
     /* A reload to unicast may send an advert before the sender has sockets for the peers. */
     const bool to_group = multicast || sender->socket_count == 1;
 
-    for (size_t at = to_group ? 0 : 1; at < sender->socket_count; at++) {
-        struct vrrp_outbox_packet *packet = address_packet(sender, at);
-        packet->mark = mark_of(sender, params, advert->priority);
-        packet->failed = order->failed;
-        packet->owner = order->owner;
+    for (size_t i = to_group ? 0 : 1; i < sender->socket_count; i++) {
+        struct vrrp_outbox_packet *packet = new_packet(sender, i);
+        packet->mark = packet_mark(sender, params, advert->priority);
+        packet->on_error = options->on_error;
+        packet->owner = options->owner;
         packet->length_bytes =
-            vrrp_packet_encode(params, advert, &sender->sockets[at]->destination, packet->bytes);
+            vrrp_packet_encode(params, advert, &sender->sockets[i]->destination, packet->bytes);
     }
-    if (!multicast && order->pulse)
-        put_pulse(sender, params, advert->priority);
+    if (!multicast && options->pulse)
+        queue_pulse(sender, params, advert->priority);
 }

@@ -37,8 +37,8 @@
 /* A socket for one pair of addresses. */
 struct vrrp_tx_socket {
     int fd;
-    unsigned users;
-    unsigned index;
+    unsigned refcount;
+    unsigned ifindex;
     bool can_mark;
     struct address source;
     struct address destination;
@@ -46,15 +46,15 @@ struct vrrp_tx_socket {
 };
 
 /* The last answer of vrrp_socket_may_send(). */
-struct vrrp_tx_answer {
-    unsigned index;
+struct vrrp_source_check {
+    unsigned ifindex;
     struct address source;
-    struct monotime at;
+    struct monotime checked_at;
     bool may_send;
 };
 
 struct vrrp_tx {
-    struct vrrp_tx_answer answer;
+    struct vrrp_source_check source_check;
     struct vrrp_outbox outbox;
     struct vrrp_tx_socket *first;
 };
@@ -63,7 +63,7 @@ struct vrrp_sender {
     struct vrrp_tx *tx;
     bool is_open;
     bool can_mark;         /* the kernel allows it */
-    unsigned index;        /* of the interface to which it is bound */
+    unsigned ifindex;      /* of the interface to which it is bound */
     struct address source; /* to which it is bound; family 0: none */
     uint8_t socket_count;
     struct vrrp_tx_socket *sockets[VRRP_SENDER_SOCKETS]; /* the first one is for the group */
@@ -73,7 +73,7 @@ struct vrrp_sender {
  * Whether an IPv4 address is still one of this host: a socket that is bound to it outlives it, and
  * then sends nothing. The kernel is asked once for all routers of the interface.
  */
-bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned index,
+bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
                           const struct address *source, struct monotime now);
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx);
@@ -83,20 +83,21 @@ void vrrp_sender_close(struct vrrp_sender *sender); /* may be closed already */
  * Open it, or open it anew if it does not fit any more. Returns 1 if it is another one now, 0 if
  * it is as it was, or a negative errno and closed.
  */
-int vrrp_sender_fit(struct vrrp_sender *sender, const struct vrrp_params *params,
-                    const struct vrrp_socket_place *place, const struct address *source,
-                    struct err *err);
+int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *params,
+                          const struct vrrp_socket_iface *iface, const struct address *source,
+                          struct err *err);
 
 /* How an advert is sent, besides its content. */
-struct vrrp_sender_order {
+struct vrrp_sender_options {
     bool pulse; /* a guard is in force that might miss the adverts */
     /* Called for each packet that could not be sent, when the outbox is flushed. */
-    void (*failed)(void *owner, int error);
+    void (*on_error)(void *owner, int error);
     void *owner;
 };
 
 /* Put it into the outbox, once for each destination. */
-void vrrp_sender_advert(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                        const struct vrrp_advert *advert, const struct vrrp_sender_order *order);
+void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrrp_params *params,
+                              const struct vrrp_advert *advert,
+                              const struct vrrp_sender_options *options);
 
 #endif

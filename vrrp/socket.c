@@ -13,12 +13,12 @@
 #define PRIORITY_CONTROL 6    /* TC_PRIO_INTERACTIVE: queueing disciplines prefer it */
 /* The kernel doubles it and charges some 0.8 to 1.3 KB for a packet: so one can leave while another
  * one waits. */
-#define SEND_BUFFER_BYTES 1024
-#define KERNEL_CHECKSUM   (-1) /* the kernel computes none */
+#define SEND_BUFFER_BYTES  1024
+#define NO_KERNEL_CHECKSUM (-1) /* the kernel computes none */
 
 struct option {
     int level, name, value;
-    const char *what;
+    const char *label;
 };
 
 /* Set the options that apply to this family; the list ends with an entry without `what`. */
@@ -26,14 +26,15 @@ static int set_options(int fd, uint8_t family, const struct option *options, str
 {
     const int other_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
 
-    for (const struct option *option = options; option->what; option++)
+    for (const struct option *option = options; option->label; option++)
         if (option->level != other_level &&
             setsockopt(fd, option->level, option->name, &option->value, sizeof(option->value)) < 0)
-            return err_errno(err, "cannot set %s on a VRRP socket", option->what);
+            return err_errno(err, "cannot set %s on a VRRP socket", option->label);
     return 0;
 }
 
-static int attach(int fd, struct sock_filter *instructions, unsigned short count, struct err *err)
+static int attach_filter(int fd, struct sock_filter *instructions, unsigned short count,
+                         struct err *err)
 {
     const struct sock_fprog program = {count, instructions};
 
@@ -42,34 +43,34 @@ static int attach(int fd, struct sock_filter *instructions, unsigned short count
     return 0;
 }
 
-int vrrp_socket_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
-                       struct err *err)
+int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
+                           struct err *err)
 {
     struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
 
-    return attach(fd, program, vrrp_filter_build(vrids, family, program), err);
+    return attach_filter(fd, program, vrrp_filter_build(vrids, family, program), err);
 }
 
 /* It is bound to the interface only after it was made, and would receive packets of all interfaces
  * until then: so it begins with a filter that accepts none. */
-static int open_at(const struct vrrp_socket_place *place, struct err *err)
+static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *err)
 {
-    struct sock_filter nothing[] = {BPF_STMT(BPF_RET | BPF_K, 0)};
+    struct sock_filter drop_all[] = {BPF_STMT(BPF_RET | BPF_K, 0)};
     /* The kernel would cut a longer name to another one, and take an empty one for "all". */
-    const size_t length_bytes = strlen(place->interface);
+    const size_t length_bytes = strlen(iface->interface);
     if (length_bytes == 0 || length_bytes >= IFNAMSIZ)
         return err_set(err, EINVAL, "an interface name of %zu characters, must have 1 to %d",
                        length_bytes, IFNAMSIZ - 1);
 
     CLEANUP(cleanup_close)
-    int fd = socket(place->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, VRRP_PACKET_PROTOCOL);
+    int fd = socket(iface->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, VRRP_PACKET_PROTOCOL);
     if (fd < 0)
         return err_errno(err, "cannot open a raw VRRP socket");
-    const int failed = attach(fd, nothing, 1, err);
-    if (failed < 0)
-        return failed;
-    if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, place->interface, (socklen_t)length_bytes) < 0)
-        return err_errno(err, "cannot bind a VRRP socket to %s", place->interface);
+    const int r = attach_filter(fd, drop_all, 1, err);
+    if (r < 0)
+        return r;
+    if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, iface->interface, (socklen_t)length_bytes) < 0)
+        return err_errno(err, "cannot bind a VRRP socket to %s", iface->interface);
     return cleanup_take_fd(&fd);
 }
 
@@ -81,22 +82,22 @@ static int start_receiving(int fd, uint8_t family, const struct vrrp_filter_vrid
 
     while (recv(fd, &byte, sizeof(byte), MSG_DONTWAIT | MSG_TRUNC) >= 0)
         continue;
-    return vrrp_socket_filter(fd, family, vrids, err);
+    return vrrp_socket_set_filter(fd, family, vrids, err);
 }
 
-static int join(int fd, const struct vrrp_socket_place *place, struct err *err)
+static int join_multicast_group(int fd, const struct vrrp_socket_iface *iface, struct err *err)
 {
-    const struct address group = vrrp_packet_group(place->family);
-    struct group_req request = {.gr_interface = place->index};
-    const int level = place->family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
+    const struct address group = vrrp_packet_multicast_group(iface->family);
+    struct group_req request = {.gr_interface = iface->ifindex};
+    const int level = iface->family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
 
-    (void)address_to_socket(&group, 0, place->index, &request.gr_group);
+    (void)address_to_socket(&group, 0, iface->ifindex, &request.gr_group);
     if (setsockopt(fd, level, MCAST_JOIN_GROUP, &request, sizeof(request)) < 0)
-        return err_errno(err, "cannot join the VRRP group on %s", place->interface);
+        return err_errno(err, "cannot join the VRRP group on %s", iface->interface);
     return 0;
 }
 
-int vrrp_socket_open_receive(const struct vrrp_socket_place *place,
+int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
                              const struct vrrp_filter_vrids *vrids, struct err *err)
 {
     static const struct option options[] = {
@@ -104,36 +105,36 @@ int vrrp_socket_open_receive(const struct vrrp_socket_place *place,
         {SOL_SOCKET, SO_RCVBUF, VRRP_SOCKET_RECEIVE_BYTES, "SO_RCVBUF"},
         {IPPROTO_IP, IP_MULTICAST_ALL, 0, "IP_MULTICAST_ALL"},
         {IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0, "IPV6_MULTICAST_ALL"},
-        {IPPROTO_IPV6, IPV6_CHECKSUM, KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
+        {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
         {IPPROTO_IPV6, IPV6_RECVHOPLIMIT, 1, "IPV6_RECVHOPLIMIT"},
         {IPPROTO_IPV6, IPV6_RECVPKTINFO, 1, "IPV6_RECVPKTINFO"},
         {0},
     };
     CLEANUP(cleanup_close)
-    int fd = open_at(place, err);
+    int fd = open_on_interface(iface, err);
 
     if (fd < 0)
         return fd;
-    int failed = set_options(fd, place->family, options, err);
-    if (failed == 0)
-        failed = join(fd, place, err);
-    if (failed == 0)
-        failed = start_receiving(fd, place->family, vrids, err);
-    return failed < 0 ? failed : cleanup_take_fd(&fd);
+    int r = set_options(fd, iface->family, options, err);
+    if (r == 0)
+        r = join_multicast_group(fd, iface, err);
+    if (r == 0)
+        r = start_receiving(fd, iface->family, vrids, err);
+    return r < 0 ? r : cleanup_take_fd(&fd);
 }
 
-static int send_multicast_at(int fd, const struct vrrp_socket_place *place, struct err *err)
+static int set_multicast_interface(int fd, const struct vrrp_socket_iface *iface, struct err *err)
 {
-    const struct ip_mreqn ipv4 = {.imr_ifindex = (int)place->index};
-    const int ipv6 = (int)place->index;
-    const int failed = place->family == AF_INET6
-                           ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &ipv6, sizeof(ipv6))
-                           : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &ipv4, sizeof(ipv4));
+    const struct ip_mreqn ipv4 = {.imr_ifindex = (int)iface->ifindex};
+    const int ipv6 = (int)iface->ifindex;
+    const int r = iface->family == AF_INET6
+                      ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &ipv6, sizeof(ipv6))
+                      : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &ipv4, sizeof(ipv4));
 
-    return failed < 0 ? err_errno(err, "cannot send multicast on %s", place->interface) : 0;
+    return r < 0 ? err_errno(err, "cannot send multicast on %s", iface->interface) : 0;
 }
 
-int vrrp_socket_open_send(const struct vrrp_socket_place *place, const struct address *source,
+int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
                           struct err *err)
 {
     static const struct option options[] = {
@@ -148,29 +149,30 @@ int vrrp_socket_open_send(const struct vrrp_socket_place *place, const struct ad
         {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, VRRP_PACKET_TTL, "IPV6_MULTICAST_HOPS"},
         {IPPROTO_IPV6, IPV6_UNICAST_HOPS, VRRP_PACKET_TTL, "IPV6_UNICAST_HOPS"},
         {IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DONT, "IPV6_MTU_DISCOVER"},
-        {IPPROTO_IPV6, IPV6_CHECKSUM, KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
+        {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
         {IPPROTO_IPV6, IPV6_TCLASS, TRAFFIC_CLASS, "IPV6_TCLASS"},
         {SOL_SOCKET, SO_PRIORITY, PRIORITY_CONTROL,
          "SO_PRIORITY"}, /* behind IP_TOS, which sets it */
         {0},
     };
     /* A link-local address belongs to one interface, and bind() refuses it on another one. */
-    static const struct option borrow[] = {{IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"}, {0}};
+    static const struct option freebind[] = {{IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"},
+                                             {0}};
     struct sockaddr_storage from;
-    const socklen_t from_bytes = address_to_socket(source, 0, place->index, &from);
+    const socklen_t from_bytes = address_to_socket(source, 0, iface->ifindex, &from);
     char text[ADDRESS_TEXT_BYTES];
     CLEANUP(cleanup_close)
-    int fd = open_at(place, err);
+    int fd = open_on_interface(iface, err);
 
     if (fd < 0)
         return fd;
-    int failed = set_options(fd, place->family, options, err);
-    if (failed == 0 && place->borrows)
-        failed = set_options(fd, place->family, borrow, err);
-    if (failed == 0)
-        failed = send_multicast_at(fd, place, err);
-    if (failed < 0)
-        return failed;
+    int r = set_options(fd, iface->family, options, err);
+    if (r == 0 && iface->nonlocal_source)
+        r = set_options(fd, iface->family, freebind, err);
+    if (r == 0)
+        r = set_multicast_interface(fd, iface, err);
+    if (r < 0)
+        return r;
     /* Refused while the address is tentative, RFC 4862 section 5.4. */
     if (bind(fd, (const struct sockaddr *)&from, from_bytes) < 0)
         return err_errno(err, "cannot send from %s", address_format_host(source, text));
@@ -185,15 +187,15 @@ void vrrp_socket_limit_queue(int fd, unsigned users)
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
-bool vrrp_socket_may_send(const struct vrrp_socket_place *place, const struct address *source)
+bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct address *source)
 {
-    const struct address group = vrrp_packet_group(source->family);
+    const struct address group = vrrp_packet_multicast_group(source->family);
     struct sockaddr_storage from, to;
-    const socklen_t from_bytes = address_to_socket(source, 0, place->index, &from);
-    const socklen_t to_bytes = address_to_socket(&group, 0, place->index, &to);
+    const socklen_t from_bytes = address_to_socket(source, 0, iface->ifindex, &from);
+    const socklen_t to_bytes = address_to_socket(&group, 0, iface->ifindex, &to);
     struct err err;
     CLEANUP(cleanup_close)
-    int fd = open_at(place, &err);
+    int fd = open_on_interface(iface, &err);
 
     if (fd < 0)
         return true; /* not known: the next advert shows it */
@@ -208,14 +210,14 @@ bool vrrp_socket_can_mark(int fd)
 
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
 {
-    for (int at = 0; at < VRRP_SOCKET_BATCH; at++) {
-        batch->vectors[at] = (struct iovec){batch->bytes[at], VRRP_SOCKET_PACKET_BYTES};
-        batch->headers[at].msg_hdr = (struct msghdr){
-            .msg_name = &batch->names[at],
-            .msg_namelen = sizeof(batch->names[at]),
-            .msg_iov = &batch->vectors[at],
+    for (int i = 0; i < VRRP_SOCKET_BATCH; i++) {
+        batch->vectors[i] = (struct iovec){batch->bytes[i], VRRP_SOCKET_PACKET_BYTES};
+        batch->headers[i].msg_hdr = (struct msghdr){
+            .msg_name = &batch->names[i],
+            .msg_namelen = sizeof(batch->names[i]),
+            .msg_iov = &batch->vectors[i],
             .msg_iovlen = 1,
-            .msg_control = batch->controls[at],
+            .msg_control = batch->controls[i],
             .msg_controllen = VRRP_SOCKET_CONTROL_BYTES,
         };
     }
@@ -224,10 +226,10 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
 }
 
 /* The control message `wanted` of packet `at`; its value is as long as `wanted->value` says. */
-static bool read_control(struct vrrp_socket_batch *batch, int at, const struct option *wanted,
+static bool read_control(struct vrrp_socket_batch *batch, int slot, const struct option *wanted,
                          void *ret_value)
 {
-    struct msghdr *header = &batch->headers[at].msg_hdr;
+    struct msghdr *header = &batch->headers[slot].msg_hdr;
 
     for (struct cmsghdr *control = CMSG_FIRSTHDR(header); control;
          control = CMSG_NXTHDR(header, control))
@@ -239,35 +241,37 @@ static bool read_control(struct vrrp_socket_batch *batch, int at, const struct o
     return false;
 }
 
-int64_t vrrp_socket_stamp_ns(struct vrrp_socket_batch *batch, int at)
+int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot)
 {
     static const struct option wanted = {SOL_SOCKET, SCM_TIMESTAMPNS, sizeof(struct timespec), ""};
     struct timespec stamp;
 
-    if (!read_control(batch, at, &wanted, &stamp))
+    if (!read_control(batch, slot, &wanted, &stamp))
         return 0;
     return stamp.tv_sec * NS_PER_S + stamp.tv_nsec;
 }
 
-enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int at, uint8_t family,
+enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, uint8_t family,
                                     struct vrrp_datagram *ret_datagram)
 {
     static const struct option hops = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int), ""};
-    static const struct option route = {IPPROTO_IPV6, IPV6_PKTINFO, sizeof(struct in6_pktinfo), ""};
-    struct in6_pktinfo information;
+    static const struct option pktinfo_option = {IPPROTO_IPV6, IPV6_PKTINFO,
+                                                 sizeof(struct in6_pktinfo), ""};
+    struct in6_pktinfo pktinfo;
     int hop_limit;
 
     if (family != AF_INET6)
-        return vrrp_packet_unwrap(batch->bytes[at], batch->headers[at].msg_len, ret_datagram);
-    if (!read_control(batch, at, &hops, &hop_limit) ||
-        !read_control(batch, at, &route, &information))
+        return vrrp_packet_strip_ipv4_header(batch->bytes[slot], batch->headers[slot].msg_len,
+                                             ret_datagram);
+    if (!read_control(batch, slot, &hops, &hop_limit) ||
+        !read_control(batch, slot, &pktinfo_option, &pktinfo))
         return VRRP_DROP_IP_HEADER;
     *ret_datagram = (struct vrrp_datagram){
-        .source = address_from_bytes(AF_INET6, &batch->names[at].sin6_addr),
-        .destination = address_from_bytes(AF_INET6, &information.ipi6_addr),
+        .source = address_from_bytes(AF_INET6, &batch->names[slot].sin6_addr),
+        .destination = address_from_bytes(AF_INET6, &pktinfo.ipi6_addr),
         .ttl = (uint8_t)hop_limit,
-        .bytes = batch->bytes[at],
-        .length_bytes = batch->headers[at].msg_len,
+        .bytes = batch->bytes[slot],
+        .length_bytes = batch->headers[slot].msg_len,
     };
     return VRRP_ACCEPTED;
 }

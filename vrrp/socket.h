@@ -26,7 +26,7 @@
 #include "base/err.h"
 #include "base/net/address.h"
 #include "vrrp/filter.h"
-#include "vrrp/packet.h"
+#include "vrrp/protocol/packet.h"
 
 #define VRRP_SOCKET_BATCH         32
 #define VRRP_SOCKET_PACKET_BYTES  1536
@@ -47,25 +47,25 @@ struct vrrp_socket_batch {
     uint8_t bytes[VRRP_SOCKET_BATCH][VRRP_SOCKET_PACKET_BYTES];
 };
 
-struct vrrp_socket_place {
+struct vrrp_socket_iface {
     const char *interface;
-    unsigned index;
+    unsigned ifindex;
     uint8_t family;
-    bool borrows; /* it sends from an address of another interface */
+    bool nonlocal_source; /* it sends from an address of another interface */
 };
 
 /* A descriptor, which the caller closes, that receives multicast and unicast adverts for `vrids`;
  * or a negative errno and `err`. */
-int vrrp_socket_open_receive(const struct vrrp_socket_place *place,
+int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
                              const struct vrrp_filter_vrids *vrids, struct err *err);
 
 /* Receive adverts for these from now on. Returns 0, or a negative errno and `err`. */
-int vrrp_socket_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
-                       struct err *err);
+int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
+                           struct err *err);
 
 /* A descriptor to send from `source`, which must be an address of this host that is not tentative
  * any more. It receives nothing. */
-int vrrp_socket_open_send(const struct vrrp_socket_place *place, const struct address *source,
+int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
                           struct err *err);
 
 /* Let only a few packets wait for each of `users`; others are refused. Adverts that leave late,
@@ -74,7 +74,7 @@ void vrrp_socket_limit_queue(int fd, unsigned users);
 
 /* Whether an IPv4 address is still one of this host. The kernel is asked for a route from it: where
  * ip_nonlocal_bind is set, bind() alone accepts any address. */
-bool vrrp_socket_may_send(const struct vrrp_socket_place *place, const struct address *source);
+bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct address *source);
 
 /* Whether SO_MARK is allowed: with CAP_NET_RAW since Linux 5.17. */
 bool vrrp_socket_can_mark(int fd);
@@ -83,10 +83,10 @@ bool vrrp_socket_can_mark(int fd);
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
 
 /* Packet `at` without its IP header. Returns VRRP_ACCEPTED, or VRRP_DROP_IP_HEADER. */
-enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int at, uint8_t family,
+enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, uint8_t family,
                                     struct vrrp_datagram *ret_datagram);
 
 /* When the kernel received packet `at`, in CLOCK_REALTIME; 0 if it does not say. */
-int64_t vrrp_socket_stamp_ns(struct vrrp_socket_batch *batch, int at);
+int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot);
 
 #endif

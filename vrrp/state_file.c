@@ -11,7 +11,7 @@
 #define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_BYTES 40
 #define VRIDS         256
-#define MARK          UINT64_C(0x32616867652d7276) /* names the file and its layout */
+#define MAGIC         UINT64_C(0x32616867652d7276) /* names the file and its layout */
 
 /* Instead of the time of an advert. */
 #define UNUSED     0
@@ -19,21 +19,21 @@
 #define WAITING    (-2)
 
 /* Bytes, not bools: another version may have written them. */
-struct quirks_note {
-    uint8_t rfc9568_in_a_row;
+struct stored_quirks {
+    uint8_t rfc9568_streak;
     uint8_t lacks_link_local;
 };
 
 /* A later version adds fields at the end, and zeros mean that nothing is known: so an upgrade
  * resumes, and the mark stays. */
 struct vrrp_state_file_page {
-    uint64_t mark;
+    uint64_t magic;
     char boot_id[BOOT_ID_BYTES];
     int64_t last_advert_ns[VRIDS];
-    struct quirks_note quirks[VRIDS];
+    struct stored_quirks quirks[VRIDS];
 };
 
-static int64_t *note_of(const struct vrrp_state_file *file)
+static int64_t *advert_slot(const struct vrrp_state_file *file)
 {
     return &file->page->last_advert_ns[file->vrid];
 }
@@ -56,38 +56,38 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
     return 0;
 }
 
-int vrrp_state_file_open(struct vrrp_state_file *file, const char *folder,
+int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err)
 {
     char boot_id[BOOT_ID_BYTES];
 
     file->page = NULL;
     file->vrid = params->vrid;
-    snprintf(file->path, sizeof(file->path), "%s/%s-ipv%d", folder, params->interface,
+    snprintf(file->path, sizeof(file->path), "%s/%s-ipv%d", dir, params->interface,
              params->family == AF_INET6 ? 6 : 4);
-    const int failed = read_boot_id(boot_id, err);
-    if (failed < 0)
-        return failed;
+    const int r = read_boot_id(boot_id, err);
+    if (r < 0)
+        return r;
     CLEANUP(cleanup_close)
     int fd = open(file->path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return err_errno(err, "cannot open %s", file->path);
     /* All of it: to write to a mapped page that the file system has no room for is SIGBUS. */
-    const int full = posix_fallocate(fd, 0, sizeof(*file->page));
-    if (full != 0)
-        return err_set(err, full, "cannot make room in %s: %s", file->path, strerror(full));
+    const int error = posix_fallocate(fd, 0, sizeof(*file->page));
+    if (error != 0)
+        return err_set(err, error, "cannot make room in %s: %s", file->path, strerror(error));
     void *page = mmap(NULL, sizeof(*file->page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (page == MAP_FAILED)
         return err_errno(err, "cannot map %s", file->path);
 
     file->page = page;
-    if (file->page->mark != MARK || memcmp(file->page->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
+    if (file->page->magic != MAGIC || memcmp(file->page->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
         memset(file->page, 0, sizeof(*file->page));
-        file->page->mark = MARK;
+        file->page->magic = MAGIC;
         memcpy(file->page->boot_id, boot_id, BOOT_ID_BYTES);
     }
-    if (*note_of(file) == UNUSED)
-        *note_of(file) = NOT_ACTIVE;
+    if (*advert_slot(file) == UNUSED)
+        *advert_slot(file) = NOT_ACTIVE;
     return 0;
 }
 
@@ -96,8 +96,8 @@ void vrrp_state_file_close(struct vrrp_state_file *file, bool forget)
     if (!file->page)
         return;
     if (forget) {
-        *note_of(file) = UNUSED;
-        file->page->quirks[file->vrid] = (struct quirks_note){0};
+        *advert_slot(file) = UNUSED;
+        file->page->quirks[file->vrid] = (struct stored_quirks){0};
     }
     if (forget && is_unused(file->page))
         (void)unlink(file->path); /* a file that stays expires by itself */
@@ -105,50 +105,50 @@ void vrrp_state_file_close(struct vrrp_state_file *file, bool forget)
     file->page = NULL;
 }
 
-void vrrp_state_file_note_advert(struct vrrp_state_file *file, struct monotime now)
+void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now)
 {
     if (file->page)
-        *note_of(file) = now.ns;
+        *advert_slot(file) = now.ns;
 }
 
-void vrrp_state_file_note_end(struct vrrp_state_file *file)
+void vrrp_state_file_record_inactive(struct vrrp_state_file *file)
 {
     if (file->page)
-        *note_of(file) = NOT_ACTIVE;
+        *advert_slot(file) = NOT_ACTIVE;
 }
 
-void vrrp_state_file_note_waiting(struct vrrp_state_file *file)
+void vrrp_state_file_record_waiting(struct vrrp_state_file *file)
 {
     if (file->page)
-        *note_of(file) = WAITING;
+        *advert_slot(file) = WAITING;
 }
 
 bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file)
 {
-    return file->page && *note_of(file) == WAITING;
+    return file->page && *advert_slot(file) == WAITING;
 }
 
-void vrrp_state_file_note_quirks(struct vrrp_state_file *file,
-                                 const struct vrrp_peer_quirks *quirks)
+void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
+                                   const struct vrrp_peer_quirks *quirks)
 {
     if (file->page)
         file->page->quirks[file->vrid] =
-            (struct quirks_note){quirks->rfc9568_in_a_row, quirks->lacks_link_local};
+            (struct stored_quirks){quirks->rfc9568_streak, quirks->lacks_link_local};
 }
 
 struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file)
 {
     if (!file->page)
         return (struct vrrp_peer_quirks){0};
-    const struct quirks_note *note = &file->page->quirks[file->vrid];
-    return (struct vrrp_peer_quirks){note->rfc9568_in_a_row, note->lacks_link_local != 0};
+    const struct stored_quirks *stored = &file->page->quirks[file->vrid];
+    return (struct vrrp_peer_quirks){stored->rfc9568_streak, stored->lacks_link_local != 0};
 }
 
 bool vrrp_state_file_is_fresh(const struct vrrp_state_file *file, int64_t within_ns,
                               struct monotime now)
 {
-    if (!file->page || *note_of(file) <= 0)
+    if (!file->page || *advert_slot(file) <= 0)
         return false;
-    const int64_t age_ns = now.ns - *note_of(file);
+    const int64_t age_ns = now.ns - *advert_slot(file);
     return age_ns >= 0 && age_ns < within_ns;
 }

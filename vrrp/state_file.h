@@ -13,7 +13,7 @@
 
 #include "base/err.h"
 #include "base/monotime.h"
-#include "vrrp/packet.h"
+#include "vrrp/protocol/packet.h"
 
 struct vrrp_state_file_page;
 
@@ -24,22 +24,22 @@ struct vrrp_state_file {
 };
 
 /* Returns 0, or a negative errno and `err`; `file` can be used all the same. */
-int vrrp_state_file_open(struct vrrp_state_file *file, const char *folder,
+int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err);
 
 /* `forget`: remove its state, and the file with the last one. */
 void vrrp_state_file_close(struct vrrp_state_file *file, bool forget);
 
-void vrrp_state_file_note_advert(struct vrrp_state_file *file, struct monotime now);
-void vrrp_state_file_note_end(struct vrrp_state_file *file); /* no longer Active */
+void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now);
+void vrrp_state_file_record_inactive(struct vrrp_state_file *file); /* no longer Active */
 
 /* Its group does not wait for it; so until another state is noted. */
-void vrrp_state_file_note_waiting(struct vrrp_state_file *file);
+void vrrp_state_file_record_waiting(struct vrrp_state_file *file);
 bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file);
 
 /* All zero where nothing was noted. */
-void vrrp_state_file_note_quirks(struct vrrp_state_file *file,
-                                 const struct vrrp_peer_quirks *quirks);
+void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
+                                   const struct vrrp_peer_quirks *quirks);
 struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file);
 
 /* Whether it was Active and advertised less than `within_ns` ago. */

@@ -54,7 +54,7 @@ static bool add_sources(struct vrrp_params *params, const struct peer_status *st
 void sources_update_peers(const struct world *world, struct vrrp_params *params)
 {
     /* Over IPv6 another transport is another source: a node that has not changed yet is heard, too. */
-    const bool adds_reported = params->hears_anybody || params->family == AF_INET6;
+    const bool adds_reported = params->accept_any_source || params->family == AF_INET6;
     bool are_all_known = true;
 
     for (size_t i = 0; adds_reported && i < world->node_count; i++) {
@@ -63,5 +63,5 @@ void sources_update_peers(const struct world *world, struct vrrp_params *params)
         if (!node->self && !node->settings.witness)
             are_all_known &= add_sources(params, &node->status) && node->reachable;
     }
-    params->hears_anybody &= !are_all_known;
+    params->accept_any_source &= !are_all_known;
 }

@@ -7,7 +7,7 @@ enum share_state share_evaluate(const struct share_evidence *evidence)
         return SHARE_ABSENT;
     if (evidence->path == VRRP_RING_UNTESTED)
         return evidence->is_starting_up ? SHARE_SUSPECT : SHARE_ABSENT;
-    if (evidence->path != VRRP_RING_ANSWERS && !evidence->is_reachable)
+    if (evidence->path != VRRP_RING_REACHABLE && !evidence->is_reachable)
         return SHARE_LOST;
     if (evidence->path == VRRP_RING_BROKEN)
         return SHARE_PATH_DOWN;

@@ -50,11 +50,11 @@ static void update_active_routers(struct world_node *node, const struct vrrp_pee
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now)
 {
-    if (state->rejected[VRRP_FRAME_SEAL] > node->rejected[VRRP_FRAME_SEAL])
+    if (state->rejected[VRRP_FRAME_AUTHENTICATION] > node->rejected[VRRP_FRAME_AUTHENTICATION])
         node->wrong_key_at = now;
     memcpy(node->rejected, state->rejected, sizeof(node->rejected));
-    node->unlisted_sender = state->outsider;
-    node->unlisted_sender_at = (struct monotime){state->outsider_ns};
+    node->unlisted_sender = state->unlisted_node;
+    node->unlisted_sender_at = (struct monotime){state->unlisted_node_ns};
     update_active_routers(node, state, now);
 }
 

@@ -12,7 +12,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WITHIN_S = 60
-DECODER = ROOT / "vrrp/packet.c"
+DECODER = ROOT / "vrrp/protocol/packet.c"
 SOURCES = ("tests/fuzz/vrrp_packet_fuzz.c", "vrrp/message.c", "supervisord/base/net/address.c", "supervisord/base/ipc/wire.c")
 FLAGS = ("-std=c17", "-D_GNU_SOURCE", "-g", "-O1", "-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all")
 
@@ -22,8 +22,8 @@ PLANTS = {
                                     "bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD + 1,"),
     "one byte too few for the addresses": ("if (datagram->length_bytes !=\n", "if (datagram->length_bytes + 1 <\n"),
     "one byte more than arrived": ("total_bytes > length_bytes", "total_bytes > length_bytes + 1"),
-    "one address more than counted": ("for (size_t at = 0; at < count; at++) {\n        const struct address address =",
-                                      "for (size_t at = 0; at <= count; at++) {\n        const struct address address ="),
+    "one address more than counted": ("for (size_t i = 0; i < count; i++) {\n        const struct address address =",
+                                      "for (size_t i = 0; i <= count; i++) {\n        const struct address address ="),
 }
 
 
@@ -60,7 +60,7 @@ def main():
     failed = 0
     for name, (right, wrong) in PLANTS.items():
         if source.count(right) != 1:
-            print(f"FAILED {name}: its place in vrrp/packet.c is no longer there")
+            print(f"FAILED {name}: its place in vrrp/protocol/packet.c is no longer there")
             failed += 1
             continue
         with tempfile.TemporaryDirectory(prefix="regha-planted-") as path:

@@ -5,7 +5,7 @@
  */
 #include <assert.h>
 
-#include "vrrp/orphan.h"
+#include "vrrp/share/orphan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     uint8_t written[SEGMENT_BYTES];
 
     if (!segment_read(bytes, size, &segment) ||
-        vrrp_orphan_answer(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE)
+        vrrp_orphan_build_reply(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE)
         return 0;
     const size_t length = segment_write(&answer, written);
     const bool is_read = segment_read(written, length, &back);

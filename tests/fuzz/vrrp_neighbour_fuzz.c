@@ -8,14 +8,14 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "vrrp/neighbour.h"
+#include "vrrp/conflict/arp_packet.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     static const uint8_t source[ADDRESS_IPV6_BYTES] = {0xfe, 0x80, [15] = 1};
-    struct vrrp_neighbour claim;
+    struct vrrp_address_claim claim;
 
     if (size == 0)
         return 0;
@@ -24,10 +24,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     uint8_t *const packet = malloc(length != 0 ? length : 1);
     assert(packet != NULL);
     memcpy(packet, bytes + 1, length);
-    if (bytes[0] == 0 && vrrp_neighbour_read_arp(packet, length, &claim))
+    if (bytes[0] == 0 && vrrp_arp_packet_parse_arp(packet, length, &claim))
         assert(length >= 28 && claim.address.family == AF_INET &&
                memcmp(claim.address.bytes, packet + 14, ADDRESS_IPV4_BYTES) == 0);
-    if (vrrp_neighbour_read_na(packet, length, source, bytes[0], &claim))
+    if (vrrp_arp_packet_parse_na(packet, length, source, bytes[0], &claim))
         assert(length >= 24 && bytes[0] == 255 &&
                memcmp(claim.address.bytes, packet + 8, ADDRESS_IPV6_BYTES) == 0);
     free(packet);

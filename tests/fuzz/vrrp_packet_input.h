@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "vrrp/packet.h"
+#include "vrrp/protocol/packet.h"
 
 #define INPUT_UNICAST   0x01
 #define INPUT_ANYBODY   0x02 /* no peers are known */
@@ -87,7 +87,7 @@ static inline void vrrp_packet_input_put_sum(struct vrrp_datagram *datagram, uin
 static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *input, size_t size)
 {
     if (input->params.family != AF_INET6)
-        return vrrp_packet_unwrap(input->bytes, size, &input->datagram);
+        return vrrp_packet_strip_ipv4_header(input->bytes, size, &input->datagram);
     if (size < INPUT_IPV6_BYTES)
         return VRRP_DROP_IP_HEADER;
     input->datagram = (struct vrrp_datagram){

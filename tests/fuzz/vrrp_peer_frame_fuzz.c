@@ -7,7 +7,7 @@
  * incarnation 2.
  */
 #include "tests/fuzz/grown.h"
-#include "vrrp/peer_frame.h"
+#include "vrrp/protocol/peer_frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -17,18 +17,19 @@ static enum vrrp_frame_drop judge(struct vrrp_peer *peer, const struct vrrp_peer
     const struct monotime now = {NS_PER_S};
     const struct vrrp_peer before = *peer;
     bool reply;
-    const enum vrrp_frame_drop drop = vrrp_peer_frame_judge(peer, frame, &self, now, &reply);
+    const enum vrrp_frame_drop drop = vrrp_peer_frame_validate(peer, frame, &self, now, &reply);
 
     assert(drop < VRRP_FRAME_DROPS);
     if (drop == VRRP_FRAME_ACCEPTED) {
         assert(frame->to == self.incarnation && peer->incarnation == frame->from);
-        assert(frame->leaving || peer->liveness.frame_next_ns > 0);
-        assert(frame->leaving || peer->liveness.frame_patience_ns >= 700 * NS_PER_MS);
-        assert(peer->liveness.frame_patience_ns <= 35 * NS_PER_S);
+        assert(frame->leaving || peer->liveness.frame_interval_ns > 0);
+        assert(frame->leaving || peer->liveness.frame_timeout_ns >= 700 * NS_PER_MS);
+        assert(peer->liveness.frame_timeout_ns <= 35 * NS_PER_S);
         return drop;
     }
     assert(peer->incarnation == before.incarnation && peer->counter == before.counter);
-    assert(peer->liveness.frame.ns == before.liveness.frame.ns && peer->seen.ns == before.seen.ns);
+    assert(peer->liveness.last_frame.ns == before.liveness.last_frame.ns &&
+           peer->seen.ns == before.seen.ns);
     return drop;
 }
 

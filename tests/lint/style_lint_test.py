@@ -12,28 +12,28 @@ CALLBACK = "int vrrp_socket_f(struct MHD_Connection *a, int b, int c, int d, int
 PASSED = "static void start(void) { library(vrrp_socket_f); }\n"
 TOO_MANY = "vrrp_socket_f() has more than 5 parameters"
 ROWS = [  # file, its text, the only finding (None: it is fine)
-    ("vrrp/fsm.c", '#include "vrrp/packet.h"\n#include "base/err.h"', None),
-    ("vrrp/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
-    ("vrrp/kernel/pace.c", '#include "vrrp/fsm.h"', "vrrp/kernel may not include vrrp/fsm.h"),
+    ("vrrp/protocol/fsm.c", '#include "vrrp/protocol/packet.h"\n#include "base/err.h"', None),
+    ("vrrp/protocol/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
+    ("vrrp/kernel/pace.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
     ("probes/http/http.c", '#include "vrrp/params.h"', "probes may not include vrrp/params.h"),
     ("supervisord/policy/role.c", '#include "vrrp/message.h"\n#include "probes/params.h"', None),
-    ("supervisord/policy/role.c", '#include "vrrp/fsm.h"', "supervisord may not include vrrp/fsm.h"),
+    ("supervisord/policy/role.c", '#include "vrrp/protocol/fsm.h"', "supervisord may not include vrrp/protocol/fsm.h"),
     ("supervisord/policy/role.c", '#include "supervisord/base/err.h"', "supervisord may not include supervisord/base/err.h"),
     ("supervisord/policy/role.c", '#include "role.h"', "supervisord may not include role.h"),
-    ("supervisord/policy/role.c", '#include "base/../../vrrp/fsm.h"', "supervisord may not include base/../../vrrp/fsm.h"),
+    ("supervisord/policy/role.c", '#include "base/../../vrrp/protocol/fsm.h"', "supervisord may not include base/../../vrrp/protocol/fsm.h"),
     ("supervisord/ctl/main.c", '#include "supervisord/ctl/table.h"\n#include "base/err.h"', None),
     ("supervisord/ctl/main.c", '#include "vrrp/message.h"', "supervisord/ctl may not include vrrp/message.h"),
     ("supervisord/ctl/main.c", '#include "supervisord/params.h"', "supervisord/ctl may not include supervisord/params.h"),
     ("supervisord/base/err.c", '#include "vrrp/params.h"', "supervisord/base may not include vrrp/params.h"),
     ("supervisord/world/world.c", '#include "supervisord/settings/settings.h"', None),
-    ("vrrp/packet.h", "/* packet - bytes. Pure. */", None),
-    ("vrrp/packet.h", "/* packet - bytes. */", PURE),
+    ("vrrp/protocol/packet.h", "/* packet - bytes. Pure. */", None),
+    ("vrrp/protocol/packet.h", "/* packet - bytes. */", PURE),
     ("vrrp/socket.h", "/* socket - kernel. Pure. */", PURE),
     ("vrrp/socket.c", "static void copy(char *to, char *from) { strncpy(to, from, 9); }", "strncpy() is banned"),
     ("vrrp/socket.c", "void send(void) { }", "exported send() must start with vrrp_socket_"),
     ("vrrp/share/ring.c", "void vrrp_ring_open(void) { }\nvoid vrrp_share_ring_close(void) { }", None),
     ("vrrp/share/ring.c", "void ring_open(void) { }", "exported ring_open() must start with vrrp_ring_ or vrrp_share_ring_"),
-    ("vrrp/kernel/share/rules.c", '#include "vrrp/fsm.h"', "vrrp/kernel may not include vrrp/fsm.h"),
+    ("vrrp/kernel/share/rules.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
     ("supervisord/settings/check/a.c", '#include "supervisord/core/gc/b.h"',
      "supervisord/settings/check may not include supervisord/core/gc/b.h, which is not below it"),
     ("supervisord/extra/a.c", "", "supervisord/extra is in no layer; add it to FOLDERS or FLOORS"),
@@ -56,7 +56,7 @@ ROWS += [(f"supervisord/{low}/a.c", f'#include "supervisord/{high}/b.h"',
           f"supervisord/{low} may not include supervisord/{high}/b.h, which is not below it") for low, high in UPWARDS]
 
 def findings(root, name, text):
-    (root / "CMakeLists.txt").write_text("regha_pure(vrrp fsm packet)\n")
+    (root / "CMakeLists.txt").write_text("regha_pure(vrrp protocol/fsm protocol/packet)\n")
     file = root / name
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(text)

@@ -273,7 +273,7 @@ static void init_peers(struct world_fixture *fixture)
         node->role = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
         NAME(node->digest, "3f2a9c0de1b2");
-        node->rejected[i == 1 ? VRRP_FRAME_STRANGER : VRRP_FRAME_REPLAY] = i < 2;
+        node->rejected[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] = i < 2;
     }
     fixture->world.node_count = 4;
     POINT_AT(fixture->peer_pointers, fixture->peers);

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "vrrp/conditions.h"
+#include "vrrp/protocol/conditions.h"
 
 #define SECOND NS_PER_S
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which claims of another host count, and how often. */
-#include "vrrp/conflict.h"
+#include "vrrp/protocol/conflict.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,7 +52,7 @@ static const struct row rows[] = {
     {"but after them", 300 * MS, {5000, 16100, NEVER}, NO_CHANGE, true, 20000, 2},
 };
 
-static void change(struct vrrp_conflict_standing *standing, const struct row *row, int64_t at_ms)
+static void change(struct vrrp_conflict_ownership *standing, const struct row *row, int64_t at_ms)
 {
     if (at_ms != row->changes_ms)
         return;
@@ -62,11 +62,11 @@ static void change(struct vrrp_conflict_standing *standing, const struct row *ro
 
 static void claims_count_as_ruled(void **state)
 {
-    static const struct vrrp_neighbour claim = {.address = {AF_INET, 32, {10, 0, 0, 100}}};
+    static const struct vrrp_address_claim claim = {.address = {AF_INET, 32, {10, 0, 0, 100}}};
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct vrrp_conflict_standing standing = {true, true, {NS_PER_S}, rows[at].guard_ns};
+        struct vrrp_conflict_ownership standing = {true, true, {NS_PER_S}, rows[at].guard_ns};
         struct vrrp_conflict conflict = {0};
         size_t claimed = 0;
         uint64_t told = 0;
@@ -76,10 +76,10 @@ static void claims_count_as_ruled(void **state)
 
             change(&standing, &rows[at], ms);
             if (claimed < CLAIMS && rows[at].claims_ms[claimed] == ms) {
-                vrrp_conflict_claim(&conflict, &standing, &claim, now, now);
+                vrrp_conflict_record_claim(&conflict, &standing, &claim, now, now);
                 claimed++;
             }
-            told += vrrp_conflict_judge(&conflict, &standing, now);
+            told += vrrp_conflict_evaluate(&conflict, &standing, now);
         }
         if (conflict.count != rows[at].count || told != rows[at].count)
             fail_msg("%s: %lu times, told %lu", rows[at].rule, (unsigned long)conflict.count,
@@ -89,48 +89,49 @@ static void claims_count_as_ruled(void **state)
 
 static void what_is_not_watched_never_counts(void **state)
 {
-    static const struct vrrp_neighbour claim;
-    const struct vrrp_conflict_standing standing = {.since = {NS_PER_S}};
+    static const struct vrrp_address_claim claim;
+    const struct vrrp_conflict_ownership standing = {.since = {NS_PER_S}};
     const struct monotime now = {5 * NS_PER_S};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
-    vrrp_conflict_claim(&conflict, &standing, &claim, now, now);
+    vrrp_conflict_record_claim(&conflict, &standing, &claim, now, now);
     assert_false(conflict.pending);
 }
 
 /* Claims are read once a second: one may be as old as that, from when the address just moved. */
 static void a_claim_is_as_old_as_it_may_be(void **state)
 {
-    static const struct vrrp_neighbour claim;
-    const struct vrrp_conflict_standing standing = {true, true, {NS_PER_S}, 300 * MS};
+    static const struct vrrp_address_claim claim;
+    const struct vrrp_conflict_ownership standing = {true, true, {NS_PER_S}, 300 * MS};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
-    vrrp_conflict_claim(&conflict, &standing, &claim, (struct monotime){1900 * MS},
-                        (struct monotime){2900 * MS});
+    vrrp_conflict_record_claim(&conflict, &standing, &claim, (struct monotime){1900 * MS},
+                               (struct monotime){2900 * MS});
     assert_false(conflict.pending);
-    vrrp_conflict_claim(&conflict, &standing, &claim, (struct monotime){2000 * MS},
-                        (struct monotime){3000 * MS});
+    vrrp_conflict_record_claim(&conflict, &standing, &claim, (struct monotime){2000 * MS},
+                               (struct monotime){3000 * MS});
     assert_true(conflict.pending);
 }
 
 /* Once a minute; a host that was met is asked as soon as it would count again. */
 static void others_are_asked_again(void **state)
 {
-    struct vrrp_conflict_watch watch = {.standing = {true, true, {NS_PER_S}, 300 * MS}};
-    struct vrrp_conflict conflict = {.pending = true, .claimed = {3 * NS_PER_S}};
+    struct vrrp_conflict_watch watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
+    struct vrrp_conflict conflict = {.pending = true, .claimed_at = {3 * NS_PER_S}};
 
     (void)state;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 3 * NS_PER_S);
-    watch.probed.ns = 3 * NS_PER_S;
+    watch.probed_at.ns = 3 * NS_PER_S;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 63 * NS_PER_S);
-    watch.standing.since.ns = 20 * NS_PER_S; /* the addresses came back to this node meanwhile */
+    watch.ownership.since.ns = 20 * NS_PER_S; /* the addresses came back to this node meanwhile */
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 22 * NS_PER_S);
-    watch.standing.watched = false;
+    watch.ownership.watched = false;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, MONOTIME_NEVER.ns);
-    watch.standing = (struct vrrp_conflict_standing){true, true, {NS_PER_S}, 300 * MS};
-    assert_true(vrrp_conflict_judge(&conflict, &watch.standing, (struct monotime){4 * NS_PER_S}));
+    watch.ownership = (struct vrrp_conflict_ownership){true, true, {NS_PER_S}, 300 * MS};
+    assert_true(
+        vrrp_conflict_evaluate(&conflict, &watch.ownership, (struct monotime){4 * NS_PER_S}));
     assert_int_equal(conflict.probe_at.ns, 14 * NS_PER_S);
 }
 

@@ -40,7 +40,7 @@ static int setup(void **state)
     memcpy(fixture->folder, "/tmp/vrrp-dispatch-XXXXXX", 26);
     assert_non_null(mkdtemp(fixture->folder));
     assert_int_equal(loop_new(NS_PER_S, &fixture->shared.loop, &err), 0);
-    fixture->shared.folder = fixture->folder;
+    fixture->shared.state_dir = fixture->folder;
     fixture->log = tmpfile();
     fixture->stderr_fd = dup(STDERR_FILENO);
     assert_non_null(fixture->log);
@@ -50,7 +50,7 @@ static int setup(void **state)
     fixture->router = vrrp_router_new(&fixture->shared, &goal);
     fixture->group = vrrp_group_new(&fixture->shared, monotime_now());
     vrrp_group_join(fixture->group, fixture->router, monotime_now());
-    vrrp_dispatch_put(fixture->dispatch, &goal.params, fixture->router);
+    vrrp_dispatch_set_router(fixture->dispatch, &goal.params, fixture->router);
     *state = fixture;
     return 0;
 }
@@ -76,7 +76,8 @@ static enum vrrp_drop receive(struct fixture *fixture, const uint8_t *bytes, siz
 {
     struct vrrp_datagram datagram = {.bytes = NULL};
 
-    (void)vrrp_packet_unwrap(bytes, length, &datagram); /* untouched if it has no header */
+    (void)vrrp_packet_strip_ipv4_header(bytes, length,
+                                        &datagram); /* untouched if it has no header */
     datagram.received = now;
     return vrrp_dispatch_packet(fixture->dispatch, &datagram, now);
 }

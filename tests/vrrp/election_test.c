@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "vrrp/election.h"
+#include "vrrp/protocol/election.h"
 
 #define SECOND     NS_PER_S
 #define NODES      4
@@ -109,14 +109,14 @@ static void land(struct world *world, size_t which)
         .priority = flying.priority,
         .advert_interval_ns = SECOND,
         .sender_is_greater = hosts[flying.from] > hosts[flying.to],
-        .heard = world->now,
+        .received_at = world->now,
     };
 
     world->flying[which] = world->flying[--world->flying_count];
     if (!node->dead)
         perform(world, flying.to,
-                vrrp_election_hear(&node->election, &node->members[flying.segment], &advert,
-                                   world->now));
+                vrrp_election_handle_advert(&node->election, &node->members[flying.segment],
+                                            &advert, world->now));
 }
 
 /* Sets the clock to what is due first and does it; false: nothing before `end`. */
@@ -370,7 +370,7 @@ static struct vrrp_advert advert_of(uint8_t host, uint8_t priority, struct monot
         .sender = {AF_INET, 32, {10, 0, 9, host}},
         .priority = priority,
         .advert_interval_ns = SECOND,
-        .heard = at,
+        .received_at = at,
         .sender_is_listed = true,
     };
 }
@@ -393,16 +393,17 @@ static void test_earlier_segment_decides(void **state)
     for (int second = 0; second < 8; second++) { /* long enough to be no chance */
         run_for(world, SECOND, 1, 1);
         const struct vrrp_advert lesser = advert_of(9, 50, world->now);
-        advert.heard = world->now;
-        (void)vrrp_election_hear(&node->election, &node->members[0], &lesser, world->now);
-        (void)vrrp_election_hear(&node->election, &node->members[1], &advert, world->now);
+        advert.received_at = world->now;
+        (void)vrrp_election_handle_advert(&node->election, &node->members[0], &lesser, world->now);
+        (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
         assert_int_equal(node->election.fsm.state, VRRP_ACTIVE);
     }
     run_for(world, 4 * SECOND, 1, 1); /* nothing is heard on the first one any more */
     for (int second = 0; second < 8 && node->election.fsm.state == VRRP_ACTIVE; second++) {
-        advert.heard = world->now;
-        perform(world, 1,
-                vrrp_election_hear(&node->election, &node->members[1], &advert, world->now));
+        advert.received_at = world->now;
+        perform(
+            world, 1,
+            vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now));
         run_for(world, SECOND, 0, 1);
     }
     assert_int_equal(node->election.fsm.state, VRRP_BACKUP);
@@ -419,14 +420,16 @@ static void test_gap(void **state)
     run_for(world, SECOND, 1, 1);
     for (int second = 0; second < 20; second++) {
         const struct vrrp_advert advert = advert_of(9, 200, world->now);
-        assert_true(second > 7 || !vrrp_election_gap(&node->election, world->now));
-        perform(world, 0,
-                vrrp_election_hear(&node->election, &node->members[1], &advert, world->now));
+        assert_true(second > 7 || !vrrp_election_find_silent_member(&node->election, world->now));
+        perform(
+            world, 0,
+            vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now));
         run_for(world, SECOND, 0, 0);
     }
-    assert_ptr_equal(vrrp_election_gap(&node->election, world->now), &node->members[0]);
+    assert_ptr_equal(vrrp_election_find_silent_member(&node->election, world->now),
+                     &node->members[0]);
     node->members[0].joined_at = world->now; /* a new one: nobody can have been heard for it */
-    assert_null(vrrp_election_gap(&node->election, world->now));
+    assert_null(vrrp_election_find_silent_member(&node->election, world->now));
 }
 
 /* One that resigns is believed on every segment where we have followed it, a stranger on none. */
@@ -437,10 +440,10 @@ static void test_resignation_anywhere(void **state)
     struct vrrp_advert advert = advert_of(9, 0, world->now);
 
     (void)state;
-    (void)vrrp_election_hear(&node->election, &node->members[1], &advert, world->now);
+    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
     assert_int_equal(node->election.fsm.wait, VRRP_WAIT_DOWN);
     advert.sender = node->members[1].active;
-    (void)vrrp_election_hear(&node->election, &node->members[1], &advert, world->now);
+    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
     assert_int_equal(node->election.fsm.wait, VRRP_WAIT_SKEW);
 }
 

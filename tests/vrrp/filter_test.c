@@ -100,7 +100,8 @@ static void test_others_are_a_sample(void **state)
             for (unsigned vrid = 1; vrid < VRRP_FILTER_VRIDS; vrid += 2)
                 passed += passes(*state, rows[at].header, 12, (uint8_t)vrid);
         /* 2048 packets, 128 expected; farther off than any luck. */
-        assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE / 3, 2048 / VRRP_FILTER_SAMPLE * 3);
+        assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_RATE / 3,
+                        2048 / VRRP_FILTER_SAMPLE_RATE * 3);
     }
 }
 
@@ -164,7 +165,7 @@ struct wanted {
 
 static void make(struct wanted *wanted, size_t numbers)
 {
-    wanted->count = vrrp_filter_join(wanted->numbers, numbers, wanted->ranges);
+    wanted->count = vrrp_filter_merge_ranges(wanted->numbers, numbers, wanted->ranges);
     assert_in_range(wanted->count, 0, VRRP_FILTER_RANGES);
     wanted->length =
         vrrp_filter_build_ranges(wanted->ranges, wanted->count, OFFSET, wanted->program);

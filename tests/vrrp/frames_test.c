@@ -86,7 +86,7 @@ static void test_frames(void **state)
         const struct vrrp_params params = params_of(at);
         const struct vrrp_advert advert = {.priority = sent[at].priority,
                                            .checksum = sent[at].checksum};
-        const struct address group = vrrp_packet_group(sent[at].family);
+        const struct address group = vrrp_packet_multicast_group(sent[at].family);
         uint8_t want[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
         const size_t length = read_frame(sent[at].name, want);
 

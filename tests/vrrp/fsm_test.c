@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/fsm.h"
+#include "vrrp/protocol/fsm.h"
 
 #define SECOND NS_PER_S
 #define SKEW   (156 * SECOND / 256) /* of priority 100 */
@@ -80,7 +80,7 @@ struct row {
                    .priority = priority_,                                                          \
                    .advert_interval_ns = 2 * SECOND,                                               \
                    .sender_is_greater = greater,                                                   \
-                   .heard = {1000 * SECOND},                                                       \
+                   .received_at = {1000 * SECOND},                                                 \
                    .sender_is_listed = true},                                                      \
     }
 #define ADVERT(priority_, greater) ADVERT_OF(PEER, priority_, greater)
@@ -124,7 +124,7 @@ struct row {
             .priority = 100,                                                                       \
             .preempt = true,                                                                       \
             .candidate = true,                                                                     \
-            .kernel_fails = true                                                                   \
+            .addresses_failed = true                                                               \
         }                                                                                          \
     }
 #define RELEASED                                                                                   \
@@ -294,7 +294,7 @@ static struct vrrp_fsm fsm_in(enum vrrp_state state, enum twist twist)
     conditions.candidate = twist != NOT_CANDIDATE && twist != NAMED_DRAINED && twist != YIELDING &&
                            twist != OWNER_DRAINED;
     conditions.kernel_ready = twist != NO_KERNEL;
-    conditions.kernel_fails = twist == FAILED;
+    conditions.addresses_failed = twist == FAILED;
     if (twist == NEW_LINK || twist == OWNER_ON_NEW_LINK)
         conditions.link_delay_ns = 5 * SECOND;
     conditions.successor = twist == NAMED || twist == NAMED_DRAINED;
@@ -337,7 +337,7 @@ static void check_row(const struct row *row)
                  row->rule, actions, row->actions, vrrp_message_state_name(fsm.state),
                  vrrp_message_state_name(row->to), (long long)(fsm.deadline.ns - now.ns),
                  (long long)(want.ns - now.ns));
-    if (row->from != row->to && (fsm.reason != row->reason || fsm.changed.ns != now.ns))
+    if (row->from != row->to && (fsm.reason != row->reason || fsm.changed_at.ns != now.ns))
         fail_msg("%s: reason %s, want %s", row->rule, vrrp_message_reason_name(fsm.reason),
                  vrrp_message_reason_name(row->reason));
 }
@@ -373,7 +373,7 @@ static unsigned advert(struct vrrp_fsm *fsm, struct address sender, uint8_t prio
         .advert = {.sender = sender,
                    .priority = priority,
                    .advert_interval_ns = SECOND,
-                   .heard = at,
+                   .received_at = at,
                    .sender_is_listed = true},
     };
 
@@ -463,7 +463,7 @@ static void test_follow_from_arrival(void **state)
     struct vrrp_event event = ADVERT(200, false);
 
     (void)state;
-    event.advert.heard = after(-SECOND / 2);
+    event.advert.received_at = after(-SECOND / 2);
     vrrp_fsm_handle(&fsm, &event, now);
     assert_int_equal(fsm.deadline.ns, now.ns - SECOND / 2 + 2 * DOWN);
 }
@@ -548,10 +548,10 @@ static void test_degraded_active_of_the_unattended(void **state)
     struct vrrp_fsm fsm = fsm_in(VRRP_BACKUP, USUAL); /* with preempt, too */
 
     (void)state;
-    fsm.conditions.unattended = true;
+    fsm.conditions.unsupervised = true;
     advert(&fsm, peer, VRRP_PRIORITY_ORPHANED, now);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN);
-    fsm.conditions.unattended = false;
+    fsm.conditions.unsupervised = false;
     advert(&fsm, peer, VRRP_PRIORITY_ORPHANED, after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW);
 }
@@ -562,7 +562,7 @@ static void test_silent_active_of_the_unattended(void **state)
     struct vrrp_fsm fsm = fsm_in(VRRP_BACKUP, STICKY);
 
     (void)state;
-    fsm.conditions.unattended = true;
+    fsm.conditions.unsupervised = true;
     advert(&fsm, peer, 200, now);
     assert_int_equal(timer(&fsm, after(DOWN)),
                      VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE);
@@ -652,8 +652,9 @@ static void test_rival_that_hears_nothing(void **state)
         unsigned actions = timer(&fsm, after(at * SECOND));
         answered +=
             (advert(&fsm, peer, 50, after(at * SECOND + SECOND / 2)) & VRRP_SEND_ADVERT) != 0;
-        actions |=
-            fsm.answers.announced.ns == now.ns + at * SECOND + SECOND / 2 ? VRRP_ANNOUNCE : 0;
+        actions |= fsm.replies.last_announcement.ns == now.ns + at * SECOND + SECOND / 2
+                       ? VRRP_ANNOUNCE
+                       : 0;
         told[at >= 10] += (actions & VRRP_ANNOUNCE) != 0;
     }
     assert_int_equal(answered, 600); /* it may hear one of them */
@@ -693,7 +694,7 @@ static void test_overslept(void **state)
     fsm.last_sent = after(-3 * SECOND);
     assert_int_equal(timer(&fsm, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
-    assert_int_equal(fsm.reason, VRRP_REASON_OVERSLEPT);
+    assert_int_equal(fsm.reason, VRRP_REASON_STALLED);
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW);
     assert_true(timer(&fsm, after(SECOND + SKEW)) & VRRP_SEND_ADVERT);
     assert_int_equal(fsm.state, VRRP_ACTIVE);
@@ -717,7 +718,7 @@ static void test_replaced(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
         struct vrrp_fsm fsm = fsm_in(VRRP_ACTIVE, cases[at].preempts ? USUAL : STICKY);
         const struct vrrp_event event = {.kind = VRRP_EVENT_REPLACED,
-                                         .followed = after(cases[at].followed_ns)};
+                                         .last_advert_seen = after(cases[at].followed_ns)};
 
         print_message("%s\n", cases[at].rule);
         assert_int_equal(timer(&fsm, now), VRRP_SEND_ADVERT);
@@ -908,7 +909,7 @@ static void test_reasons_of_a_takeover(void **state)
     advert(&fsm, peer, 0, after(SECOND));
     assert_true(timer(&fsm, after(SECOND + SKEW)) & VRRP_SEND_ADVERT);
     assert_int_equal(fsm.reason, VRRP_REASON_PEER_RESIGNED);
-    assert_int_equal(fsm.last_heard.ns, now.ns + SECOND);
+    assert_int_equal(fsm.last_received.ns, now.ns + SECOND);
 }
 
 static void test_ignored_resignations_are_counted(void **state)

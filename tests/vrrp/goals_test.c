@@ -206,7 +206,7 @@ static int teardown(void **state)
     vrrp_peers_fini(&fixture->peers);
     while (fixture->routers.first) { /* with the files of their memories */
         const struct vrrp_goal *none = NULL;
-        vrrp_routers_want(&fixture->routers, &none, 0, false, monotime_now());
+        vrrp_routers_set_goals(&fixture->routers, &none, 0, false, monotime_now());
     }
     vrrp_routers_fini(&fixture->routers);
     loop_timer_cancel(fixture->loop, &fixture->limit);
@@ -358,12 +358,12 @@ static void test_renamed(void **state)
 
 static bool is_attended(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.unattended;
+    return !fixture->routers.shared.unsupervised;
 }
 
 static bool is_attended_not(const struct fixture *fixture)
 {
-    return fixture->routers.shared.unattended;
+    return fixture->routers.shared.unsupervised;
 }
 
 static void test_orphaned(void **state)
@@ -383,10 +383,10 @@ static void test_orphaned(void **state)
     want(fixture, 1, 2, false);
     run_until(fixture, is_told);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority, 150);
-    assert_true(
-        fixture->routers.first->group->election.fsm.conditions.unattended); /* for as long again */
+    assert_true(fixture->routers.first->group->election.fsm.conditions
+                    .unsupervised); /* for as long again */
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.unattended);
+    assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
 }
 
 static void test_lost_for_a_moment(void **state)
@@ -403,7 +403,7 @@ static void test_lost_for_a_moment(void **state)
         run_until(fixture, both_ready);
     want(fixture, 1, 2, false);
     run_until(fixture, is_attended);
-    assert_false(fixture->routers.first->group->election.fsm.conditions.unattended);
+    assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
 }
 
 static bool has_moved(const struct fixture *fixture)

@@ -12,7 +12,7 @@
 
 #include "base/macro.h"
 #include "vrrp/group.h"
-#include "vrrp/peers.h"
+#include "vrrp/peers/peers.h"
 
 #define ROUTERS_MAX 4
 #define INDEX       7
@@ -38,10 +38,10 @@ static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
     assert_non_null(socket);
     *socket = (struct vrrp_tx_socket){
         .fd = dup(STDERR_FILENO),
-        .users = 1,
-        .index = INDEX,
+        .refcount = 1,
+        .ifindex = INDEX,
         .source = *source,
-        .destination = vrrp_packet_group(AF_INET),
+        .destination = vrrp_packet_multicast_group(AF_INET),
         .next = tx->first,
     };
     tx->first = socket;
@@ -85,7 +85,7 @@ static void reload(struct fixture *fixture)
 
     for (size_t at = 0; at < fixture->count; at++)
         goals[at] = &fixture->goals[at];
-    vrrp_routers_want(&fixture->routers, goals, fixture->count, false, fixture->now);
+    vrrp_routers_set_goals(&fixture->routers, goals, fixture->count, false, fixture->now);
 }
 
 static bool can_receive(void *owner, const struct vrrp_params *params)
@@ -171,11 +171,11 @@ static void hear(struct fixture *fixture, uint8_t vrid, uint8_t priority)
         .sender = other,
         .priority = priority,
         .advert_interval_ns = NS_PER_S,
-        .heard = fixture->now,
+        .received_at = fixture->now,
         .sender_is_listed = true,
     };
 
-    vrrp_group_hear(router_of(fixture, vrid), &advert, fixture->now);
+    vrrp_group_handle_advert(router_of(fixture, vrid), &advert, fixture->now);
 }
 
 /* So much later; timers that are due. */
@@ -255,16 +255,16 @@ static void test_join_without_link(void **state)
     expect(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
     assert_false(router_of(fixture, 3)->kernel_goal.hold);
     put_link(fixture, "wan", false);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     expect(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
     put_link(fixture, "wan", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     expect(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_INITIALIZE);
     put_link(fixture, "third", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     expect(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_BACKUP);
     put_link(fixture, "third", false); /* now it is one of them */
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     expect(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
 }
 
@@ -286,7 +286,7 @@ static void test_join_without_link_and_restart(void **state)
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_RESUMED);
     assert_false(router_of(fixture, 3)->kernel_goal.hold);
     put_link(fixture, "third", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     expect(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
     end(fixture);
     begin(fixture, loop);
@@ -305,10 +305,10 @@ static void test_what_can_be_had(void **state)
 
     put_link(fixture, "wan", false);
     reload(fixture);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
     fixture->now = monotime_add(fixture->now, 6 * NS_PER_S); /* since the group was made */
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_INITIALIZE);
     let_pass(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
@@ -316,7 +316,7 @@ static void test_what_can_be_had(void **state)
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, VRRP_PRIORITY_DEGRADED_MAX);
     assert_false(router_of(fixture, 2)->kernel_goal.hold);
     put_link(fixture, "wan", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, 150);
 }
@@ -335,7 +335,7 @@ static void test_join_without_link_and_stay(void **state)
     reload(fixture);
     assert_true(has_resigned(fixture, 1) && has_resigned(fixture, 2));
     put_link(fixture, "third", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 3), VRRP_BACKUP);
 }
 
@@ -441,7 +441,7 @@ static void test_link_down(void **state)
 
     become_active(fixture);
     put_link(fixture, "wan", false);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     for (uint8_t vrid = 1; vrid <= 2; vrid++) {
         assert_int_equal(state_of(fixture, vrid), VRRP_INITIALIZE);
         assert_int_equal(router_of(fixture, vrid)->counters.resignations_sent, 1);
@@ -449,7 +449,7 @@ static void test_link_down(void **state)
     }
     assert_true(fixture->routers.shared.resigned);
     put_link(fixture, "wan", true);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_false(router_of(fixture, 1)->resigned);
 }
@@ -462,17 +462,17 @@ static void test_deaf(void **state)
     fixture->deaf_vrid = 2;
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
-    assert_true(fixture->routers.retry.deadline.ns != MONOTIME_NEVER.ns);
+    assert_true(fixture->routers.retry_timer.deadline.ns != MONOTIME_NEVER.ns);
     fixture->deaf_vrid = 0;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     fixture->deaf_vrid = 2;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
     fixture->deaf_vrid = 0;
     become_active(fixture);
     fixture->deaf_vrid = 2;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
 }
 
@@ -492,7 +492,7 @@ static void watch(struct fixture *fixture, int seconds)
 {
     for (int second = 0; second < seconds; second++) {
         let_pass(fixture, NS_PER_S);
-        vrrp_routers_watch(&fixture->routers, fixture->now);
+        vrrp_routers_check_addresses(&fixture->routers, fixture->now);
     }
 }
 
@@ -507,24 +507,24 @@ static void test_kernel_away(void **state)
     for (int restart = 0; restart < 3; restart++) {
         vrrp_view_forget_statuses(&fixture->routers.shared.view);
         fixture->routers.shared.kernel_ready = false;
-        vrrp_routers_consider(&fixture->routers, fixture->now);
+        vrrp_routers_reconcile(&fixture->routers, fixture->now);
         watch(fixture, 3);
         fixture->routers.shared.kernel_ready = true;
         put_status(fixture, true);
-        vrrp_routers_consider(&fixture->routers, fixture->now);
+        vrrp_routers_reconcile(&fixture->routers, fixture->now);
         watch(fixture, 1);
         assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     }
     vrrp_view_forget_statuses(&fixture->routers.shared.view);
     fixture->routers.shared.kernel_ready = false;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     watch(fixture, 5);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_NO_KERNEL);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     watch(fixture, 10);
     fixture->routers.shared.kernel_ready = true; /* and it may again, at once */
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     watch(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
@@ -557,7 +557,7 @@ static void test_another_source(void **state)
     make_tx_socket(&fixture->routers.tx, &other);
     assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
     router->status_dirty = false;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_true(address_is_same(&router->params.source, &other));
     assert_true(router->status_dirty);
 }
@@ -572,7 +572,7 @@ static void test_standstill(void **state)
     watch(fixture, 5);
     fixture->now = monotime_add(fixture->now, 13 * NS_PER_S);
     put_status(fixture, false);
-    vrrp_routers_watch(&fixture->routers, fixture->now);
+    vrrp_routers_check_addresses(&fixture->routers, fixture->now);
     let_pass(fixture, 0);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     watch(fixture, 2);
@@ -621,9 +621,9 @@ static void test_kernel_refuses_again(void **state)
     check_pause(fixture, 100, 60);
     watch(fixture, 5);
     fixture->routers.shared.kernel_ready = false; /* another regha-net may be able to */
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     fixture->routers.shared.kernel_ready = true;
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     check_pause(fixture, 100, 0);
 }
 
@@ -639,7 +639,7 @@ static void test_resigned_in_frame(void **state)
     assert_int_equal(frame.router_count, 2);
     assert_int_equal(frame.routers[0].priority, 150);
     put_link(fixture, "wan", false);
-    vrrp_routers_consider(&fixture->routers, fixture->now);
+    vrrp_routers_reconcile(&fixture->routers, fixture->now);
     frame.router_count = 0;
     vrrp_peers_put_routers(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
@@ -758,17 +758,19 @@ static void hear_frame(struct fixture *fixture, uint8_t priority, enum vrrp_stat
     assert_int_equal(vrrp_peers_init(peers, &fixture->routers, &err), 0);
     peers->goal.node_count = 3;
     for (int at = 1; at <= 2; at++) {
-        peers->nodes[at].last.router_count = 1;
-        peers->nodes[at].last.from = peers->nodes[at].peer.incarnation = 7;
+        peers->nodes[at].last_frame.router_count = 1;
+        peers->nodes[at].last_frame.from = peers->nodes[at].peer.incarnation = 7;
     }
-    peers->nodes[1].last.routers[0] = (struct vrrp_peer_router){1, AF_INET, VRRP_ACTIVE, priority};
-    peers->nodes[2].last.routers[0] = (struct vrrp_peer_router){1, AF_INET, (uint8_t)third, 100};
+    peers->nodes[1].last_frame.routers[0] =
+        (struct vrrp_peer_router){1, AF_INET, VRRP_ACTIVE, priority};
+    peers->nodes[2].last_frame.routers[0] =
+        (struct vrrp_peer_router){1, AF_INET, (uint8_t)third, 100};
     const struct vrrp_peer_frame frame = {.from = 7,
                                           .to = peers->incarnation,
                                           .counter = 1,
                                           .router_count = 1,
                                           .routers = {{1, AF_INET, 0, 0}}};
-    vrrp_peers_hear(peers, 1, &frame, fixture->now);
+    vrrp_peers_handle_frame(peers, 1, &frame, fixture->now);
     assert_int_equal(peers->nodes[1].peer.received, 1);
     vrrp_peers_fini(peers);
     free(peers);

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/liveness.h"
+#include "vrrp/protocol/liveness.h"
 
 #define MS     NS_PER_MS
 #define START  (100 * NS_PER_S)
@@ -65,23 +65,23 @@ static void test_each_rule(void **unused)
         struct vrrp_liveness liveness = {0};
 
         if (row->frame >= 0)
-            vrrp_liveness_frame(&liveness, FRAMES, SILENT, at(row->frame));
+            vrrp_liveness_record_frame(&liveness, FRAMES, SILENT, at(row->frame));
         if (row->advert >= 0)
-            vrrp_liveness_advert(&liveness, ADVERT, at(row->advert));
+            vrrp_liveness_record_advert(&liveness, ADVERT, at(row->advert));
         if (row->resigned >= 0)
-            vrrp_liveness_advert(&liveness, 0, at(row->resigned));
+            vrrp_liveness_record_advert(&liveness, 0, at(row->resigned));
         if (row->second_frame >= 0)
-            vrrp_liveness_frame(&liveness, FRAMES, SILENT, at(row->second_frame));
+            vrrp_liveness_record_frame(&liveness, FRAMES, SILENT, at(row->second_frame));
         if (row->dense >= 0)
-            vrrp_liveness_frame(&liveness, DENSE, SILENT, at(row->dense));
+            vrrp_liveness_record_frame(&liveness, DENSE, SILENT, at(row->dense));
         if (row->left >= 0)
             liveness = (struct vrrp_liveness){0};
-        const struct vrrp_liveness_view view = vrrp_liveness_judge(&liveness, at(row->now));
+        const struct vrrp_liveness_view view = vrrp_liveness_evaluate(&liveness, at(row->now));
         const struct monotime next = vrrp_liveness_deadline(&liveness, at(row->now));
-        if (view.missed.ns != (row->missed ? at(row->missed).ns : 0) ||
+        if (view.missed_at.ns != (row->missed ? at(row->missed).ns : 0) ||
             view.silent != row->silent || next.ns != at(row->next).ns)
             fail_msg("%s: missed %lld, %s, next %lld", row->rule,
-                     (long long)(view.missed.ns ? (view.missed.ns - START) / MS : 0),
+                     (long long)(view.missed_at.ns ? (view.missed_at.ns - START) / MS : 0),
                      view.silent ? "silent" : "heard", (long long)((next.ns - START) / MS));
     }
 }
@@ -92,10 +92,10 @@ static void test_news_between_beats(void **unused)
     struct vrrp_liveness liveness = {0};
 
     (void)unused;
-    vrrp_liveness_frame(&liveness, 1 * MS, SILENT, at(0));
-    assert_int_equal(vrrp_liveness_judge(&liveness, at(13)).missed.ns, 0);
-    assert_int_equal(vrrp_liveness_judge(&liveness, at(14)).missed.ns, at(1).ns);
-    assert_false(vrrp_liveness_judge(&liveness, at(699)).silent);
+    vrrp_liveness_record_frame(&liveness, 1 * MS, SILENT, at(0));
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, at(13)).missed_at.ns, 0);
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, at(14)).missed_at.ns, at(1).ns);
+    assert_false(vrrp_liveness_evaluate(&liveness, at(699)).silent);
 }
 
 int main(void)

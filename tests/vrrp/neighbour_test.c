@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which packets claim an address, by RFC 5227 and RFC 4861, and the question who has one. */
-#include "vrrp/neighbour.h"
+#include "vrrp/conflict/arp_packet.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -63,13 +63,13 @@ static void arp_is_judged(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(arp_rows); at++) {
         uint8_t packet[PACKET_BYTES] = {0};
-        struct vrrp_neighbour claim = {0};
+        struct vrrp_address_claim claim = {0};
         char text[ADDRESS_TEXT_BYTES];
 
         memcpy(packet, arp_request, sizeof(arp_request));
         if (arp_rows[at].at != SAME)
             packet[arp_rows[at].at] = arp_rows[at].value;
-        if (vrrp_neighbour_read_arp(packet, arp_rows[at].length, &claim) != arp_rows[at].claims)
+        if (vrrp_arp_packet_parse_arp(packet, arp_rows[at].length, &claim) != arp_rows[at].claims)
             fail_msg("%s", arp_rows[at].rule);
         if (!arp_rows[at].claims)
             continue;
@@ -82,12 +82,12 @@ static void arp_is_judged(void **state)
 static void a_probe_claims_nothing(void **state)
 {
     uint8_t packet[sizeof(arp_request)];
-    struct vrrp_neighbour claim;
+    struct vrrp_address_claim claim;
 
     (void)state;
     memcpy(packet, arp_request, sizeof(packet));
     memset(packet + 14, 0, 4);
-    assert_false(vrrp_neighbour_read_arp(packet, sizeof(packet), &claim));
+    assert_false(vrrp_arp_packet_parse_arp(packet, sizeof(packet), &claim));
 }
 
 static void na_is_judged(void **state)
@@ -97,17 +97,17 @@ static void na_is_judged(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(na_rows); at++) {
         uint8_t packet[PACKET_BYTES] = {0};
-        struct vrrp_neighbour claim = {0};
+        struct vrrp_address_claim claim = {0};
         char text[ADDRESS_TEXT_BYTES];
 
         memcpy(packet, na, sizeof(na));
         if (na_rows[at].at != SAME)
             packet[na_rows[at].at] = na_rows[at].value;
-        if (vrrp_neighbour_read_na(packet, na_rows[at].length, source, 255, &claim) !=
+        if (vrrp_arp_packet_parse_na(packet, na_rows[at].length, source, 255, &claim) !=
             na_rows[at].claims)
             fail_msg("%s", na_rows[at].rule);
         /* RFC 4861 7.1.2: it crossed a router. */
-        assert_false(vrrp_neighbour_read_na(packet, na_rows[at].length, source, 254, &claim));
+        assert_false(vrrp_arp_packet_parse_na(packet, na_rows[at].length, source, 254, &claim));
         if (!na_rows[at].claims)
             continue;
         assert_string_equal(address_format(&claim.address, text), "fd00::100");
@@ -133,16 +133,16 @@ static void probes_change_no_cache(void **state)
         0x00, 0x87, 0x00, 0x7a, 0x27, 0x00, 0x00, 0x00, 0x00, 0xfe, 0x80, 0x00, 0x00,
         0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, 0x00,
     };
-    uint8_t packet[VRRP_NEIGHBOUR_PROBE_BYTES], to[KERNEL_MAC_BYTES];
+    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES], to[KERNEL_MAC_BYTES];
     struct address address;
 
     (void)state;
     assert_int_equal(address_parse("192.0.2.100", &address), 0);
-    assert_int_equal(vrrp_neighbour_write_probe(&address, mac, packet, to), sizeof(arp_probe));
+    assert_int_equal(vrrp_arp_packet_build_probe(&address, mac, packet, to), sizeof(arp_probe));
     assert_memory_equal(packet, arp_probe, sizeof(arp_probe));
     assert_memory_equal(to, everybody, sizeof(everybody));
     assert_int_equal(address_parse("fe80::100", &address), 0);
-    assert_int_equal(vrrp_neighbour_write_probe(&address, mac, packet, to), sizeof(ns));
+    assert_int_equal(vrrp_arp_packet_build_probe(&address, mac, packet, to), sizeof(ns));
     assert_memory_equal(packet, ns, sizeof(ns));
     assert_memory_equal(to, group, sizeof(group));
 }

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/orphan.h"
+#include "vrrp/share/orphan.h"
 
 #define FIN (SEGMENT_FIN | SEGMENT_ACK)
 
@@ -51,7 +51,7 @@ static void test_steps(void **state)
         segment.flags = steps[at].flags;
         segment.acknowledged = steps[at].expects;
         segment.data_bytes = steps[at].data_bytes;
-        if (vrrp_orphan_answer(&orphans, &segment, &answer) != steps[at].verdict ||
+        if (vrrp_orphan_build_reply(&orphans, &segment, &answer) != steps[at].verdict ||
             answer.flags != steps[at].answer)
             fail_msg("%s: flags 0x%x", steps[at].what, answer.flags);
         if (steps[at].verdict == VRRP_ORPHAN_IGNORE)
@@ -76,10 +76,10 @@ static void test_no_exchange_goes_on_for_ever(void **state)
         for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHANS; segment.from_port++)
             if (!is_silent[segment.from_port])
                 is_silent[segment.from_port] =
-                    vrrp_orphan_answer(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE;
+                    vrrp_orphan_build_reply(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE;
     for (size_t at = 0; at < 2 * VRRP_ORPHANS; at++)
         assert_true(is_silent[at]);
-    assert_int_not_equal(vrrp_orphan_answer(&orphans, &segment, &answer), VRRP_ORPHAN_IGNORE);
+    assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &answer), VRRP_ORPHAN_IGNORE);
 }
 
 int main(void)

@@ -62,7 +62,7 @@ static void put(struct fixture *fixture, int fd, uint8_t value)
     packet->fd = fd;
     packet->mark = 0;
     packet->to_bytes = 0; /* the pair is connected */
-    packet->failed = note_failure;
+    packet->on_error = note_failure;
     packet->owner = fixture;
     packet->length_bytes = 1;
     packet->bytes[0] = value;

@@ -15,7 +15,7 @@ static enum vrrp_drop judge(const uint8_t *bytes, size_t length, const struct vr
 {
     struct vrrp_datagram datagram;
     uint8_t vrid;
-    enum vrrp_drop drop = vrrp_packet_unwrap(bytes, length, &datagram);
+    enum vrrp_drop drop = vrrp_packet_strip_ipv4_header(bytes, length, &datagram);
 
     if (drop == VRRP_ACCEPTED)
         drop = vrrp_packet_peek(&datagram, &vrid);
@@ -121,7 +121,7 @@ static void test_encode_vectors(void **state)
             .priority = vectors[at].priority,
             .checksum = vectors[at].form,
         };
-        const struct address group = vrrp_packet_group(AF_INET);
+        const struct address group = vrrp_packet_multicast_group(AF_INET);
         uint8_t want[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
         const size_t length = packets_from_hex(vectors[at].hex, want);
 
@@ -258,7 +258,7 @@ static void test_unicast_without_peers(void **state)
     params.transport = VRRP_TRANSPORT_UNICAST;
     params.peer_count = params.foreign_count = 0;
     assert_int_equal(judge(bytes, length, &params, &packet), VRRP_DROP_FOREIGN_SOURCE);
-    params.hears_anybody = true; /* unless it is not known where theirs come from */
+    params.accept_any_source = true; /* unless it is not known where theirs come from */
     assert_int_equal(judge(bytes, length, &params, &packet), VRRP_ACCEPTED);
 }
 
@@ -266,7 +266,7 @@ static void hear(struct vrrp_peer_quirks *quirks, enum vrrp_checksum form)
 {
     const struct vrrp_advert packet = {.checksum = form};
 
-    vrrp_packet_note_quirks(quirks, &packet);
+    vrrp_packet_update_quirks(quirks, &packet);
 }
 
 /* We mirror a peer that only speaks the other form, and go back at the first sign of ours. */
@@ -275,17 +275,23 @@ static void test_checksum_quirk(void **state)
     struct vrrp_peer_quirks quirks = {0};
 
     (void)state;
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_AUTO), VRRP_CHECKSUM_RFC5798);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
+                     VRRP_CHECKSUM_RFC5798);
     hear(&quirks, VRRP_CHECKSUM_RFC9568);
     hear(&quirks, VRRP_CHECKSUM_RFC9568);
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_AUTO), VRRP_CHECKSUM_RFC5798);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
+                     VRRP_CHECKSUM_RFC5798);
     for (int more = 0; more < 1000; more++)
         hear(&quirks, VRRP_CHECKSUM_RFC9568);
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_AUTO), VRRP_CHECKSUM_RFC9568);
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_RFC5798), VRRP_CHECKSUM_RFC5798);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
+                     VRRP_CHECKSUM_RFC9568);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_RFC5798),
+                     VRRP_CHECKSUM_RFC5798);
     hear(&quirks, VRRP_CHECKSUM_RFC5798);
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_AUTO), VRRP_CHECKSUM_RFC5798);
-    assert_int_equal(vrrp_packet_form(&quirks, VRRP_CHECKSUM_RFC9568), VRRP_CHECKSUM_RFC9568);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
+                     VRRP_CHECKSUM_RFC5798);
+    assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_RFC9568),
+                     VRRP_CHECKSUM_RFC9568);
 }
 
 int main(void)

@@ -401,7 +401,7 @@ static void test_vectors(void **state)
             .priority = vectors[at].priority,
             .checksum = VRRP_CHECKSUM_RFC9568, /* says nothing here */
         };
-        const struct address group = vrrp_packet_group(params.family);
+        const struct address group = vrrp_packet_multicast_group(params.family);
         uint8_t want[MESSAGE_BYTES], got[VRRP_PACKET_BYTES], vrid;
         const size_t length = packets_from_hex(vectors[at].hex, want);
         const struct vrrp_datagram datagram = {params.source, group, 255, want, length, {0}};
@@ -424,7 +424,7 @@ static void test_link_local_is_left_out(void **state)
     const struct vrrp_params params = params_of(V6);
     struct vrrp_peer_quirks quirks = {0};
     struct vrrp_advert advert = {.priority = 100};
-    const struct address group = vrrp_packet_group(AF_INET6);
+    const struct address group = vrrp_packet_multicast_group(AF_INET6);
     struct vrrp_advert packet;
     uint8_t bytes[VRRP_PACKET_BYTES];
     const struct row global = IPV6("", V6, V6_GLOBAL_ONLY, "", 0, true, VRRP_ACCEPTED);
@@ -432,13 +432,13 @@ static void test_link_local_is_left_out(void **state)
 
     (void)state;
     assert_int_equal(judge(&global, &packet), VRRP_ACCEPTED);
-    vrrp_packet_note_quirks(&quirks, &packet);
+    vrrp_packet_update_quirks(&quirks, &packet);
     advert.lacks_link_local = quirks.lacks_link_local;
     assert_int_equal(vrrp_packet_encode(&params, &advert, &group, bytes), 24);
     assert_int_equal(bytes[3], 1);
     assert_memory_equal(bytes + 8, params.addresses[1].bytes, ADDRESS_IPV6_BYTES);
     assert_int_equal(judge(&whole, &packet), VRRP_ACCEPTED);
-    vrrp_packet_note_quirks(&quirks, &packet);
+    vrrp_packet_update_quirks(&quirks, &packet);
     assert_false(quirks.lacks_link_local);
 }
 
@@ -447,7 +447,7 @@ static void test_password_is_sent(void **state)
 {
     struct vrrp_params params = params_of(V2);
     const struct vrrp_advert advert = {.priority = 100};
-    const struct address group = vrrp_packet_group(AF_INET);
+    const struct address group = vrrp_packet_multicast_group(AF_INET);
     uint8_t bytes[VRRP_PACKET_BYTES];
     struct vrrp_advert packet;
     struct vrrp_datagram datagram = {params.peers[0], group, 255, bytes, 0, {0}};

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/macro.h"
-#include "vrrp/packet.h"
+#include "vrrp/protocol/packet.h"
 
 #define PACKETS_BYTES   512
 #define PACKETS_VRRP_AT 20

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/peer_frame.h"
+#include "vrrp/protocol/peer_frame.h"
 
 #define BEAT   (200 * NS_PER_MS)
 #define FRAMES 64
@@ -35,7 +35,7 @@ static struct side side_new(uint64_t incarnation)
 
 static bool is_reachable(const struct side *side, struct monotime now)
 {
-    return vrrp_liveness_judge(&side->peer.liveness, now).reachable;
+    return vrrp_liveness_evaluate(&side->peer.liveness, now).reachable;
 }
 
 static enum vrrp_frame_drop deliver(struct wire *wire, struct side *to, struct side *from,
@@ -46,9 +46,9 @@ static enum vrrp_frame_drop deliver(struct wire *wire, struct side *to, struct s
 
     to->self.random++;
     const enum vrrp_frame_drop drop =
-        vrrp_peer_frame_judge(&to->peer, frame, &to->self, wire->now, &wants_reply);
+        vrrp_peer_frame_validate(&to->peer, frame, &to->self, wire->now, &wants_reply);
     if (wants_reply && from) {
-        vrrp_peer_frame_reply(&to->peer, &to->self, frame, &answer);
+        vrrp_peer_frame_prepare_reply(&to->peer, &to->self, frame, &answer);
         answer.counter = ++to->counter;
         assert_true(wire->count < FRAMES); /* they must come to an end */
         wire->frames[wire->count++] = answer;
@@ -62,7 +62,7 @@ static void beat(struct wire *wire, struct side *from, struct side *to, bool lea
     struct vrrp_peer_frame frame = {.leaving = leaving};
 
     from->self.random++;
-    vrrp_peer_frame_address(&from->peer, &from->self, &frame);
+    vrrp_peer_frame_prepare(&from->peer, &from->self, &frame);
     frame.counter = ++from->counter;
     wire->frames[wire->count++] = frame;
     (void)deliver(wire, to, from, &frame);
@@ -168,11 +168,11 @@ static void test_patience(void **state)
     (void)state;
     two.self.heartbeat_ns = two.self.next_ns = NS_PER_S;
     beat(&wire, &two, &one, false);
-    assert_int_equal(one.peer.liveness.frame_patience_ns, 7 * NS_PER_S / 2);
-    assert_int_equal(two.peer.liveness.frame_patience_ns, 7 * NS_PER_S / 2);
+    assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * NS_PER_S / 2);
+    assert_int_equal(two.peer.liveness.frame_timeout_ns, 7 * NS_PER_S / 2);
     two.self.heartbeat_ns = two.self.next_ns = 4000 * NS_PER_S;
     beat(&wire, &two, &one, false);
-    assert_int_equal(one.peer.liveness.frame_patience_ns, 35 * NS_PER_S);
+    assert_int_equal(one.peer.liveness.frame_timeout_ns, 35 * NS_PER_S);
 }
 
 /* One that sends frames more often is missed the sooner, and given up for lost no sooner. */
@@ -184,15 +184,16 @@ static void test_promise(void **state)
     (void)state;
     two.self.next_ns = BEAT / 2;
     beat(&wire, &two, &one, false);
-    assert_int_equal(one.peer.liveness.frame_next_ns, BEAT / 2);
-    assert_int_equal(one.peer.liveness.frame_patience_ns, 7 * BEAT / 2);
+    assert_int_equal(one.peer.liveness.frame_interval_ns, BEAT / 2);
+    assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * BEAT / 2);
     two.self.next_ns = BEAT; /* no longer Active */
     beat(&wire, &two, &one, false);
-    assert_int_equal(one.peer.liveness.frame_next_ns, BEAT);
+    assert_int_equal(one.peer.liveness.frame_interval_ns, BEAT);
     two.self.next_ns = -NS_PER_MS; /* the beat is late */
     beat(&wire, &two, &one, false);
-    assert_true(one.peer.liveness.frame_next_ns > 0 && one.peer.liveness.frame_next_ns < BEAT);
-    assert_int_equal(one.peer.liveness.frame_patience_ns, 7 * BEAT / 2);
+    assert_true(one.peer.liveness.frame_interval_ns > 0 &&
+                one.peer.liveness.frame_interval_ns < BEAT);
+    assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * BEAT / 2);
 }
 
 static void test_leaving_is_not_silence(void **state)
@@ -205,7 +206,8 @@ static void test_leaving_is_not_silence(void **state)
     beat(&wire, &two, &one, true);
     assert_true(one.peer.leaving);
     assert_false(is_reachable(&one, wire.now));
-    assert_false(vrrp_liveness_judge(&one.peer.liveness, monotime_add(start, 100 * BEAT)).silent);
+    assert_false(
+        vrrp_liveness_evaluate(&one.peer.liveness, monotime_add(start, 100 * BEAT)).silent);
     two = side_new(3);
     beat(&wire, &two, &one, false);
     assert_false(one.peer.leaving);
@@ -239,11 +241,11 @@ static void test_rows(void **state)
         struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
         bool reply;
         const enum vrrp_frame_drop drop =
-            vrrp_peer_frame_judge(&peer, &rows[at].frame, &self, start, &reply);
+            vrrp_peer_frame_validate(&peer, &rows[at].frame, &self, start, &reply);
 
         if (drop != rows[at].drop || reply != rows[at].reply)
             fail_msg("%s: %s, reply %d", rows[at].rule, vrrp_message_frame_drop_name(drop), reply);
-        assert_int_equal(vrrp_liveness_judge(&peer.liveness, start).reachable,
+        assert_int_equal(vrrp_liveness_evaluate(&peer.liveness, start).reachable,
                          drop == VRRP_FRAME_ACCEPTED);
         assert_int_equal(peer.incarnation, 2);
         assert_int_equal(peer.rejected[drop], drop != VRRP_FRAME_ACCEPTED);
@@ -326,7 +328,7 @@ static void test_versions(void **state)
         struct wire_layout layout = vrrp_peer_frame_layout;
         struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
         struct vrrp_peer_frame frame;
-        uint8_t bytes[VRRP_PEER_FRAME_MOST];
+        uint8_t bytes[VRRP_PEER_FRAME_BYTES_MAX];
         bool reply;
 
         print_message("%s\n", versions[at].rule);
@@ -336,7 +338,7 @@ static void test_versions(void **state)
         assert_true(length > 0);
         assert_int_equal(vrrp_peer_frame_decode(bytes, (size_t)length, &frame), versions[at].drop);
         if (versions[at].drop == VRRP_FRAME_ACCEPTED)
-            assert_int_equal(vrrp_peer_frame_judge(&peer, &frame, &self, start, &reply),
+            assert_int_equal(vrrp_peer_frame_validate(&peer, &frame, &self, start, &reply),
                              VRRP_FRAME_ACCEPTED);
     }
 }

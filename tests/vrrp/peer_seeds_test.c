@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "vrrp/peer_frame.h"
+#include "vrrp/protocol/peer_frame.h"
 
 #define SEEDS "../fuzz/corpus/vrrp_peer_frame/*"
 
@@ -17,7 +17,7 @@ static enum vrrp_frame_drop judge_file(const char *path)
     const struct vrrp_peer_self self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
     struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
     struct vrrp_peer_frame frame;
-    uint8_t bytes[VRRP_PEER_FRAME_MOST];
+    uint8_t bytes[VRRP_PEER_FRAME_BYTES_MAX];
     bool reply;
     FILE *file = fopen(path, "re");
 
@@ -26,16 +26,16 @@ static enum vrrp_frame_drop judge_file(const char *path)
     assert_int_equal(fclose(file), 0);
     const enum vrrp_frame_drop drop = vrrp_peer_frame_decode(bytes, size, &frame);
     return drop == VRRP_FRAME_ACCEPTED
-               ? vrrp_peer_frame_judge(&peer, &frame, &self, (struct monotime){1}, &reply)
+               ? vrrp_peer_frame_validate(&peer, &frame, &self, (struct monotime){1}, &reply)
                : drop;
 }
 
 static void test_seeds_reach_every_reason(void **state)
 {
     bool reasons[VRRP_FRAME_DROPS] = {
-        [VRRP_FRAME_STRANGER] = true, /* these are found before the seal is opened */
+        [VRRP_FRAME_UNKNOWN_SENDER] = true, /* these are found before the seal is opened */
         [VRRP_FRAME_LENGTH] = true,
-        [VRRP_FRAME_SEAL] = true,
+        [VRRP_FRAME_AUTHENTICATION] = true,
     };
     glob_t found;
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "vrrp/fsm.h"
+#include "vrrp/protocol/fsm.h"
 
 #define SECOND  NS_PER_S
 #define ROUTERS 3

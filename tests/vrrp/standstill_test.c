@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/standstill.h"
+#include "vrrp/protocol/stall.h"
 
 #define US 7 /* our incarnation */
 
@@ -22,12 +22,12 @@ static struct monotime theirs(int64_t ms)
     return (struct monotime){9000 * NS_PER_S + ms * NS_PER_MS};
 }
 
-static struct vrrp_standstill peer_with_reading(void)
+static struct vrrp_stall peer_with_reading(void)
 {
-    struct vrrp_standstill peer = {0};
+    struct vrrp_stall peer = {0};
 
-    vrrp_standstill_hear(&peer, US, ours(0).ns, theirs(0));
-    (void)vrrp_standstill_tell(&peer, US, theirs(0), theirs(0));
+    vrrp_stall_record_reading(&peer, US, ours(0).ns, theirs(0));
+    (void)vrrp_stall_make_times(&peer, US, theirs(0), theirs(0));
     return peer;
 }
 
@@ -49,36 +49,36 @@ static void test_round_trips(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct vrrp_standstill peer = peer_with_reading();
-        const struct vrrp_standstill_times times =
-            vrrp_standstill_tell(&peer, rows[at].to, theirs(0), theirs(rows[at].their_ms));
+        struct vrrp_stall peer = peer_with_reading();
+        const struct vrrp_stall_times times =
+            vrrp_stall_make_times(&peer, rows[at].to, theirs(0), theirs(rows[at].their_ms));
 
         print_message("%s\n", rows[at].rule);
-        assert_int_equal(vrrp_standstill_lost_ns(&times, ours(rows[at].our_ms)),
+        assert_int_equal(vrrp_stall_lost_ns(&times, ours(rows[at].our_ms)),
                          rows[at].lost_ms * NS_PER_MS);
     }
 }
 
 static void test_we_speak_first(void **state)
 {
-    struct vrrp_standstill peer = peer_with_reading();
+    struct vrrp_stall peer = peer_with_reading();
 
     (void)state;
-    vrrp_standstill_hear(&peer, US, ours(100).ns, theirs(2100));
-    struct vrrp_standstill_times times = vrrp_standstill_tell(&peer, US, theirs(50), theirs(2200));
-    assert_int_equal(vrrp_standstill_lost_ns(&times, ours(200)), 1950 * NS_PER_MS);
+    vrrp_stall_record_reading(&peer, US, ours(100).ns, theirs(2100));
+    struct vrrp_stall_times times = vrrp_stall_make_times(&peer, US, theirs(50), theirs(2200));
+    assert_int_equal(vrrp_stall_lost_ns(&times, ours(200)), 1950 * NS_PER_MS);
     assert_int_equal(times.followed_ns, ours(50).ns);
-    times = vrrp_standstill_tell(&peer, US, theirs(50), theirs(2400));
-    assert_int_equal(vrrp_standstill_lost_ns(&times, ours(400)), 0);
+    times = vrrp_stall_make_times(&peer, US, theirs(50), theirs(2400));
+    assert_int_equal(vrrp_stall_lost_ns(&times, ours(400)), 0);
 }
 
 /* An older peer, a restarted one, and numbers that no clock has. */
 static void test_nothing_said(void **state)
 {
-    struct vrrp_standstill restarted = {0};
-    const struct vrrp_standstill_times rows[] = {
+    struct vrrp_stall restarted = {0};
+    const struct vrrp_stall_times rows[] = {
         {0},
-        vrrp_standstill_tell(&restarted, US, theirs(0), theirs(0)),
+        vrrp_stall_make_times(&restarted, US, theirs(0), theirs(0)),
         {.returned_ns = INT64_MAX, .kept_ns = INT64_MAX},
         {.returned_ns = INT64_MIN, .kept_ns = INT64_MAX},
         {.returned_ns = 1, .kept_ns = INT64_MIN},
@@ -86,7 +86,7 @@ static void test_nothing_said(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        assert_int_equal(vrrp_standstill_lost_ns(&rows[at], ours(0)), 0);
+        assert_int_equal(vrrp_stall_lost_ns(&rows[at], ours(0)), 0);
 }
 
 int main(void)

@@ -50,7 +50,7 @@ static void test_next_life(void **state)
     struct vrrp_state_file file = open_in(*state);
 
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
-    vrrp_state_file_note_advert(&file, now);
+    vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_close(&file, false); /* as if killed: nothing is said */
     file = open_in(*state);
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
@@ -82,7 +82,7 @@ static void test_full_file_system(void **state)
         if (posix_fallocate(fd, 0, 4096) != 0)
             _exit(2);
         const int failed = vrrp_state_file_open(&file, *state, &params, &err);
-        vrrp_state_file_note_advert(&file, now); /* it goes on without the file */
+        vrrp_state_file_record_advert(&file, now); /* it goes on without the file */
         _exit(failed == -ENOSPC ? 0 : 3);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
@@ -93,8 +93,8 @@ static void test_resigned(void **state)
 {
     struct vrrp_state_file file = open_in(*state);
 
-    vrrp_state_file_note_advert(&file, now);
-    vrrp_state_file_note_end(&file);
+    vrrp_state_file_record_advert(&file, now);
+    vrrp_state_file_record_inactive(&file);
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
@@ -104,30 +104,30 @@ static void test_waiting(void **state)
     struct vrrp_state_file file = open_in(*state);
 
     assert_false(vrrp_state_file_is_waiting(&file));
-    vrrp_state_file_note_waiting(&file);
+    vrrp_state_file_record_waiting(&file);
     vrrp_state_file_close(&file, false);
     file = open_in(*state);
     assert_true(vrrp_state_file_is_waiting(&file));
     assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
-    vrrp_state_file_note_end(&file);
+    vrrp_state_file_record_inactive(&file);
     assert_false(vrrp_state_file_is_waiting(&file));
     vrrp_state_file_close(&file, true);
 }
 
 static void test_quirks(void **state)
 {
-    const struct vrrp_peer_quirks quirks = {.rfc9568_in_a_row = 3, .lacks_link_local = true};
+    const struct vrrp_peer_quirks quirks = {.rfc9568_streak = 3, .lacks_link_local = true};
     struct vrrp_state_file file = open_in(*state);
 
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
-    vrrp_state_file_note_quirks(&file, &quirks);
+    vrrp_state_file_record_quirks(&file, &quirks);
     vrrp_state_file_close(&file, false);
     file = open_in(*state);
-    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_in_a_row, 3);
+    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 3);
     assert_true(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
     file = open_in(*state);
-    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_in_a_row, 0);
+    assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 0);
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
 }
@@ -139,8 +139,8 @@ static void test_file_without_quirks(void **state)
     const off_t former_bytes = 8 + 40 + 256 * 8;
     struct vrrp_state_file file = open_in(*state);
 
-    vrrp_state_file_note_advert(&file, now);
-    vrrp_state_file_note_quirks(&file, &quirks);
+    vrrp_state_file_record_advert(&file, now);
+    vrrp_state_file_record_quirks(&file, &quirks);
     assert_int_equal(truncate(file.path, former_bytes), 0);
     vrrp_state_file_close(&file, false);
     file = open_in(*state);
@@ -156,7 +156,7 @@ static void test_another_boot(void **state)
     struct vrrp_state_file file = open_in(*state);
     char path[128];
 
-    vrrp_state_file_note_advert(&file, now);
+    vrrp_state_file_record_advert(&file, now);
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, -1)));
     snprintf(path, sizeof(path), "%s", file.path);
     vrrp_state_file_close(&file, false);
@@ -208,9 +208,9 @@ static void test_each_has_its_own(void **state)
     other_params.vrid = 52;
     assert_int_equal(vrrp_state_file_open(&other, *state, &other_params, &err), 0);
     assert_string_equal(file.path, other.path);
-    vrrp_state_file_note_advert(&file, now);
+    vrrp_state_file_record_advert(&file, now);
     assert_false(vrrp_state_file_is_fresh(&other, NS_PER_S, now));
-    vrrp_state_file_note_advert(&other, now);
+    vrrp_state_file_record_advert(&other, now);
     vrrp_state_file_close(&file, true);
     assert_int_equal(access(other.path, F_OK), 0);
     vrrp_state_file_close(&other, false);
@@ -232,8 +232,8 @@ static void test_no_folder(void **state)
     (void)state;
     assert_true(vrrp_state_file_open(&file, "/nonexistent", &params, &err) < 0);
     assert_non_null(strstr(err.text, "/nonexistent/eth0-ipv4"));
-    vrrp_state_file_note_advert(&file, now);
-    vrrp_state_file_note_quirks(&file, &(struct vrrp_peer_quirks){.lacks_link_local = true});
+    vrrp_state_file_record_advert(&file, now);
+    vrrp_state_file_record_quirks(&file, &(struct vrrp_peer_quirks){.lacks_link_local = true});
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);

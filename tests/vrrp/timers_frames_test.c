@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/timers.h"
+#include "vrrp/protocol/timers.h"
 
 #define US    NS_PER_US
 #define MS    NS_PER_MS
@@ -48,7 +48,7 @@ static void test_each_rule(void **unused)
     (void)unused;
     for (size_t index = 0; index < ARRAY_SIZE(rows); index++) {
         const struct row *row = &rows[index];
-        const struct vrrp_timers_adverts adverts = {row->every * MS, at(row->advert)};
+        const struct vrrp_advert_schedule adverts = {row->every * MS, at(row->advert)};
         const struct monotime next = vrrp_timers_next_frame(BEAT * MS, &adverts, at(0));
 
         if (next.ns != at(row->next).ns)
@@ -65,7 +65,7 @@ static void test_beats_go_on(void **unused)
     (void)unused;
     for (int count = 0; count < 10000; count++) {
         random = random * 1664525 + 1013904223;
-        const struct vrrp_timers_adverts adverts = {
+        const struct vrrp_advert_schedule adverts = {
             (random >> 8) % 300 * MS, monotime_add(now, (random >> 16) % 300 * MS - 20 * MS)};
         const struct monotime next = vrrp_timers_next_frame(BEAT * MS, &adverts, now);
 
@@ -82,7 +82,7 @@ static void test_something_is_due_twice_in_an_interval(void **unused)
 
     (void)unused;
     for (int count = 0; count < 100; count++) {
-        const struct vrrp_timers_adverts adverts = {100 * MS, monotime_add(advert, 100 * MS)};
+        const struct vrrp_advert_schedule adverts = {100 * MS, monotime_add(advert, 100 * MS)};
         frame = vrrp_timers_next_frame(BEAT * MS, &adverts, frame);
         /* The process wakes a little late, and that does not add up. */
         frame = monotime_add(frame, 300 * US);

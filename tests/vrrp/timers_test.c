@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/timers.h"
+#include "vrrp/protocol/timers.h"
 
 #define ROUTERS 255
 #define MOMENTS 4

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/view.h"
+#include "vrrp/protocol/view.h"
 
 static const struct vrrp_params params = {
     .interface = "eth0",

@@ -39,7 +39,7 @@ static void emit_rejected(const struct metric *metric, struct metric_labels *lab
     const struct world_node *node = ctx->object;
 
     for (int drop = VRRP_FRAME_ACCEPTED + 1; drop < VRRP_FRAME_DROPS; drop++)
-        if (node->self == (drop == VRRP_FRAME_STRANGER))
+        if (node->self == (drop == VRRP_FRAME_UNKNOWN_SENDER))
             metric_count_with_label(metric, labels, "reason",
                                     vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
                                     node->rejected[drop]);

@@ -46,7 +46,7 @@ static int64_t takeover_ns(const struct settings *settings, const struct world_r
 
         longest_ns = MAX(wait_ns, longest_ns);
     }
-    return vrrp_params_patience_ns(interval_ns(router)) + longest_ns;
+    return vrrp_params_down_timeout_ns(interval_ns(router)) + longest_ns;
 }
 
 static void list_router(struct field_walk *walk, const struct settings *settings,
@@ -54,7 +54,7 @@ static void list_router(struct field_walk *walk, const struct settings *settings
 {
     const struct vrrp_params *params = &router->settings.params;
     const int64_t skew = skew_ns(router, params->priority);
-    const int64_t base_timeout_ns = vrrp_params_patience_ns(interval_ns(router));
+    const int64_t base_timeout_ns = vrrp_params_down_timeout_ns(interval_ns(router));
 
     add_row(walk, "advert", params->name, interval_ns(router), "from one advert to the next");
     add_row(walk, "skew", params->name, skew, "this node's wait after a resignation");

@@ -121,10 +121,10 @@ static void check_duplicate_node_address(struct health_report *report,
 
 static void check_stall(struct health_report *report, const struct vrrp_status *status)
 {
-    const int64_t ago_ns = monotime_since((struct monotime){status->stood_still_ns}, report->now);
+    const int64_t ago_ns = monotime_since((struct monotime){status->last_stall_ns}, report->now);
     char ago[DISPLAY_DURATION_BYTES];
 
-    if (status->stood_still_ns != 0 && ago_ns < STALL_REPORT_NS)
+    if (status->last_stall_ns != 0 && ago_ns < STALL_REPORT_NS)
         health_report_add(report, HEALTH_NOTE,
                           "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
                           "virtual router %s stood still %s ago: was this machine paused?",

@@ -170,7 +170,7 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
         .is_unmanaged = is_unmanaged(world, node->node, now),
         .is_starting_up =
             share->started_at.ns == 0 || monotime_since(share->started_at, now) < STARTUP_WAIT_NS,
-        .path = is_self ? VRRP_RING_ANSWERS : node->path,
+        .path = is_self ? VRRP_RING_REACHABLE : node->path,
     };
 
     return share_evaluate(&evidence);

@@ -154,8 +154,8 @@ bool router_family_extract(const struct settings *settings, const struct setting
     *ret_router = *router;
     ret_router->params.family = family;
     filter_addresses(&router->params, &ret_router->params);
-    ret_router->params.hears_anybody = !find_peers(settings, &ret_router->params);
-    if (ret_router->params.hears_anybody)
+    ret_router->params.accept_any_source = !find_peers(settings, &ret_router->params);
+    if (ret_router->params.accept_any_source)
         add_fallback_peers(settings, &ret_router->params);
     return true;
 }

@@ -159,13 +159,13 @@ static void who_else_is_active_is_known(void **unused)
 static void another_key_is_dated(void **unused)
 {
     struct stage *n2 = stage_new(1, 'a');
-    struct vrrp_peer_state state = {.name = "n1", .rejected = {[VRRP_FRAME_SEAL] = 7}};
+    struct vrrp_peer_state state = {.name = "n1", .rejected = {[VRRP_FRAME_AUTHENTICATION] = 7}};
 
     (void)unused;
     peers_handle_state(&n2->core, &state, now);
     peers_handle_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_key_at.ns, now.ns);
-    state.rejected[VRRP_FRAME_SEAL]++;
+    state.rejected[VRRP_FRAME_AUTHENTICATION]++;
     peers_handle_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_key_at.ns, later.ns);
     free(n2);
@@ -348,7 +348,7 @@ static void know_sources(struct stage *stage, uint8_t host)
 static void who_is_heard_follows_from_what_nodes_say(void **unused)
 {
     struct stage *n1 = stage_new(0, 'a'), *n2 = stage_new(1, 'a');
-    const struct vrrp_params unknown = {.family = AF_INET, .hears_anybody = true};
+    const struct vrrp_params unknown = {.family = AF_INET, .accept_any_source = true};
     struct vrrp_params params = {.family = AF_INET};
 
     (void)unused;
@@ -366,22 +366,22 @@ static void who_is_heard_follows_from_what_nodes_say(void **unused)
     exchange(n1, n2, true);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
-    assert_false(params.hears_anybody);
+    assert_false(params.accept_any_source);
     assert_int_equal(params.peer_count, 1);
     assert_true(address_is_same(&params.peers[0], &n1->router.status.source));
     params = unknown;
     params.peer_count = VRRP_PARAMS_PEERS; /* no room: its adverts would be refused */
     sources_update_peers(&n2->core.world, &params);
-    assert_true(params.hears_anybody);
+    assert_true(params.accept_any_source);
     exchange(n1, n2, false);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
-    assert_true(params.hears_anybody);
+    assert_true(params.accept_any_source);
     n1->router.is_reported = false; /* regha-vrrp has not told yet */
     exchange(n1, n2, true);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
-    assert_true(params.hears_anybody);
+    assert_true(params.accept_any_source);
     free(n1);
     free(n2);
 }

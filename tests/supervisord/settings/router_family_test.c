@@ -178,7 +178,7 @@ static void test_another_network(void **state)
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 1); /* a witness sends none */
     assert_address(&router.params.peers[0], "10.1.0.12");
-    assert_false(router.params.hears_anybody);
+    assert_false(router.params.accept_any_source);
     forget(&reading);
 }
 
@@ -194,7 +194,7 @@ static void test_another_network_unknown(void **state)
     assert_true(
         router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
-    assert_true(router.params.hears_anybody);
+    assert_true(router.params.accept_any_source);
     forget(&reading);
     reading = read_text("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
                         "\"10.1.0.19\" ); } );" ROUTER(WAN));
@@ -210,7 +210,7 @@ static void test_another_network_unknown(void **state)
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.0.0.12");
-    assert_true(router.params.hears_anybody);
+    assert_true(router.params.accept_any_source);
     forget(&reading);
     /* And who is known there, there. */
     reading =

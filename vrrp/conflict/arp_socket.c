@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/conflict/arp_socket.h"
+
+#include <errno.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <netinet/icmp6.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "vrrp/filter.h"
+
+#define PACKET_BYTES  256
+#define CONTROL_BYTES 128
+/* Where the filter looks: the sender of an ARP packet, the end of an advertisement's target. */
+#define ARP_OFFSET 14
+#define NA_OFFSET  20
+
+static int attach_filter(int fd, const struct vrrp_filter_range *ranges, size_t count,
+                         uint32_t offset)
+{
+    struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
+    const struct sock_fprog filter = {
+        vrrp_filter_build_ranges(ranges, count, offset, program),
+        program,
+    };
+
+    return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ? -errno : 0;
+}
+
+static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
+{
+    const struct sockaddr_ll all_interfaces = {.sll_family = AF_PACKET,
+                                               .sll_protocol = htons(ETH_P_ARP)};
+    const int on = 1;
+
+    /* Protocol 0: nothing comes before there is a filter. */
+    sockets->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (sockets->arp_fd < 0)
+        return err_errno(err, "cannot open a packet socket for ARP");
+    if (attach_filter(sockets->arp_fd, NULL, 0, ARP_OFFSET) < 0 ||
+        setsockopt(sockets->arp_fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) < 0 ||
+        bind(sockets->arp_fd, (const struct sockaddr *)&all_interfaces, sizeof(all_interfaces)) < 0)
+        return err_errno(err, "cannot listen to ARP");
+    return 0;
+}
+
+/* The kernel discards other kinds of ICMPv6, and wrong checksums. */
+static int open_na(struct vrrp_arp_socket *sockets, struct err *err)
+{
+    struct icmp6_filter icmp_filter;
+    const int on = 1;
+    const int fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
+
+    sockets->na_fd = fd;
+    if (fd < 0)
+        return errno == EAFNOSUPPORT ? 0 : err_errno(err, "cannot open a socket for ICMPv6");
+    ICMP6_FILTER_SETBLOCKALL(&icmp_filter);
+    ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &icmp_filter);
+    if (attach_filter(fd, NULL, 0, NA_OFFSET) < 0 ||
+        setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &icmp_filter, sizeof(icmp_filter)) < 0 ||
+        setsockopt(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, &on, sizeof(on)) < 0 ||
+        setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) < 0)
+        return err_errno(err, "cannot listen to Neighbor Advertisements");
+    return 0;
+}
+
+int vrrp_arp_socket_open(struct vrrp_arp_socket *sockets, struct err *err)
+{
+    *sockets = (struct vrrp_arp_socket){-1, -1};
+    const int r = open_arp(sockets, err);
+
+    return r < 0 ? r : open_na(sockets, err);
+}
+
+void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets)
+{
+    if (sockets->arp_fd >= 0)
+        close(sockets->arp_fd);
+    if (sockets->na_fd >= 0)
+        close(sockets->na_fd);
+    *sockets = (struct vrrp_arp_socket){-1, -1};
+}
+
+static int compare_u32(const void *a, const void *b)
+{
+    const uint32_t one = *(const uint32_t *)a, other = *(const uint32_t *)b;
+
+    return one < other ? -1 : one > other;
+}
+
+/* The whole IPv4 address, and the last 4 bytes of an IPv6 one. */
+static uint32_t filter_key(const struct address *address)
+{
+    uint32_t word;
+
+    memcpy(&word, address->bytes + address_bytes(address) - sizeof(word), sizeof(word));
+    return ntohl(word);
+}
+
+static int set_family_filter(int fd, const struct address *const *addresses, size_t count,
+                             uint8_t family)
+{
+    uint32_t *numbers = calloc(count + 1, sizeof(*numbers));
+    struct vrrp_filter_range *ranges = calloc(count + 1, sizeof(*ranges));
+    size_t found = 0;
+    int r = -ENOMEM;
+
+    if (numbers && ranges) {
+        for (size_t i = 0; i < count; i++)
+            if (addresses[i]->family == family)
+                numbers[found++] = filter_key(addresses[i]);
+        qsort(numbers, found, sizeof(*numbers), compare_u32);
+        r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(numbers, found, ranges),
+                          family == AF_INET6 ? NA_OFFSET : ARP_OFFSET);
+    }
+    free(numbers);
+    free(ranges);
+    return r;
+}
+
+int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
+                               const struct address *const *addresses, size_t count)
+{
+    const int r = set_family_filter(sockets->arp_fd, addresses, count, AF_INET);
+
+    return r < 0 || sockets->na_fd < 0
+               ? r
+               : set_family_filter(sockets->na_fd, addresses, count, AF_INET6);
+}
+
+/* One packet, with all that the kernel says of it. */
+struct received {
+    uint8_t bytes[PACKET_BYTES];
+    _Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
+    union {
+        struct sockaddr_ll link;
+        struct sockaddr_in6 ipv6;
+    } from;
+    struct msghdr header;
+    size_t length_bytes;
+};
+
+/* Returns false if there is none. */
+static bool receive_packet(int fd, struct received *received)
+{
+    struct iovec iov = {received->bytes, sizeof(received->bytes)};
+
+    received->header = (struct msghdr){
+        .msg_name = &received->from,
+        .msg_namelen = sizeof(received->from),
+        .msg_iov = &iov,
+        .msg_iovlen = 1,
+        .msg_control = received->control,
+        .msg_controllen = sizeof(received->control),
+    };
+    const ssize_t length = recvmsg(fd, &received->header, MSG_DONTWAIT);
+    received->length_bytes = length > 0 ? (size_t)length : 0;
+    return length >= 0 || errno == ENETDOWN; /* an interface went down; said once */
+}
+
+static bool read_arp(struct received *received, struct vrrp_address_claim *ret_claim)
+{
+    if (!vrrp_arp_packet_parse_arp(received->bytes, received->length_bytes, ret_claim))
+        return false;
+    ret_claim->ifindex = (uint32_t)received->from.link.sll_ifindex;
+    return true;
+}
+
+static bool read_na(struct received *received, struct vrrp_address_claim *ret_claim)
+{
+    struct msghdr *const header = &received->header;
+    struct in6_pktinfo pktinfo = {.ipi6_ifindex = 0};
+    int hop_limit = -1;
+
+    for (struct cmsghdr *cmsg = CMSG_FIRSTHDR(header); cmsg; cmsg = CMSG_NXTHDR(header, cmsg)) {
+        if (cmsg->cmsg_level != IPPROTO_IPV6)
+            continue;
+        if (cmsg->cmsg_type == IPV6_HOPLIMIT && cmsg->cmsg_len >= CMSG_LEN(sizeof(hop_limit)))
+            memcpy(&hop_limit, CMSG_DATA(cmsg), sizeof(hop_limit));
+        if (cmsg->cmsg_type == IPV6_PKTINFO && cmsg->cmsg_len >= CMSG_LEN(sizeof(pktinfo)))
+            memcpy(&pktinfo, CMSG_DATA(cmsg), sizeof(pktinfo));
+    }
+    if (!vrrp_arp_packet_parse_na(received->bytes, received->length_bytes,
+                                  received->from.ipv6.sin6_addr.s6_addr, hop_limit, ret_claim))
+        return false;
+    ret_claim->ifindex = (uint32_t)pktinfo.ipi6_ifindex;
+    return true;
+}
+
+size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
+                                   struct vrrp_address_claim found[2 * VRRP_ARP_SOCKET_BATCH])
+{
+    struct received received;
+    size_t count = 0;
+
+    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && receive_packet(sockets->arp_fd, &received); i++)
+        count += read_arp(&received, &found[count]);
+    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && sockets->na_fd >= 0 &&
+                    receive_packet(sockets->na_fd, &received);
+         i++)
+        count += read_na(&received, &found[count]);
+    return count;
+}
+
+void vrrp_arp_socket_send_probe(const struct vrrp_arp_socket *sockets, uint32_t ifindex,
+                                const uint8_t mac[KERNEL_MAC_BYTES], const struct address *address)
+{
+    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES];
+    struct sockaddr_ll to = {
+        .sll_family = AF_PACKET,
+        .sll_protocol = htons(address->family == AF_INET6 ? ETH_P_IPV6 : ETH_P_ARP),
+        .sll_ifindex = (int)ifindex,
+        .sll_halen = KERNEL_MAC_BYTES,
+    };
+    const size_t length_bytes = vrrp_arp_packet_build_probe(address, mac, packet, to.sll_addr);
+
+    (void)sendto(sockets->arp_fd, packet, length_bytes, MSG_DONTWAIT, (const struct sockaddr *)&to,
+                 sizeof(to));
+}

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/conflict/conflicts.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+/* Probes in one second: the socket has room for the answers to so many, and adverts are not
+ * delayed. */
+#define PROBES_PER_CHECK_MAX    VRRP_ARP_SOCKET_BATCH
+#define FAILURE_LOG_INTERVAL_NS NS_PER_S
+#define LOG_INTERVAL_NS         (60 * NS_PER_S)
+
+/* The claims of the last second, sorted by address. */
+struct claims {
+    struct vrrp_address_claim all[2 * VRRP_ARP_SOCKET_BATCH];
+    size_t count;
+};
+
+static int compare_addresses(const struct address *one, const struct address *other)
+{
+    return one->family != other->family ? one->family - other->family
+                                        : memcmp(one->bytes, other->bytes, address_bytes(one));
+}
+
+static int compare_claims(const void *one, const void *other)
+{
+    return compare_addresses(&((const struct vrrp_address_claim *)one)->address,
+                             &((const struct vrrp_address_claim *)other)->address);
+}
+
+static void read_claims(const struct vrrp_conflicts *conflicts, struct claims *claims)
+{
+    claims->count =
+        conflicts->is_watching ? vrrp_arp_socket_read_claims(&conflicts->socket, claims->all) : 0;
+    qsort(claims->all, claims->count, sizeof(claims->all[0]), compare_claims);
+}
+
+/* The first claim of this address, or of one behind it. */
+static size_t find_claim(const struct claims *claims, const struct address *address)
+{
+    size_t first = 0, end = claims->count;
+
+    while (first < end) {
+        const size_t middle = first + (end - first) / 2;
+
+        if (compare_addresses(&claims->all[middle].address, address) < 0)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    return first;
+}
+
+/* The virtual MAC address is that of the Active, whichever node it is: RFC 9568 section 7.3. So a
+ * claim from there is no conflict. */
+static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp_params *params,
+                       const uint8_t mac[KERNEL_MAC_BYTES])
+{
+    static const uint8_t zero_mac[KERNEL_MAC_BYTES];
+    uint8_t virtual[KERNEL_MAC_BYTES];
+
+    if (memcmp(mac, zero_mac, sizeof(zero_mac)) == 0)
+        return false;
+    kernel_message_virtual_mac(params->family, params->vrid, virtual);
+    if (memcmp(mac, virtual, sizeof(virtual)) == 0)
+        return true;
+    for (size_t i = 0; i < conflicts->macs.bytes; i += KERNEL_MAC_BYTES)
+        if (memcmp(conflicts->macs.all + i, mac, KERNEL_MAC_BYTES) == 0)
+            return true;
+    return false;
+}
+
+/* Addresses that regha-net has not put in place yet, or cannot, are not held. */
+static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *router,
+                                                    const struct address *address)
+{
+    const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
+    struct vrrp_conflict_ownership ownership = router->conflicts.ownership;
+
+    if (address_is_same(address, &router->conflicts.source))
+        return (struct vrrp_conflict_ownership){.watched = true, .held = true};
+    if (!ownership.held)
+        return ownership;
+    ownership.watched = status && status->hold && status->settled;
+    if (ownership.watched && status->changed_ns > ownership.since.ns)
+        ownership.since.ns = status->changed_ns;
+    return ownership;
+}
+
+/* NULL: no memory; the next claim finds some. */
+static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const struct address *address)
+{
+    struct vrrp_conflict *conflict = router->conflicts.first;
+
+    while (conflict && !address_is_same(&conflict->claim.address, address))
+        conflict = conflict->next;
+    if (conflict)
+        return conflict;
+    conflict = calloc(1, sizeof(*conflict));
+    if (conflict) {
+        conflict->next = router->conflicts.first;
+        router->conflicts.first = conflict;
+    }
+    return conflict;
+}
+
+static size_t virtual_count(const struct vrrp_router *router)
+{
+    return router->conflicts.ownership.watched ? router->params.address_count : 0;
+}
+
+/* The virtual addresses, and behind them the source: the kernel drops the IPv4 adverts of a clone. */
+static size_t watched_count(const struct vrrp_router *router)
+{
+    return virtual_count(router) + (router->conflicts.source.family != 0);
+}
+
+static const struct address *watched_at(const struct vrrp_router *router, size_t position)
+{
+    return position < virtual_count(router) ? &router->params.addresses[position]
+                                            : &router->conflicts.source;
+}
+
+static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_router *router,
+                          const struct claims *claims, struct monotime now)
+{
+    const struct kernel_link *link =
+        vrrp_view_link(&router->shared->view, router->params.interface);
+
+    for (size_t i = 0; link && i < watched_count(router); i++) {
+        const struct address *address = watched_at(router, i);
+
+        for (size_t j = find_claim(claims, address);
+             j < claims->count && address_is_same(&claims->all[j].address, address); j++) {
+            const struct vrrp_conflict_ownership ownership = get_ownership(router, address);
+            const struct vrrp_address_claim *claim = &claims->all[j];
+            struct vrrp_conflict *conflict =
+                claim->ifindex == link->index && !is_own_mac(conflicts, &router->params, claim->mac)
+                    ? get_conflict(router, address)
+                    : NULL;
+
+            if (conflict)
+                vrrp_conflict_record_claim(conflict, &ownership, claim, conflicts->last_read, now);
+        }
+    }
+}
+
+static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_router *router,
+                         const struct vrrp_conflict *conflict, struct monotime now)
+{
+    const struct vrrp_address_claim *claim = &conflict->claim;
+    const uint8_t *mac = claim->mac;
+    char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "none";
+    uint64_t suppressed;
+
+    if (!log_limit_pass(&conflicts->conflict_log, LOG_INTERVAL_NS, now, &suppressed))
+        return;
+    if (claim->source.family != 0)
+        (void)address_format_host(&claim->source, source);
+    log_warning("another host has a virtual address of ours",
+                "vrouter=%s interface=%s address=%s mac=%02x:%02x:%02x:%02x:%02x:%02x "
+                "source=%s held=%d times=%llu suppressed=%llu",
+                router->params.name, router->params.interface,
+                address_format_host(&claim->address, address), mac[0], mac[1], mac[2], mac[3],
+                mac[4], mac[5], source, conflict->held, (unsigned long long)conflict->count,
+                (unsigned long long)suppressed);
+}
+
+/* regha-net announces an address once more when its number in the goal has changed. */
+static void defend(struct vrrp_router *router, const struct address *address)
+{
+    for (size_t i = 0; i < router->kernel_goal.address_count; i++)
+        if (address_is_same(&router->kernel_goal.addresses[i], address))
+            router->kernel_goal.defences[i]++;
+    router->kernel_dirty = true;
+}
+
+static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_router *router,
+                       const struct address *address)
+{
+    /* Not from the virtual MAC address: a Backup that asks would draw its frames to itself. */
+    const struct kernel_link *link =
+        vrrp_view_link(&router->shared->view, router->params.interface);
+
+    if (link && link->up)
+        vrrp_arp_socket_send_probe(&conflicts->socket, link->index, link->mac, address);
+    conflicts->probes_left--;
+}
+
+static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
+                             struct vrrp_conflict *conflict, struct monotime now)
+{
+    const struct vrrp_conflict_ownership ownership =
+        get_ownership(router, &conflict->claim.address);
+
+    if (vrrp_conflict_evaluate(conflict, &ownership, now)) {
+        log_conflict(conflicts, router, conflict, now);
+        if (conflict->held)
+            defend(router, &conflict->claim.address);
+        router->status_dirty = router->shared->flush_pending = true;
+    }
+    if (conflict->count > 0 && ownership.watched && conflicts->probes_left > 0 &&
+        monotime_reached(conflict->probe_at, now)) {
+        send_probe(conflicts, router, &conflict->claim.address);
+        if (conflicts->probes_left > 0 && router->params.source.family == AF_INET &&
+            !address_is_same(&conflict->claim.address, &router->params.source))
+            send_probe(conflicts, router, &router->params.source);
+        conflict->probe_at = MONOTIME_NEVER;
+    }
+}
+
+/* With thousands of addresses, each second asks for only as many as `questions` allows. */
+static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
+                                struct monotime now)
+{
+    if (!monotime_reached(vrrp_conflict_probe_due(&router->conflicts), now) ||
+        conflicts->probes_left < router->params.address_count)
+        return;
+    for (size_t i = 0; i < router->params.address_count; i++)
+        send_probe(conflicts, router, &router->params.addresses[i]);
+    router->conflicts.probed_at = now;
+}
+
+/* Returns whether they are held or watched otherwise than before. */
+static bool update_ownership(struct vrrp_router *router, struct monotime now)
+{
+    struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
+    const bool held = router->kernel_goal.hold;
+    const bool watched = held || vrrp_router_has_no_active(router);
+
+    ownership->guard_ns = router->kernel_goal.guard_ns;
+    if (watched == ownership->watched && held == ownership->held)
+        return false;
+    *ownership = (struct vrrp_conflict_ownership){watched, held, now, ownership->guard_ns};
+    return true;
+}
+
+/* Returns whether it is another one. That of an address owner is virtual, and may be held elsewhere. */
+static bool update_source(struct vrrp_router *router)
+{
+    const struct vrrp_params *params = &router->params;
+    const struct address previous = router->conflicts.source;
+    bool is_watched = params->source.family == AF_INET;
+
+    for (size_t i = 0; i < params->address_count; i++)
+        is_watched &= !address_is_same(&params->addresses[i], &params->source);
+    router->conflicts.source = is_watched ? params->source : (struct address){0};
+    return is_watched ? !address_is_same(&previous, &params->source) : previous.family != 0;
+}
+
+/* Addresses that another node of ours holds are left out: its announcements are no conflicts. */
+static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
+{
+    size_t size = 1, count = 0;
+    uint64_t suppressed;
+
+    for (const struct vrrp_router *router = conflicts->routers->first; router;
+         router = router->next)
+        size += watched_count(router);
+    const struct address **addresses = calloc(size, sizeof(*addresses));
+    for (const struct vrrp_router *router = conflicts->routers->first; addresses && router;
+         router = router->next)
+        for (size_t i = 0; i < watched_count(router); i++)
+            addresses[count++] = watched_at(router, i);
+    conflicts->filter_outdated =
+        !addresses || vrrp_arp_socket_set_filter(&conflicts->socket, addresses, count) < 0;
+    conflicts->is_watching = count > 0;
+    free(addresses);
+    if (conflicts->filter_outdated &&
+        log_limit_pass(&conflicts->failure_log, FAILURE_LOG_INTERVAL_NS, now, &suppressed))
+        log_warning("whether other hosts have an address of ours is not watched, trying again",
+                    "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed);
+}
+
+void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
+{
+    struct claims claims;
+    bool changed = false;
+
+    read_claims(conflicts, &claims);
+    conflicts->probes_left = PROBES_PER_CHECK_MAX;
+    for (struct vrrp_router *router = conflicts->routers->first; router; router = router->next) {
+        changed |= update_ownership(router, now);
+        changed |= update_source(router);
+        if (claims.count > 0)
+            record_claims(conflicts, router, &claims, now);
+        for (struct vrrp_conflict *conflict = router->conflicts.first; conflict;
+             conflict = conflict->next)
+            process_conflict(conflicts, router, conflict, now);
+        probe_all_addresses(conflicts, router, now);
+    }
+    /* Not in the second in which addresses move: no claim counts yet, and the takeover needs the
+     * processor. */
+    if (conflicts->filter_outdated && !changed)
+        update_filter(conflicts, now);
+    conflicts->filter_outdated |= changed;
+    conflicts->last_read = now;
+}
+
+int vrrp_conflicts_open(struct vrrp_conflicts *conflicts, struct vrrp_routers *routers,
+                        struct err *err)
+{
+    *conflicts = (struct vrrp_conflicts){.routers = routers};
+    return vrrp_arp_socket_open(&conflicts->socket, err);
+}
+
+void vrrp_conflicts_close(struct vrrp_conflicts *conflicts)
+{
+    vrrp_arp_socket_close(&conflicts->socket);
+}

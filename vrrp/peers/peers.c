@@ -1,0 +1,655 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/peers/peers.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "vrrp/protocol/crypto.h"
+#include "vrrp/protocol/timers.h"
+
+/*
+ * the virtual routers of a node, as its peer frames list them.
+ *
+ * An Active whose link is down cannot send an advert there. Its peer frames may take another way,
+ * and say the same as that advert would: priority 0. One leaves at the end of the pass in which the
+ * link went down. Then a Backup waits for its Skew_Time only, and not for the Active_Down_Interval.
+ *
+ * This works for the first VRRP_PEER_ROUTERS virtual routers of a node, and only for a VRID that is
+ * on one interface of the node.
+ */
+
+#define SAME_STALL_NS (1 * NS_PER_S) /* each node tells of it, in several frames */
+
+static void append_routers(const struct vrrp_routers *routers, bool resigned,
+                           struct vrrp_peer_frame *frame)
+{
+    for (const struct vrrp_router *router = routers->first;
+         router && frame->router_count < VRRP_PEER_ROUTERS; router = router->next)
+        if (router->resigned == resigned)
+            frame->routers[frame->router_count++] = (struct vrrp_peer_router){
+                .vrid = router->params.vrid,
+                .family = router->params.family,
+                .state = (uint8_t)vrrp_router_state(router),
+                .priority = resigned ? 0 : router->fsm->conditions.priority,
+            };
+}
+
+/* Resignations first: if there is no room for all, they are what peers wait for. */
+void vrrp_peers_put_routers(const struct vrrp_routers *routers, struct vrrp_peer_frame *frame)
+{
+    append_routers(routers, true, frame);
+    append_routers(routers, false, frame);
+}
+
+static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_peer_router *b)
+{
+    return a->vrid == b->vrid && a->family == b->family;
+}
+
+/* The only one of that VRID and family, or NULL. */
+static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_frame *frame,
+                                                        const struct vrrp_peer_router *key)
+{
+    const struct vrrp_peer_router *found = NULL;
+
+    for (size_t i = 0; i < frame->router_count; i++) {
+        if (!is_same_router(&frame->routers[i], key))
+            continue;
+        if (found)
+            return NULL;
+        found = &frame->routers[i];
+    }
+    return found;
+}
+
+/* Whether the sender of `frame` is Active of `router`, on any interface. */
+static bool vrrp_peer_routers_is_active(const struct vrrp_peer_frame *frame,
+                                        const struct vrrp_peer_router *router)
+{
+    for (size_t i = 0; i < frame->router_count; i++)
+        if (is_same_router(&frame->routers[i], router) && frame->routers[i].state == VRRP_ACTIVE)
+            return true;
+    return false;
+}
+
+const struct vrrp_peer_router *vrrp_peers_find_resigned(const struct vrrp_peer_frame *before,
+                                                        const struct vrrp_peer_frame *frame,
+                                                        size_t entry_index)
+{
+    const struct vrrp_peer_router *listed = &frame->routers[entry_index];
+    const struct vrrp_peer_router *previous = find_unique_entry(before, listed);
+
+    if (listed->priority != 0 || listed->state != VRRP_INITIALIZE ||
+        !find_unique_entry(frame, listed))
+        return NULL;
+    return previous && previous->state == VRRP_ACTIVE ? previous : NULL;
+}
+
+/* The only one of that VRID and family, or NULL. */
+static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
+                                             const struct vrrp_peer_router *key)
+{
+    struct vrrp_router *found = NULL;
+
+    for (struct vrrp_router *router = routers->first; router; router = router->next) {
+        if (router->params.vrid != key->vrid || router->params.family != key->family)
+            continue;
+        if (found)
+            return NULL;
+        found = router;
+    }
+    return found;
+}
+
+/* A node has resigned from `former`. If it is the Active that our router follows, the router is
+ * told. */
+/* A node has one address for frames and another one for adverts: the Active is known by its
+ * priority. */
+static void vrrp_peer_routers_handle_resignation(const struct vrrp_routers *routers,
+                                                 const struct vrrp_peer_router *previous,
+                                                 struct monotime now)
+{
+    const struct vrrp_router *router = find_local_router(routers, previous);
+
+    if (router && previous->priority == router->fsm->active_priority)
+        vrrp_group_peer_resigned(router->group, now);
+}
+
+/* The last advert of any router that this node has taken over from; 0: there is none. */
+static struct monotime vrrp_peer_routers_last_followed_advert(const struct vrrp_routers *routers)
+{
+    struct monotime last = {0};
+
+    for (const struct vrrp_router *router = routers->first; router; router = router->next)
+        if (vrrp_router_state(router) == VRRP_ACTIVE && router->fsm->last_received.ns > last.ns)
+            last = router->fsm->last_received;
+    return last;
+}
+
+/* `frame` shows that our clock stood still: tell the routers of which its sender is Active. */
+static void vrrp_peer_routers_handle_replaced(const struct vrrp_routers *routers,
+                                              const struct vrrp_peer_frame *frame,
+                                              struct monotime now)
+{
+    const struct vrrp_event event = {
+        .kind = VRRP_EVENT_REPLACED,
+        .last_advert_seen = {frame->times.followed_ns},
+    };
+
+    for (size_t i = 0; i < frame->router_count; i++) {
+        const struct vrrp_peer_router *listed = &frame->routers[i];
+        const struct vrrp_router *router = find_local_router(routers, listed);
+
+        /* A degraded peer would be relieved at once. */
+        if (router && find_unique_entry(frame, listed) && listed->state == VRRP_ACTIVE &&
+            listed->priority > VRRP_PRIORITY_DEGRADED_MAX)
+            vrrp_group_handle(router->group, &event, now);
+    }
+}
+
+/* Log and report that our clock has lost so much against that of `node`. */
+static void vrrp_peer_routers_report_stall(struct vrrp_routers *routers, const char *node,
+                                           int64_t lost_ns, struct monotime now)
+{
+    if (monotime_since(routers->shared.last_stall, now) < SAME_STALL_NS)
+        return;
+    routers->shared.last_stall = now;
+    log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
+                (long long)(lost_ns / NS_PER_MS), node);
+    for (struct vrrp_router *router = routers->first; router; router = router->next)
+        vrrp_router_mark_status_dirty(router);
+}
+
+/* Exchange of peer frames, and peer liveness. */
+
+#define LOG_INTERVAL_NS      (60 * NS_PER_S)
+#define REPLY_INTERVAL_NS    (10 * NS_PER_MS)
+#define CIPHERTEXT_BYTES_MAX (VRRP_PEER_FRAME_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
+/* A flood must not keep the deadlines from running. */
+#define DATAGRAMS_MAX              64
+#define PRIORITY_CONTROL           6
+#define UNLISTED_CHECK_INTERVAL_NS (100 * NS_PER_MS)
+
+static struct vrrp_peer_self make_self(const struct vrrp_peers *peers, struct monotime now)
+{
+    return (struct vrrp_peer_self){
+        .incarnation = peers->incarnation,
+        .random = vrrp_crypto_random(),
+        .heartbeat_ns = peers->goal.heartbeat_ns,
+        .next_ns = monotime_since(now, peers->frame_timer.deadline),
+    };
+}
+
+static void mark_dirty(struct vrrp_peers *peers, size_t node_index)
+{
+    peers->nodes[node_index].dirty = peers->routers->shared.flush_pending = true;
+}
+
+/* Sending. */
+
+static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_peer_frame *frame,
+                       struct monotime now)
+{
+    const struct vrrp_cluster_goal *goal = &peers->goal;
+    const struct vrrp_crypto_endpoints endpoints = {
+        .from = goal->nodes[goal->self].address,
+        .to = goal->nodes[node_index].address,
+    };
+    uint8_t plain[VRRP_PEER_FRAME_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
+    struct sockaddr_storage to;
+    const socklen_t to_bytes = address_to_socket(&endpoints.to, goal->port, 0, &to);
+
+    frame->counter = ++peers->counter;
+    frame->leaving = peers->leaving;
+    vrrp_peers_put_routers(peers->routers, frame);
+    frame->times =
+        vrrp_stall_make_times(&peers->nodes[node_index].stall, frame->to,
+                              vrrp_peer_routers_last_followed_advert(peers->routers), now);
+    frame->blob_bytes = goal->blob_bytes;
+    memcpy(frame->blob, goal->blob, goal->blob_bytes);
+    const int length = wire_encode(&vrrp_peer_frame_layout, frame, plain, sizeof(plain));
+    if (length < 0)
+        abort(); /* the buffer is made for the largest */
+    const size_t ciphertext_bytes =
+        vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plain, (size_t)length, ciphertext);
+    if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
+               (const struct sockaddr *)&to, to_bytes) < 0)
+        peers->send_errors++; /* a node that gets no frame reports this one as silent */
+}
+
+static void send_to_all(struct vrrp_peers *peers, struct monotime now)
+{
+    for (size_t i = 0; i < peers->goal.node_count; i++) {
+        const struct vrrp_peer_self self = make_self(peers, now);
+        struct vrrp_peer_frame frame = {0};
+
+        if (i == peers->goal.self)
+            continue;
+        vrrp_peer_frame_prepare(&peers->nodes[i].peer, &self, &frame);
+        send_frame(peers, i, &frame, now);
+    }
+}
+
+/* Receiving. */
+
+static size_t find_node(const struct vrrp_peers *peers, const struct address *address)
+{
+    size_t i = 0;
+
+    while (i < peers->goal.node_count &&
+           !vrrp_cluster_node_has_address(&peers->goal.nodes[i], address))
+        i++;
+    return i;
+}
+
+static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
+{
+    const char *name = peers->goal.nodes[node_index].name;
+
+    if (peers->nodes[node_index].view.reachable)
+        log_info("a node is reachable", "node=%s", name);
+    else if (peers->nodes[node_index].peer.leaving)
+        log_info("a node is leaving", "node=%s", name);
+    else
+        log_warning("no frames from a node any more" LOG_ID("a node has fallen silent"), "node=%s",
+                    name);
+}
+
+/* Report what has changed by time or by a packet, not each sign of life. */
+static void check_liveness(struct vrrp_peers *peers, struct monotime now)
+{
+    struct monotime next = MONOTIME_NEVER;
+
+    for (size_t i = 0; i < peers->goal.node_count; i++) {
+        struct vrrp_peers_node *node = &peers->nodes[i];
+        const struct vrrp_liveness_view before = node->view;
+
+        node->view = vrrp_liveness_evaluate(&node->peer.liveness, now);
+        next = monotime_earlier(next, vrrp_liveness_deadline(&node->peer.liveness, now));
+        if (node->view.missed_at.ns != before.missed_at.ns || node->view.silent != before.silent)
+            mark_dirty(peers, i);
+        if (node->view.reachable == before.reachable)
+            continue;
+        node->since = now;
+        mark_dirty(peers, i);
+        log_reachable(peers, i);
+    }
+    if (next.ns == MONOTIME_NEVER.ns)
+        loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
+    else
+        (void)loop_timer_set(peers->routers->shared.loop, &peers->liveness_timer, next);
+}
+
+static void handle_liveness(struct loop_timer *timer, struct monotime now)
+{
+    check_liveness(timer->owner, now);
+}
+
+/* An advert, of a node or of any other router. */
+static void handle_advert(void *owner, const struct vrrp_advert *advert, struct monotime now)
+{
+    struct vrrp_peers *peers = owner;
+    const size_t node_index = find_node(peers, &advert->sender);
+
+    if (node_index == peers->goal.node_count || node_index == peers->goal.self)
+        return;
+    vrrp_liveness_record_advert(&peers->nodes[node_index].peer.liveness,
+                                advert->priority == 0 ? 0 : advert->advert_interval_ns,
+                                advert->received_at);
+    check_liveness(peers, now);
+}
+
+/* Rejections of other hosts are counted at this node's own index. */
+static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_frame_drop drop,
+                         const struct address *source, struct monotime now)
+{
+    struct vrrp_peers_node *node = &peers->nodes[node_index];
+    char text[ADDRESS_TEXT_BYTES];
+    uint64_t suppressed;
+
+    node->peer.rejected[drop]++;
+    if (log_limit_pass(&node->reject_log, LOG_INTERVAL_NS, now, &suppressed))
+        log_warning("peer frame rejected", "reason=%s source=%s suppressed=%llu",
+                    vrrp_message_frame_drop_name(drop), address_format_host(source, text),
+                    (unsigned long long)suppressed);
+}
+
+static bool has_frame_changed(const struct vrrp_peer_frame *frame,
+                              const struct vrrp_peer_frame *last)
+{
+    return frame->from != last->from || frame->leaving != last->leaving ||
+           frame->router_count != last->router_count || frame->blob_bytes != last->blob_bytes ||
+           memcmp(frame->routers, last->routers, sizeof(frame->routers)) != 0 ||
+           memcmp(frame->blob, last->blob, frame->blob_bytes) != 0;
+}
+
+/* Where two nodes are Active it is not known which of them we follow. */
+static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_node,
+                                const struct vrrp_peer_router *router)
+{
+    for (size_t i = 0; i < peers->goal.node_count; i++)
+        if (i != excluded_node && i != peers->goal.self &&
+            vrrp_peer_routers_is_active(&peers->nodes[i].last_frame, router))
+            return true;
+    return false;
+}
+
+static void handle_resignations(struct vrrp_peers *peers, size_t node_index,
+                                const struct vrrp_peer_frame *frame, struct monotime now)
+{
+    for (size_t entry_index = 0; entry_index < frame->router_count; entry_index++) {
+        const struct vrrp_peer_router *previous =
+            vrrp_peers_find_resigned(&peers->nodes[node_index].last_frame, frame, entry_index);
+        if (previous && !is_active_elsewhere(peers, node_index, previous))
+            vrrp_peer_routers_handle_resignation(peers->routers, previous, now);
+    }
+}
+
+static void send_reply(struct vrrp_peers *peers, size_t node_index,
+                       const struct vrrp_peer_frame *request, struct monotime now)
+{
+    struct vrrp_peers_node *node = &peers->nodes[node_index];
+    const struct vrrp_peer_self self = make_self(peers, now);
+    struct vrrp_peer_frame frame = {0};
+
+    if (!monotime_reached(node->next_reply, now))
+        return;
+    node->next_reply = monotime_add(now, REPLY_INTERVAL_NS);
+    vrrp_peer_frame_prepare_reply(&node->peer, &self, request, &frame);
+    send_frame(peers, node_index, &frame, now);
+}
+
+void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
+                             const struct vrrp_peer_frame *frame, struct monotime now)
+{
+    const struct vrrp_peer_self self = make_self(peers, now);
+    struct vrrp_peers_node *node = &peers->nodes[node_index];
+    bool wants_reply;
+    const enum vrrp_frame_drop drop =
+        vrrp_peer_frame_validate(&node->peer, frame, &self, now, &wants_reply);
+
+    if (wants_reply)
+        send_reply(peers, node_index, frame, now);
+    if (drop != VRRP_FRAME_ACCEPTED)
+        return;
+    const struct monotime received_at = monotime_now(); /* the frame may be younger than `now` */
+    const int64_t lost_ns = vrrp_stall_lost_ns(&frame->times, received_at);
+    if (lost_ns > node->lost_ns)
+        node->lost_ns = lost_ns;
+    vrrp_stall_record_reading(&node->stall, frame->from, frame->times.clock_ns, received_at);
+    if (frame->from == node->last_frame.from)
+        handle_resignations(peers, node_index, frame, now);
+    if (has_frame_changed(frame, &node->last_frame))
+        mark_dirty(peers, node_index);
+    node->last_frame = *frame;
+    check_liveness(peers, now);
+}
+
+/* A node that this one's configuration lacks has our key; anybody else is none of our business. */
+static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_ciphertext *ciphertext,
+                                 const struct vrrp_crypto_endpoints *endpoints, struct monotime now)
+{
+    uint8_t plain[CIPHERTEXT_BYTES_MAX];
+
+    if (ciphertext->length_bytes < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES ||
+        ciphertext->length_bytes > CIPHERTEXT_BYTES_MAX ||
+        !monotime_reached(peers->next_unlisted_check, now))
+        return;
+    peers->next_unlisted_check = monotime_add(now, UNLISTED_CHECK_INTERVAL_NS);
+    if (vrrp_crypto_decrypt(ciphertext, endpoints, plain) < 0)
+        return;
+    peers->unlisted_node = endpoints->from;
+    peers->unlisted_node_at = now;
+}
+
+static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size_t length,
+                            const struct address *source, struct monotime now)
+{
+    const struct vrrp_cluster_goal *goal = &peers->goal;
+    const size_t node_index = find_node(peers, source);
+    const struct vrrp_crypto_endpoints endpoints = {.from = *source,
+                                                    .to = goal->nodes[goal->self].address};
+    const struct vrrp_ciphertext ciphertext = {bytes, length, goal->keys, goal->key_count};
+    uint8_t plain[CIPHERTEXT_BYTES_MAX];
+    struct vrrp_peer_frame frame;
+
+    if (node_index == goal->node_count)
+        check_unknown_sender(peers, &ciphertext, &endpoints, now);
+    if (node_index == goal->node_count || node_index == goal->self) {
+        reject_frame(peers, goal->self, VRRP_FRAME_UNKNOWN_SENDER, source, now);
+        return;
+    }
+    if (length < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES || length > CIPHERTEXT_BYTES_MAX) {
+        reject_frame(peers, node_index, VRRP_FRAME_LENGTH, source, now);
+        return;
+    }
+    const int plain_bytes = vrrp_crypto_decrypt(&ciphertext, &endpoints, plain);
+    const enum vrrp_frame_drop drop =
+        plain_bytes < 0 ? VRRP_FRAME_AUTHENTICATION
+                        : vrrp_peer_frame_decode(plain, (size_t)plain_bytes, &frame);
+    if (drop == VRRP_FRAME_ACCEPTED)
+        vrrp_peers_handle_frame(peers, node_index, &frame, now);
+    else
+        reject_frame(peers, node_index, drop, source, now);
+}
+
+/* Many frames have waited, and the last one says whether the node is Active still. */
+static void check_stall(struct vrrp_peers *peers, struct monotime now)
+{
+    for (size_t i = 0; i < peers->goal.node_count; i++) {
+        struct vrrp_peers_node *node = &peers->nodes[i];
+
+        if (node->lost_ns == 0)
+            continue;
+        vrrp_peer_routers_report_stall(peers->routers, peers->goal.nodes[i].name, node->lost_ns,
+                                       now);
+        vrrp_peer_routers_handle_replaced(peers->routers, &node->last_frame, now);
+        node->lost_ns = 0;
+    }
+}
+
+static void read_frames(void *owner, struct monotime now)
+{
+    struct vrrp_peers *peers = owner;
+    uint8_t bytes[CIPHERTEXT_BYTES_MAX + 1];
+    struct sockaddr_storage from;
+
+    for (int count = 0; count < DATAGRAMS_MAX && peers->io.fd >= 0; count++) {
+        socklen_t from_bytes = sizeof(from);
+        const ssize_t length = recvfrom(peers->io.fd, bytes, sizeof(bytes), MSG_DONTWAIT,
+                                        (struct sockaddr *)&from, &from_bytes);
+        if (length < 0 && errno == EAGAIN)
+            break;
+        if (length < 0)
+            continue; /* the error of an earlier frame: no process listens at its port */
+        const struct address source = address_from_socket(&from);
+        handle_datagram(peers, bytes, (size_t)length, &source, now);
+    }
+    check_stall(peers, now);
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    (void)events;
+    read_frames(io->owner, now);
+}
+
+/* Life. */
+
+static void close_socket(struct vrrp_peers *peers)
+{
+    if (peers->io.fd < 0)
+        return;
+    loop_io_stop(peers->routers->shared.loop, &peers->io);
+    close(peers->io.fd);
+    peers->io.fd = -1;
+}
+
+static int bind_socket(const struct vrrp_cluster_goal *goal)
+{
+    struct sockaddr_storage own;
+    const socklen_t own_bytes =
+        address_to_socket(&goal->nodes[goal->self].address, goal->port, 0, &own);
+    const int fd = socket(own.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+    if (fd < 0)
+        return -errno;
+    /* Without it frames only lose their preference in queues. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){PRIORITY_CONTROL}, sizeof(int));
+    if (bind(fd, (const struct sockaddr *)&own, own_bytes) < 0) {
+        const int r = -errno;
+        close(fd);
+        return r;
+    }
+    return fd;
+}
+
+/* The address may be added after this process has started: it is tried again at each heartbeat. */
+static void open_socket(struct vrrp_peers *peers, struct monotime now)
+{
+    const int fd = bind_socket(&peers->goal);
+    uint64_t suppressed;
+
+    if (fd < 0) {
+        if (log_limit_pass(&peers->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+            log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"", peers->goal.port,
+                        strerror(-fd));
+        return;
+    }
+    peers->io = (struct loop_io){
+        .name = "peer frames", .fd = fd, .handle = handle_readable, .owner = peers};
+    if (loop_io_start(peers->routers->shared.loop, &peers->io, LOOP_READ) == 0)
+        return;
+    close(fd);
+    peers->io.fd = -1;
+}
+
+static void handle_frame_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct vrrp_peers *peers = timer->owner;
+    const struct vrrp_advert_schedule adverts = vrrp_routers_advert_schedule(peers->routers);
+
+    (void)loop_timer_set(peers->routers->shared.loop, timer,
+                         vrrp_timers_next_frame(peers->goal.heartbeat_ns, &adverts, now));
+    if (peers->io.fd < 0)
+        open_socket(peers, now);
+    if (peers->io.fd >= 0)
+        send_to_all(peers, now);
+}
+
+int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, struct err *err)
+{
+    memset(peers, 0, sizeof(*peers));
+    peers->io.fd = -1;
+    peers->routers = routers;
+    if (vrrp_crypto_init() < 0)
+        return err_set(err, EIO, "libsodium finds no randomness");
+    peers->incarnation = vrrp_crypto_random();
+    loop_timer_init(&peers->frame_timer, "peer frames", handle_frame_timer, peers);
+    loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness, peers);
+    routers->shared.on_advert = handle_advert;
+    routers->shared.read_frames = read_frames;
+    routers->shared.peers = peers;
+    return 0;
+}
+
+void vrrp_peers_fini(struct vrrp_peers *peers)
+{
+    close_socket(peers);
+    loop_timer_cancel(peers->routers->shared.loop, &peers->frame_timer);
+    loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
+    vrrp_crypto_wipe(&peers->goal, sizeof(peers->goal));
+}
+
+/* The state of a node that stays moves to its new index. */
+static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
+{
+    struct vrrp_peers_node *previous = calloc(VRRP_CLUSTER_NODES, sizeof(*previous));
+
+    if (previous)
+        memcpy(previous, peers->nodes, sizeof(peers->nodes));
+    memset(peers->nodes, 0, sizeof(peers->nodes));
+    for (size_t i = 0; previous && i < goal->node_count; i++) {
+        const size_t old_index = find_node(peers, &goal->nodes[i].address);
+        if (old_index < peers->goal.node_count)
+            peers->nodes[i] = previous[old_index];
+    }
+    free(previous); /* without memory all nodes are challenged anew, which takes a heartbeat */
+}
+
+void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,
+                         struct monotime now)
+{
+    struct vrrp_cluster_goal *current = &peers->goal;
+
+    if (!goal) {
+        vrrp_peers_fini(peers);
+        return;
+    }
+    const bool same_socket =
+        current->node_count > 0 && current->port == goal->port &&
+        address_is_same(&current->nodes[current->self].address, &goal->nodes[goal->self].address);
+    const bool blob_changed = current->blob_bytes != goal->blob_bytes ||
+                              memcmp(current->blob, goal->blob, goal->blob_bytes);
+
+    if (!same_socket)
+        close_socket(peers);
+    if (current->node_count != goal->node_count ||
+        memcmp(current->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
+        reindex_nodes(peers, goal);
+    *current = *goal;
+    for (size_t i = 0; i < goal->node_count; i++)
+        mark_dirty(peers, i);
+    check_liveness(peers, now);
+    if (!same_socket || blob_changed)
+        (void)loop_timer_set(peers->routers->shared.loop, &peers->frame_timer, now);
+}
+
+void vrrp_peers_flush(struct vrrp_peers *peers, struct monotime now)
+{
+    if (peers->routers->shared.resigned && peers->io.fd >= 0)
+        send_to_all(peers, now);
+    peers->routers->shared.resigned = false;
+}
+
+void vrrp_peers_leave(struct vrrp_peers *peers, struct monotime now)
+{
+    peers->leaving = true;
+    if (peers->io.fd >= 0)
+        send_to_all(peers, now);
+}
+
+size_t vrrp_peers_count(const struct vrrp_peers *peers)
+{
+    return peers->goal.node_count;
+}
+
+void vrrp_peers_state(const struct vrrp_peers *peers, size_t node_index,
+                      struct vrrp_peer_state *ret_state)
+{
+    const struct vrrp_peers_node *node = &peers->nodes[node_index];
+    const struct vrrp_peer *peer = &node->peer;
+
+    *ret_state = (struct vrrp_peer_state){
+        .node = (uint8_t)node_index,
+        .reachable = node->view.reachable,
+        .leaving = peer->leaving,
+        .seen_ns = peer->seen.ns,
+        .since_ns = node->since.ns,
+        .missed_ns = node->view.missed_at.ns,
+        .silent = node->view.silent,
+        .incarnation = node_index == peers->goal.self ? peers->incarnation : peer->incarnation,
+        .received = peer->received,
+        .router_count = node->last_frame.router_count,
+        .blob_bytes = node->last_frame.blob_bytes,
+    };
+    if (node_index == peers->goal.self) {
+        ret_state->unlisted_node = peers->unlisted_node;
+        ret_state->unlisted_node_ns = peers->unlisted_node_at.ns;
+    }
+    memcpy(ret_state->name, peers->goal.nodes[node_index].name, sizeof(ret_state->name));
+    memcpy(ret_state->rejected, peer->rejected, sizeof(ret_state->rejected));
+    memcpy(ret_state->routers, node->last_frame.routers, sizeof(ret_state->routers));
+    memcpy(ret_state->blob, node->last_frame.blob, node->last_frame.blob_bytes);
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/conflict.h"
+
+#include "base/macro.h"
+
+/* An address has settled after `guard`, or after this span if it is longer. */
+#define STABLE_MIN_NS NS_PER_S
+
+static int64_t stable_after_ns(const struct vrrp_conflict_ownership *ownership)
+{
+    return MAX(ownership->guard_ns, STABLE_MIN_NS);
+}
+
+static bool was_stable(const struct vrrp_conflict_ownership *ownership, struct monotime when)
+{
+    return ownership->watched &&
+           monotime_since(ownership->since, when) >= stable_after_ns(ownership);
+}
+
+void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
+                                const struct vrrp_conflict_ownership *ownership,
+                                const struct vrrp_address_claim *claim, struct monotime after,
+                                struct monotime now)
+{
+    if (!was_stable(ownership, after) || conflict->pending ||
+        (conflict->count > 0 &&
+         monotime_since(conflict->detected_at, now) < VRRP_CONFLICT_DEFEND_INTERVAL_NS))
+        return;
+    conflict->pending = true;
+    conflict->claimed_at = now;
+    conflict->claim = *claim;
+}
+
+bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
+                            const struct vrrp_conflict_ownership *ownership, struct monotime now)
+{
+    if (!conflict->pending ||
+        monotime_since(conflict->claimed_at, now) < stable_after_ns(ownership))
+        return false;
+    conflict->pending = false;
+    if (!was_stable(ownership, conflict->claimed_at))
+        return false; /* the address has moved since */
+    conflict->count++;
+    conflict->held = ownership->held;
+    conflict->detected_at = now;
+    conflict->probe_at = monotime_add(now, VRRP_CONFLICT_DEFEND_INTERVAL_NS);
+    return true;
+}
+
+struct monotime vrrp_conflict_probe_due(const struct vrrp_conflict_watch *watch)
+{
+    const struct vrrp_conflict_ownership *ownership = &watch->ownership;
+
+    if (!ownership->watched)
+        return MONOTIME_NEVER;
+    return watch->probed_at.ns <= ownership->since.ns
+               ? monotime_add(ownership->since, 2 * stable_after_ns(ownership))
+               : monotime_add(watch->probed_at, VRRP_CONFLICT_PROBE_INTERVAL_NS);
+}

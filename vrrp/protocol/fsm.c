@@ -1,0 +1,581 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/fsm.h"
+
+#include "base/macro.h"
+#include "vrrp/params.h"
+#include "vrrp/protocol/timers.h"
+
+/*
+ * how often an Active answers another router that is Active, too.
+ *
+ * Pure. Owned by vrrp/fsm. An advert tells the other router, and an announcement tells the hosts; the last
+ * one of both must be ours. But any host could make this one send as many packets as it does, and a router
+ * that never hears us stays Active for as long as that lasts: so adverts are limited by the interval, and
+ * after some seconds announcements, which are broadcasts, become seldom.
+ */
+
+#define PERIOD_MIN_NS           (10 * NS_PER_MS)
+#define ADVERT_REPLY_BURST      2 /* the loser of an election sends two */
+#define RESIGNATION_REPLY_BURST 8 /* so many routers may resign at once */
+/* Another Active that does not give way in this time does not hear us. */
+#define ONE_WAY_LOSS_NS        (5 * NS_PER_S)
+#define ANNOUNCE_PERIOD_MAX_NS (60 * NS_PER_S)
+#define FINAL_DELAY_DIVISOR    4                /* of an interval */
+#define FINAL_DELAY_MIN_NS     (10 * NS_PER_MS) /* the kernel of another node may take so long */
+#define FINAL_DELAY_MAX_NS     (100 * NS_PER_MS)
+
+/* Once in `every_ns` on average, and so many in a row. */
+static bool may_send(struct monotime *next, int64_t period_ns, int burst, struct monotime now)
+{
+    if (!monotime_reached(monotime_add(*next, -(burst - 1) * period_ns), now))
+        return false;
+    *next = monotime_add(monotime_reached(*next, now) ? now : *next, period_ns);
+    return true;
+}
+
+/*
+ * A router that does not hear us advertises in its interval for ever. One that gives way says so in
+ * between: then hosts must be told.
+ */
+static bool may_announce(struct vrrp_replies *replies, int64_t period_ns, int64_t pause_ns,
+                         struct monotime now)
+{
+    const int64_t age_ns = monotime_since(replies->first_seen, now);
+
+    if (age_ns >= ONE_WAY_LOSS_NS)
+        period_ns = pause_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
+    if (replies->last_announcement.ns != 0 &&
+        !monotime_reached(monotime_add(replies->last_announcement, period_ns), now))
+        return false;
+    replies->last_announcement = now;
+    return true;
+}
+
+/*
+ * Until the other router's kernel has removed the addresses, it may still answer ARP for them. One that has
+ * not heard us for long has given way only once it is silent.
+ */
+static struct monotime final_announcement_time(const struct vrrp_replies *replies,
+                                               int64_t interval_ns, struct monotime now)
+{
+    const int64_t delay_ns = interval_ns / FINAL_DELAY_DIVISOR;
+
+    if (monotime_since(replies->first_seen, now) >= ONE_WAY_LOSS_NS)
+        return monotime_add(now, 2 * interval_ns);
+    return monotime_add(now, MIN(MAX(delay_ns, FINAL_DELAY_MIN_NS), FINAL_DELAY_MAX_NS));
+}
+
+/* An advert of another router, or its resignation, while this one is Active. */
+static struct vrrp_reply vrrp_replies_handle_advert(struct vrrp_replies *replies,
+                                                    int64_t interval_ns, bool is_resignation,
+                                                    struct monotime now)
+{
+    const int64_t period_ns = MAX(interval_ns / 2, PERIOD_MIN_NS);
+    const int64_t pause_ns = monotime_since(replies->last_seen, now);
+    struct vrrp_reply reply;
+
+    if (replies->last_seen.ns == 0 || pause_ns >= vrrp_params_down_timeout_ns(interval_ns))
+        replies->first_seen = now;
+    replies->last_seen = now;
+    reply.announcement = may_announce(replies, period_ns, pause_ns, now);
+    reply.advert =
+        is_resignation
+            ? may_send(&replies->next_resignation_reply, period_ns, RESIGNATION_REPLY_BURST, now)
+            : may_send(&replies->next_advert_reply, period_ns, ADVERT_REPLY_BURST, now);
+    replies->final_announcement_at = final_announcement_time(replies, interval_ns, now);
+    return reply;
+}
+
+/* Whether the last announcement is due: asked with each advert of our own. */
+static bool vrrp_replies_final_announcement_due(struct vrrp_replies *replies, struct monotime now)
+{
+    const bool is_due = monotime_reached(replies->final_announcement_at, now);
+
+    if (is_due)
+        replies->final_announcement_at = MONOTIME_NEVER;
+    return is_due;
+}
+
+/* The state machine. */
+
+#define YIELD_TIMEOUT_DIVISOR 4 /* a quarter of an interval is the most that the kernel may take */
+#define TIME_TOLERANCE_DIVISOR                                                                     \
+    4 /* two nodes agree on the time of an advert within a quarter of an interval */
+
+static const struct address NO_ADDRESS;
+
+void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions)
+{
+    *fsm = (struct vrrp_fsm){
+        .conditions = *conditions,
+        .state = VRRP_INITIALIZE,
+        .active_advert_interval_ns = conditions->advert_interval_ns,
+        .deadline = MONOTIME_NEVER,
+        .preempt_at = MONOTIME_NEVER,
+        .replies.final_announcement_at = MONOTIME_NEVER,
+    };
+}
+
+int64_t vrrp_fsm_skew_ns(const struct vrrp_fsm *fsm)
+{
+    return vrrp_params_skew_ns(fsm->conditions.version, fsm->conditions.priority,
+                               fsm->active_advert_interval_ns);
+}
+
+int64_t vrrp_fsm_active_down_ns(const struct vrrp_fsm *fsm)
+{
+    return vrrp_params_down_timeout_ns(fsm->active_advert_interval_ns) + vrrp_fsm_skew_ns(fsm);
+}
+
+static bool is_degraded(uint8_t priority)
+{
+    return priority <= VRRP_PRIORITY_DEGRADED_MAX;
+}
+
+static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state, enum vrrp_reason reason,
+                        struct monotime now)
+{
+    fsm->state = state;
+    fsm->reason = reason;
+    fsm->changed_at = now;
+}
+
+static int64_t wait_ns(const struct vrrp_fsm *fsm)
+{
+    if (fsm->wait == VRRP_WAIT_DOWN)
+        return vrrp_fsm_active_down_ns(fsm);
+    return vrrp_fsm_skew_ns(fsm) +
+           (fsm->wait == VRRP_WAIT_SKEW ? 0 : fsm->active_advert_interval_ns);
+}
+
+static void wait_for(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum vrrp_reason reason,
+                     struct monotime since)
+{
+    fsm->wait = wait;
+    fsm->wait_reason = reason;
+    fsm->wait_since = since;
+    fsm->deadline = monotime_add(since, wait_ns(fsm));
+}
+
+/* Whether link_delay still runs: a new link may not forward yet, and silence means nothing. */
+static bool is_link_new(const struct vrrp_fsm *fsm, struct monotime now)
+{
+    return !monotime_reached(fsm->wait_since, now);
+}
+
+static void forget_active(struct vrrp_fsm *fsm)
+{
+    fsm->active = NO_ADDRESS;
+    fsm->active_priority = 0;
+    fsm->active_advert_interval_ns = fsm->conditions.advert_interval_ns;
+    fsm->preempt_at = MONOTIME_NEVER;
+    fsm->replies.final_announcement_at = MONOTIME_NEVER;
+    fsm->yielding = fsm->conceding = false;
+}
+
+static void become_backup(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+{
+    enter_state(fsm, VRRP_BACKUP, reason, now);
+    forget_active(fsm);
+    wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, now);
+}
+
+static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+{
+    fsm->active = advert->sender;
+    fsm->active_priority = advert->priority;
+    fsm->last_received = advert->received_at;
+}
+
+/* RFC 9568 section 6.4.2: the interval first, for both timers are computed from it. */
+static void follow_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+{
+    record_active(fsm, advert);
+    fsm->active_advert_interval_ns =
+        vrrp_timers_learnt_ns(fsm->conditions.version, fsm->conditions.advert_interval_ns,
+                              advert->advert_interval_ns, advert->sender_is_listed);
+    wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, advert->received_at);
+}
+
+/* The Adver_Timer runs on a grid, so that late adverts do not add up; after a long pause it
+ * starts anew, never sending several at once. */
+static unsigned advertise_periodic(struct vrrp_fsm *fsm, struct monotime now)
+{
+    const int64_t interval_ns = fsm->conditions.advert_interval_ns;
+
+    fsm->deadline = monotime_add(fsm->deadline, interval_ns);
+    if (monotime_reached(fsm->deadline, now))
+        fsm->deadline = monotime_add(now, interval_ns);
+    fsm->last_sent = fsm->last_periodic = now;
+    return VRRP_SEND_ADVERT;
+}
+
+static unsigned advertise(struct vrrp_fsm *fsm, struct monotime now)
+{
+    fsm->deadline = vrrp_timers_next_advert(fsm->conditions.advert_interval_ns, now);
+    fsm->last_sent = now;
+    return VRRP_SEND_ADVERT;
+}
+
+static unsigned become_active(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+{
+    enter_state(fsm, VRRP_ACTIVE, reason, now);
+    forget_active(fsm);
+    return advertise(fsm, now) | VRRP_ADD_ADDRESSES;
+}
+
+static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
+{
+    enter_state(fsm, VRRP_INITIALIZE, reason, now);
+    forget_active(fsm);
+    fsm->deadline = MONOTIME_NEVER;
+}
+
+/* RFC 9568 section 6.4.1. Addresses that a former process may have left are removed. */
+static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                     struct monotime now)
+{
+    switch (event->kind) {
+    case VRRP_EVENT_STARTUP:
+        if (event->resume && fsm->conditions.candidate)
+            return become_active(fsm, VRRP_REASON_RESUMED, now);
+        if (vrrp_conditions_is_owner(&fsm->conditions) && fsm->conditions.link_delay_ns == 0)
+            return become_active(fsm, VRRP_REASON_STARTUP, now) | VRRP_ANNOUNCE;
+        become_backup(fsm, VRRP_REASON_STARTUP, now);
+        wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT,
+                 monotime_add(now, fsm->conditions.link_delay_ns));
+        return VRRP_REMOVE_ADDRESSES;
+    case VRRP_EVENT_CONDITIONS:
+        fsm->conditions = event->conditions;
+        return 0;
+    case VRRP_EVENT_SHUTDOWN:
+    case VRRP_EVENT_TIMER:
+    case VRRP_EVENT_ADVERT:
+    case VRRP_EVENT_RELEASED:
+    case VRRP_EVENT_REPLACED:
+        return 0;
+    }
+    return 0;
+}
+
+/* Preempt_Mode; false until preempt_delay is over. */
+static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime now)
+{
+    if (vrrp_conditions_is_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
+        return true; /* "this router owns the addresses": RFC 9568 section 6.1, Preempt_Mode */
+    if (!fsm->conditions.preempt || priority >= fsm->conditions.priority) {
+        fsm->preempt_at = MONOTIME_NEVER;
+        return false;
+    }
+    if (fsm->preempt_at.ns == MONOTIME_NEVER.ns)
+        fsm->preempt_at = monotime_add(now, fsm->conditions.preempt_delay_ns);
+    return monotime_reached(fsm->preempt_at, now);
+}
+
+static bool is_followed(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+{
+    return address_is_same(&fsm->active, &advert->sender);
+}
+
+/* The Active is degraded: a healthy Backup takes over after its Skew_Time. */
+static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+{
+    const int64_t skew_ns = vrrp_fsm_skew_ns(fsm);
+
+    /* Another router has taken over from it already, and this is its last advert. */
+    if (fsm->active.family != 0 && !is_followed(fsm, advert) && !is_degraded(fsm->active_priority))
+        return;
+    record_active(fsm, advert);
+    if (monotime_add(advert->received_at, skew_ns).ns < fsm->deadline.ns)
+        wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_DEGRADED, advert->received_at);
+}
+
+/*
+ * RFC 9568 section 6.4.2, "If the Priority in the ADVERTISEMENT is 0". The successor does not wait
+ * for its Skew_Time: it was chosen before, and the Active has removed its addresses already.
+ */
+static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                                   struct monotime now)
+{
+    /* Of another router any host could start an election; one that has just started knows no Active. */
+    if (fsm->active.family != 0 && !is_followed(fsm, advert)) {
+        fsm->resignations_ignored++;
+        return 0;
+    }
+    fsm->last_received = advert->received_at;
+    if (fsm->conditions.successor && vrrp_conditions_may_take_over(&fsm->conditions))
+        return become_active(fsm, VRRP_REASON_HANDED_OVER, now) | VRRP_ANNOUNCE;
+    fsm->preempt_at = MONOTIME_NEVER;
+    wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_RESIGNED, advert->received_at);
+    return 0;
+}
+
+/* RFC 9568 section 6.4.2, "If an ADVERTISEMENT is received". */
+static void receive_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                              struct monotime now)
+{
+    if (vrrp_conditions_may_preempt_degraded(&fsm->conditions) && is_degraded(advert->priority)) {
+        preempt_degraded(fsm, advert);
+        return;
+    }
+    if (fsm->conditions.unsupervised || !may_preempt(fsm, advert->priority, now) ||
+        !vrrp_conditions_may_take_over(&fsm->conditions)) {
+        follow_active(fsm, advert);
+        return;
+    }
+    /* "discard": the timer runs on, and so we preempt */
+    if (fsm->active.family == 0 || is_followed(fsm, advert))
+        record_active(fsm, advert);
+    if (is_link_new(fsm, now))
+        wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT,
+                 advert->received_at); /* the link forwards */
+    if (fsm->wait == VRRP_WAIT_DOWN)
+        fsm->wait_reason = VRRP_REASON_PREEMPT;
+}
+
+/* The process stood still, and adverts may have found no room in the socket's queue. */
+static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
+{
+    return monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns;
+}
+
+/* A node that may not take over goes on listening. Without a deadline it is known that there is no
+ * Active, and change_in_backup() takes over as soon as it may. */
+static unsigned expire_in_backup(struct vrrp_fsm *fsm, struct monotime now)
+{
+    if (has_missed_adverts(fsm, now)) {
+        wait_for(fsm, VRRP_WAIT_INTERVAL, fsm->wait_reason, now);
+        return 0;
+    }
+    if (vrrp_conditions_may_take_over(&fsm->conditions))
+        return become_active(fsm, fsm->wait_reason, now) | VRRP_ANNOUNCE;
+    forget_active(fsm);
+    fsm->deadline = MONOTIME_NEVER;
+    return 0;
+}
+
+static void change_in_backup(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions,
+                             struct monotime now)
+{
+    const bool was_owner = vrrp_conditions_is_owner(&fsm->conditions);
+
+    fsm->conditions = *conditions;
+    if (fsm->active.family == 0)
+        fsm->active_advert_interval_ns = conditions->advert_interval_ns;
+    if (fsm->deadline.ns != MONOTIME_NEVER.ns)
+        wait_for(fsm, fsm->wait, fsm->wait_reason, fsm->wait_since);
+    else if (vrrp_conditions_may_take_over(&fsm->conditions))
+        wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_TIMEOUT, now);
+    if (vrrp_conditions_is_owner(&fsm->conditions) && !was_owner &&
+        fsm->wait != VRRP_WAIT_INTERVAL && !is_link_new(fsm, now)) {
+        fsm->wait_reason = VRRP_REASON_PREEMPT;
+        fsm->deadline = now;
+    }
+}
+
+/* The addresses are gone after a lost election. The second advert is sent only while an Active with
+ * our priority or a greater one is followed: else other routers might change their state. */
+static unsigned concede(struct vrrp_fsm *fsm)
+{
+    const bool should_send = fsm->conceding && fsm->active.family != 0 &&
+                             fsm->active_priority >= fsm->conditions.priority;
+
+    fsm->conceding = false;
+    return should_send ? VRRP_SEND_ADVERT : 0;
+}
+
+/* RFC 9568 section 6.4.2 */
+static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                 struct monotime now)
+{
+    switch (event->kind) {
+    case VRRP_EVENT_STARTUP:
+    case VRRP_EVENT_REPLACED:
+        return 0;
+    case VRRP_EVENT_SHUTDOWN:
+        become_initialize(fsm, event->reason, now);
+        return VRRP_REMOVE_ADDRESSES;
+    case VRRP_EVENT_TIMER:
+        return expire_in_backup(fsm, now);
+    case VRRP_EVENT_ADVERT:
+        if (event->advert.priority == 0)
+            return handle_resignation(fsm, &event->advert, now);
+        receive_in_backup(fsm, &event->advert, now);
+        return 0;
+    case VRRP_EVENT_CONDITIONS:
+        change_in_backup(fsm, &event->conditions, now);
+        return 0;
+    case VRRP_EVENT_RELEASED:
+        return concede(fsm);
+    }
+    return 0;
+}
+
+static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+{
+    if (advert->priority != fsm->conditions.priority)
+        return advert->priority > fsm->conditions.priority;
+    return advert->sender_is_greater;
+}
+
+/* The advert makes the winner announce the addresses, and has no effect on any other router. */
+static unsigned yield_to(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                         struct monotime now)
+{
+    become_backup(fsm, VRRP_REASON_PREEMPTED, now);
+    follow_active(fsm, advert);
+    fsm->conceding = true;
+    return VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES;
+}
+
+/* RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so the one
+ * that stays announces the addresses. One that is about to resign does not. */
+static unsigned receive_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                                  struct monotime now)
+{
+    if (advert->priority != 0 && outranks_us(fsm, advert))
+        return yield_to(fsm, advert, now);
+    if (fsm->yielding)
+        return 0;
+    const struct vrrp_reply reply = vrrp_replies_handle_advert(
+        &fsm->replies, fsm->conditions.advert_interval_ns, advert->priority == 0, now);
+    const unsigned announcement = reply.announcement ? VRRP_ANNOUNCE : 0;
+    if (!reply.advert)
+        return announcement;
+    if (advert->priority == 0)
+        return advertise(fsm, now) | announcement;
+    /* The last advert of a router from which this one has just taken over is not counted. */
+    fsm->asserted += monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
+    fsm->last_sent = now; /* assert our role; the Adver_Timer runs on */
+    return VRRP_SEND_ADVERT | announcement;
+}
+
+/* The Adver_Timer; a last announcement that is due goes with the advert. */
+static unsigned expire_in_active(struct vrrp_fsm *fsm, struct monotime now)
+{
+    const unsigned advert = advertise_periodic(fsm, now);
+
+    return vrrp_replies_final_announcement_due(&fsm->replies, now) ? advert | VRRP_ANNOUNCE
+                                                                   : advert;
+}
+
+static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
+{
+    become_backup(
+        fsm, fsm->conditions.addresses_failed ? VRRP_REASON_NO_KERNEL : VRRP_REASON_NOT_CANDIDATE,
+        now);
+    return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
+}
+
+/* The successor adds the addresses as soon as it hears the resignation, so they are removed before.
+ * The deadline is for a kernel that does not answer. */
+static unsigned begin_to_yield(struct vrrp_fsm *fsm, struct monotime now)
+{
+    if (!fsm->yielding)
+        fsm->deadline =
+            monotime_add(now, fsm->conditions.advert_interval_ns / YIELD_TIMEOUT_DIVISOR);
+    fsm->yielding = true;
+    return VRRP_REMOVE_ADDRESSES;
+}
+
+static unsigned change_in_active(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions,
+                                 struct monotime now)
+{
+    const struct vrrp_conditions previous = fsm->conditions;
+
+    fsm->conditions = *conditions;
+    fsm->active_advert_interval_ns = conditions->advert_interval_ns;
+    if (conditions->addresses_failed || (!conditions->candidate && !conditions->yield))
+        return resign(fsm, now);
+    if (!conditions->candidate)
+        return begin_to_yield(fsm, now);
+    if (fsm->yielding) {
+        fsm->yielding = false;
+        return advertise(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE;
+    }
+    /* Peers learn the interval from the advert, and take over if the priority is degraded: they
+     * hear of both at once. */
+    if (conditions->advert_interval_ns != previous.advert_interval_ns)
+        return advertise(fsm, now);
+    if (conditions->priority == previous.priority)
+        return 0;
+    fsm->last_sent = now;
+    return VRRP_SEND_ADVERT;
+}
+
+/* Whether the process stood still for so long that a peer may have taken over. */
+static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
+{
+    return monotime_since(fsm->last_sent, now) >=
+           vrrp_params_down_timeout_ns(fsm->conditions.advert_interval_ns);
+}
+
+/*
+ * The peer yields to any advert that it had not heard yet, and then nobody would hold the addresses.
+ * One beside the grid may be too near to the one before it to be told from that.
+ */
+static bool may_leave_to_peer(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
+{
+    const int64_t tolerance_ns = fsm->conditions.advert_interval_ns / TIME_TOLERANCE_DIVISOR;
+
+    return !fsm->conditions.preempt && !vrrp_conditions_is_owner(&fsm->conditions) &&
+           fsm->last_sent.ns == fsm->last_periodic.ns &&
+           last_advert_seen.ns >= fsm->last_sent.ns - tolerance_ns;
+}
+
+/* Listen for as long as an Active is silent between two adverts, and send nothing before. */
+static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                   struct monotime now)
+{
+    become_backup(fsm, VRRP_REASON_STALLED, now);
+    wait_for(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
+    if (event->kind != VRRP_EVENT_TIMER)
+        (void)handle_in_backup(fsm, event, now); /* a Backup that listens has no other actions */
+    return VRRP_REMOVE_ADDRESSES;
+}
+
+/* RFC 9568 section 6.4.3 */
+static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                                 struct monotime now)
+{
+    if (has_stalled(fsm, now) && event->kind != VRRP_EVENT_SHUTDOWN)
+        return recover_from_stall(fsm, event, now);
+
+    switch (event->kind) {
+    case VRRP_EVENT_STARTUP:
+        return 0;
+    case VRRP_EVENT_SHUTDOWN:
+        become_initialize(fsm, event->reason, now);
+        return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
+    case VRRP_EVENT_TIMER:
+        return fsm->yielding ? resign(fsm, now) : expire_in_active(fsm, now);
+    case VRRP_EVENT_ADVERT:
+        return receive_in_active(fsm, &event->advert, now);
+    case VRRP_EVENT_CONDITIONS:
+        return change_in_active(fsm, &event->conditions, now);
+    case VRRP_EVENT_RELEASED:
+        return fsm->yielding ? resign(fsm, now) : 0;
+    case VRRP_EVENT_REPLACED:
+        return may_leave_to_peer(fsm, event->last_advert_seen) ? recover_from_stall(fsm, event, now)
+                                                               : 0;
+    }
+    return 0;
+}
+
+unsigned vrrp_fsm_handle(struct vrrp_fsm *fsm, const struct vrrp_event *event, struct monotime now)
+{
+    if (event->kind == VRRP_EVENT_TIMER && !monotime_reached(fsm->deadline, now))
+        return 0;
+
+    switch (fsm->state) {
+    case VRRP_INITIALIZE:
+        return handle_in_initialize(fsm, event, now);
+    case VRRP_BACKUP:
+        return handle_in_backup(fsm, event, now);
+    case VRRP_ACTIVE:
+        return handle_in_active(fsm, event, now);
+    case VRRP_STATES:
+        break;
+    }
+    return 0;
+}

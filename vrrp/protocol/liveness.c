@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/liveness.h"
+
+#include <stddef.h>
+
+#include "base/macro.h"
+
+/* In quarters of an interval after the last one: when the next one is late, and when three are
+ * lost. */
+#define LATE_QUARTERS         5
+#define ADVERTS_LOST_QUARTERS 13 /* no sooner than an Active_Down_Interval without skew */
+/* A frame with news leaves shortly before a heartbeat, and that one may be late like any other. */
+#define FRAME_LATE_MIN_NS (25 * NS_PER_MS / 2)
+
+static struct monotime add_quarter_intervals(struct monotime last, int64_t interval_ns,
+                                             int64_t quarters)
+{
+    return last.ns == 0 ? MONOTIME_NEVER : monotime_add(last, interval_ns * quarters / 4);
+}
+
+static struct monotime frame_due(const struct vrrp_liveness *liveness)
+{
+    return add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, 4);
+}
+
+static struct monotime frame_late(const struct vrrp_liveness *liveness)
+{
+    const struct monotime earliest = monotime_add(frame_due(liveness), FRAME_LATE_MIN_NS);
+    const struct monotime late =
+        add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, LATE_QUARTERS);
+
+    return late.ns < earliest.ns ? earliest : late;
+}
+
+static struct monotime advert_due(const struct vrrp_liveness *liveness)
+{
+    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 4);
+}
+
+static struct monotime advert_late(const struct vrrp_liveness *liveness)
+{
+    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns,
+                                 LATE_QUARTERS);
+}
+
+void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_ns, int64_t timeout_ns,
+                                struct monotime now)
+{
+    const struct monotime late =
+        add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 8);
+
+    liveness->last_frame = now;
+    liveness->frame_interval_ns = next_ns;
+    liveness->frame_timeout_ns = timeout_ns;
+    if (monotime_reached(late, now))
+        liveness->last_advert.ns = 0; /* it is alive, and no longer Active */
+}
+
+void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interval_ns,
+                                 struct monotime received_at)
+{
+    liveness->last_advert = interval_ns > 0 ? received_at : (struct monotime){0};
+    liveness->advert_interval_ns = interval_ns;
+}
+
+static struct monotime frame_timeout_at(const struct vrrp_liveness *liveness)
+{
+    return liveness->last_frame.ns == 0
+               ? MONOTIME_NEVER
+               : monotime_add(liveness->last_frame, liveness->frame_timeout_ns);
+}
+
+static struct monotime advert_timeout_at(const struct vrrp_liveness *liveness)
+{
+    return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns,
+                                 ADVERTS_LOST_QUARTERS);
+}
+
+struct vrrp_liveness_view vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
+                                                 struct monotime now)
+{
+    const bool frames_timed_out = monotime_reached(frame_timeout_at(liveness), now);
+    /* One process sends both: a frame after the missing advert says that it is alive. */
+    const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
+                                   liveness->last_frame.ns < advert_due(liveness).ns;
+    struct monotime missed_at = MONOTIME_NEVER;
+
+    if (monotime_reached(frame_late(liveness), now))
+        missed_at = frame_due(liveness);
+    if (monotime_reached(advert_late(liveness), now))
+        missed_at = monotime_earlier(missed_at, advert_due(liveness));
+    return (struct vrrp_liveness_view){
+        .missed_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
+        .reachable = liveness->last_frame.ns != 0 && !frames_timed_out,
+        .silent = frames_timed_out || adverts_timed_out,
+    };
+}
+
+struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now)
+{
+    const struct monotime changes[] = {frame_late(liveness), frame_timeout_at(liveness),
+                                       advert_late(liveness), advert_timeout_at(liveness)};
+    struct monotime next = MONOTIME_NEVER;
+
+    for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
+        if (!monotime_reached(changes[i], now))
+            next = monotime_earlier(next, changes[i]);
+    return next;
+}

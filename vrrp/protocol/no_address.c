@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/no_address.h"
+
+#include "vrrp/params.h"
+
+#define EMPTY_CHECKS_MAX 4 /* one each second: 3 s at least, a restart of regha-net takes less */
+#define RETRY_NS         (60 * NS_PER_S)
+#define RETRY_MAX_NS     (1800 * NS_PER_S)
+
+/* Where no healthy router is Active, an attempt interrupts no service. */
+static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_priority,
+                         struct monotime now)
+{
+    const int64_t waited_ns = monotime_since(state->failed_at, now);
+
+    return waited_ns >= state->retry_ns ||
+           (waited_ns >= RETRY_NS && active_priority <= VRRP_PRIORITY_DEGRADED_MAX);
+}
+
+static void give_up(struct vrrp_no_address *state, bool kernel_ready, struct monotime now)
+{
+    state->has_failed = true;
+    state->failed_at = now;
+    if (kernel_ready && state->retry_ns < RETRY_MAX_NS)
+        state->retry_ns = state->retry_ns > 0 ? 2 * state->retry_ns : RETRY_NS;
+}
+
+/* Checks are counted, not time: a process that stood still makes one, and its state machine listens
+ * first. A node that has some of the addresses stays Active. */
+void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
+                            bool kernel_ready, uint8_t active_priority, struct monotime now)
+{
+    state->empty_checks = presence == VRRP_PRESENCE_NONE ? state->empty_checks + 1 : 0;
+    if (presence == VRRP_PRESENCE_SOME)
+        state->retry_ns = 0;
+    if (state->has_failed)
+        state->has_failed = !is_retry_due(state, active_priority, now);
+    else if (state->empty_checks >= EMPTY_CHECKS_MAX)
+        give_up(state, kernel_ready, now);
+}

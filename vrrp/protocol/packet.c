@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/packet.h"
+
+#define IP_VERSION             4
+#define IP_WORD_BYTES          4
+#define IP_HEADER_BYTES_MIN    20
+#define IP_TOTAL_LENGTH_OFFSET 2
+#define IP_TTL_OFFSET          8
+#define IP_PROTOCOL_OFFSET     9
+#define IP_SOURCE_OFFSET       12
+#define IP_DESTINATION_OFFSET  16
+#define VERSION_2              2
+#define VERSION_3              3
+#define TYPE_ADVERTISEMENT     1
+#define HEADER_BYTES           8
+#define ADDRESS_COUNT_OFFSET   3
+#define INTERVAL_OFFSET        4
+#define CHECKSUM_OFFSET        6
+#define INTERVAL_MASK          0x0fff
+#define V2_AUTH_TYPE_OFFSET    4
+#define V2_INTERVAL_OFFSET     5 /* whole seconds */
+#define V2_AUTH_NONE           0
+#define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
+#define CARP_PACKET_BYTES                                                                          \
+    36 /* it has the 7 words behind the header where VRRP has the count of addresses */
+#define CARP_WORDS          7
+#define QUIRK_AFTER_ADVERTS 3
+
+static uint16_t read_be16(const uint8_t *bytes)
+{
+    return (uint16_t)(bytes[0] << 8 | bytes[1]);
+}
+
+static void write_be16(uint8_t *bytes, unsigned value)
+{
+    bytes[0] = (uint8_t)(value >> 8);
+    bytes[1] = (uint8_t)value;
+}
+
+struct address vrrp_packet_multicast_group(uint8_t family)
+{
+    if (family == AF_INET6)
+        return (struct address){AF_INET6, 128, {0xff, 0x02, [15] = 0x12}};
+    return (struct address){AF_INET, 32, {224, 0, 0, 18}};
+}
+
+enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
+                                             struct vrrp_datagram *ret_datagram)
+{
+    if (length_bytes < IP_HEADER_BYTES_MIN || bytes[0] >> 4 != IP_VERSION)
+        return VRRP_DROP_IP_HEADER;
+
+    const size_t header_bytes = (size_t)(bytes[0] & 0x0f) * IP_WORD_BYTES;
+    const size_t total_bytes = read_be16(bytes + IP_TOTAL_LENGTH_OFFSET);
+    if (header_bytes < IP_HEADER_BYTES_MIN || total_bytes < header_bytes ||
+        total_bytes > length_bytes || bytes[IP_PROTOCOL_OFFSET] != VRRP_PACKET_PROTOCOL)
+        return VRRP_DROP_IP_HEADER;
+
+    /* Bytes behind the total length are the padding of a short Ethernet frame. */
+    *ret_datagram = (struct vrrp_datagram){
+        .source = address_from_bytes(AF_INET, bytes + IP_SOURCE_OFFSET),
+        .destination = address_from_bytes(AF_INET, bytes + IP_DESTINATION_OFFSET),
+        .ttl = bytes[IP_TTL_OFFSET],
+        .bytes = bytes + header_bytes,
+        .length_bytes = total_bytes - header_bytes,
+    };
+    return VRRP_ACCEPTED;
+}
+
+/* CARP sends another message under the protocol number, version and type of VRRP version 2. */
+static bool is_carp(const struct vrrp_datagram *datagram)
+{
+    return datagram->bytes[0] == (VERSION_2 << 4 | TYPE_ADVERTISEMENT) &&
+           datagram->length_bytes == CARP_PACKET_BYTES &&
+           datagram->bytes[ADDRESS_COUNT_OFFSET] == CARP_WORDS;
+}
+
+enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *ret_vrid)
+{
+    const uint8_t *bytes = datagram->bytes;
+
+    if (datagram->ttl != VRRP_PACKET_TTL)
+        return VRRP_DROP_TTL;
+    if (datagram->length_bytes < HEADER_BYTES)
+        return VRRP_DROP_TRUNCATED;
+    if (bytes[0] >> 4 != VERSION_2 && bytes[0] >> 4 != VERSION_3)
+        return VRRP_DROP_VERSION;
+    if ((bytes[0] & 0x0f) != TYPE_ADVERTISEMENT)
+        return VRRP_DROP_TYPE;
+    if (is_carp(datagram))
+        return VRRP_DROP_CARP;
+    if (bytes[0] >> 4 == VERSION_2 && datagram->source.family == AF_INET6)
+        return VRRP_DROP_VERSION;
+    *ret_vrid = bytes[1];
+    return VRRP_ACCEPTED;
+}
+
+/* 16-bit words of `bytes` on top of `sum`; lengths here are even. RFC 1071. */
+static uint32_t add_words(uint32_t sum, const uint8_t *bytes, size_t length_bytes)
+{
+    for (size_t i = 0; i + 1 < length_bytes; i += 2)
+        sum += read_be16(bytes + i);
+    return sum;
+}
+
+static uint16_t fold(uint32_t sum)
+{
+    while (sum >> 16)
+        sum = (sum & 0xffff) + (sum >> 16);
+    return (uint16_t)sum;
+}
+
+/* RFC 8200 section 8.1; over IPv4 as it is deployed for RFC 5798 section 5.2.8. */
+static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
+                                  const struct address *destination, size_t length_bytes)
+{
+    sum = add_words(sum, source->bytes, address_bytes(source));
+    sum = add_words(sum, destination->bytes, address_bytes(destination));
+    return sum + VRRP_PACKET_PROTOCOL + (uint32_t)length_bytes;
+}
+
+static bool is_valid_sum(uint32_t sum)
+{
+    return fold(sum) == 0xffff;
+}
+
+/* Which form the checksum of `datagram` is of, or VRRP_CHECKSUM_AUTO if it is wrong. */
+static enum vrrp_checksum checksum_form(const struct vrrp_datagram *datagram)
+{
+    const uint32_t sum = add_words(0, datagram->bytes, datagram->length_bytes);
+    const uint32_t sum_with_pseudo_header =
+        add_pseudo_header(sum, &datagram->source, &datagram->destination, datagram->length_bytes);
+
+    if (datagram->bytes[0] >> 4 == VERSION_2) /* RFC 3768 section 5.3.8: the message alone */
+        return is_valid_sum(sum) ? VRRP_CHECKSUM_RFC5798 : VRRP_CHECKSUM_AUTO;
+    if (is_valid_sum(sum_with_pseudo_header))
+        return VRRP_CHECKSUM_RFC5798;
+    if (datagram->source.family == AF_INET && is_valid_sum(sum))
+        return VRRP_CHECKSUM_RFC9568;
+    return VRRP_CHECKSUM_AUTO;
+}
+
+static bool is_listed(const struct address *list, size_t count, const struct address *address)
+{
+    for (size_t i = 0; i < count; i++)
+        if (address_is_same(&list[i], address))
+            return true;
+    return false;
+}
+
+/* Whether a router can have that address: RFC 1122 section 3.2.1.3, RFC 9568 section 5.1.2.1. */
+static bool is_possible_source(const struct vrrp_datagram *datagram, bool multicast)
+{
+    const uint8_t *bytes = datagram->source.bytes;
+
+    if (datagram->source.family != AF_INET6)
+        return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224;
+    return multicast ? address_is_link_local(&datagram->source) : bytes[0] != 0 && bytes[0] != 0xff;
+}
+
+static bool is_known_sender(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
+{
+    return is_listed(params->peers, params->peer_count, &datagram->source) ||
+           is_listed(params->foreign, params->foreign_count, &datagram->source);
+}
+
+/* Unicast may come to any address of this host: the kernel delivers no other. */
+static bool is_to_us(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
+{
+    const uint8_t first = datagram->destination.bytes[0];
+
+    return address_is_same(&datagram->destination, &params->source) ||
+           (params->transport == VRRP_TRANSPORT_UNICAST &&
+            (params->family == AF_INET6 ? first != 0xff : first < 224));
+}
+
+/* Nodes change between multicast and unicast one after the other. So a known router may send to the
+ * group and to this host alike: else two would be Active until the last one has changed. */
+static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
+                                      const struct vrrp_params *params)
+{
+    const struct address group = vrrp_packet_multicast_group(params->family);
+    const bool to_group = address_is_same(&datagram->destination, &group);
+
+    if (!to_group && !is_to_us(datagram, params))
+        return VRRP_DROP_DESTINATION;
+    if (!is_possible_source(datagram, to_group))
+        return VRRP_DROP_SOURCE;
+    if (address_is_same(&datagram->source, &params->source))
+        return VRRP_DROP_OWN_SOURCE;
+    if (params->accept_any_source || is_known_sender(datagram, params))
+        return VRRP_ACCEPTED;
+    if (params->transport == VRRP_TRANSPORT_UNICAST ||
+        params->peer_count + params->foreign_count > 0)
+        return VRRP_DROP_FOREIGN_SOURCE;
+    return to_group ? VRRP_ACCEPTED : VRRP_DROP_DESTINATION;
+}
+
+static size_t address_size(uint8_t family)
+{
+    return family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+}
+
+/* Whether an advert has other addresses than ours without the first `skip`. */
+static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params, size_t skip)
+{
+    const size_t count = bytes[ADDRESS_COUNT_OFFSET], step = address_size(params->family);
+
+    if (count + skip != params->address_count)
+        return true;
+    for (size_t i = 0; i < count; i++) {
+        const struct address address =
+            address_from_bytes(params->family, bytes + HEADER_BYTES + i * step);
+        if (!is_listed(params->addresses + skip, count, &address))
+            return true;
+    }
+    return false;
+}
+
+static bool lacks_link_local(const uint8_t *bytes, const struct vrrp_params *params)
+{
+    return params->family == AF_INET6 && !addresses_differ(bytes, params, 1);
+}
+
+/* The length of the fields behind the addresses. */
+static size_t tail_bytes(const struct vrrp_params *params)
+{
+    return params->version == VERSION_2 ? VRRP_PARAMS_PASSWORD : 0;
+}
+
+static int64_t interval_ns(const uint8_t *bytes, const struct vrrp_params *params)
+{
+    if (params->version == VERSION_2)
+        return bytes[V2_INTERVAL_OFFSET] * NS_PER_S;
+    return (read_be16(bytes + INTERVAL_OFFSET) & INTERVAL_MASK) * NS_PER_CS;
+}
+
+/* The checks after which all fields can be read. */
+static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
+                                   const struct vrrp_params *params)
+{
+    const size_t count = datagram->bytes[ADDRESS_COUNT_OFFSET];
+
+    if (datagram->bytes[0] >> 4 != params->version)
+        return VRRP_DROP_VERSION_MISMATCH;
+    if (count == 0) /* erratum 8299 */
+        return VRRP_DROP_ADDRESS_COUNT;
+    if (datagram->length_bytes !=
+        HEADER_BYTES + count * address_size(params->family) + tail_bytes(params))
+        return VRRP_DROP_LENGTH;
+    if (checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
+        return VRRP_DROP_CHECKSUM;
+    if (interval_ns(datagram->bytes, params) == 0) /* erratum 8301: it would time out at once,
+                                                      again and again */
+        return VRRP_DROP_INTERVAL;
+    return VRRP_ACCEPTED;
+}
+
+/* RFC 3768 section 7.1, RFC 2338 section 7.1. The data of type 0 is ignored. In version 2 a Backup
+ * does not learn the interval, so that it must be the same on all routers. */
+static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
+                                      const struct vrrp_params *params)
+{
+    const uint8_t *bytes = datagram->bytes;
+    const uint8_t type = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
+
+    if (bytes[V2_AUTH_TYPE_OFFSET] != type)
+        return VRRP_DROP_AUTHENTICATION;
+    if (type == V2_AUTH_PASSWORD && memcmp(bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD,
+                                           params->password, VRRP_PARAMS_PASSWORD) != 0)
+        return VRRP_DROP_AUTHENTICATION;
+    if (interval_ns(bytes, params) != params->advert_interval_ns)
+        return VRRP_DROP_INTERVAL_MISMATCH;
+    if (bytes[2] != VRRP_PRIORITY_OWNER && addresses_differ(bytes, params, 0))
+        return VRRP_DROP_ADDRESSES;
+    return VRRP_ACCEPTED;
+}
+
+static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
+                                    const struct vrrp_params *params)
+{
+    if (params->version == VERSION_2)
+        return check_version_2(datagram, params);
+    const struct address first = address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
+    /*
+     * Erratum 8300. Not applied to a router that has our other addresses: both would stay Active.
+     */
+    if (params->family == AF_INET6 && !address_is_link_local(&first) &&
+        !lacks_link_local(datagram->bytes, params))
+        return VRRP_DROP_LINK_LOCAL;
+    return VRRP_ACCEPTED;
+}
+
+/* The owner of the addresses does not drop adverts of another owner, in version 2 neither: of two
+ * the one with the greater address stays Active (erratum 8298), else both would. */
+enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
+                                  const struct vrrp_params *params, struct vrrp_advert *ret_advert)
+{
+    const uint8_t *bytes = datagram->bytes;
+    enum vrrp_drop drop = check_format(datagram, params);
+
+    /* The version of a stranger with our VRID is no mistake of ours. */
+    if (drop == VRRP_DROP_VERSION_MISMATCH &&
+        check_endpoints(datagram, params) == VRRP_DROP_FOREIGN_SOURCE)
+        return VRRP_DROP_FOREIGN_SOURCE;
+    if (drop == VRRP_ACCEPTED)
+        drop = check_endpoints(datagram, params);
+    if (drop == VRRP_ACCEPTED)
+        drop = check_content(datagram, params);
+    if (drop != VRRP_ACCEPTED)
+        return drop;
+
+    *ret_advert = (struct vrrp_advert){
+        .sender = datagram->source,
+        .received_at = datagram->received,
+        .priority = bytes[2],
+        .advert_interval_ns = interval_ns(bytes, params),
+        .checksum = checksum_form(datagram),
+        .sender_is_greater =
+            memcmp(datagram->source.bytes, params->source.bytes, address_size(params->family)) > 0,
+        .sender_is_listed = is_known_sender(datagram, params),
+        .interval_differs = interval_ns(bytes, params) != params->advert_interval_ns,
+        .addresses_differ = addresses_differ(bytes, params, 0) && !lacks_link_local(bytes, params),
+        .lacks_link_local = lacks_link_local(bytes, params),
+    };
+    return VRRP_ACCEPTED;
+}
+
+static void write_interval(const struct vrrp_params *params, uint8_t *bytes)
+{
+    if (params->version != VERSION_2) {
+        write_be16(bytes + INTERVAL_OFFSET,
+                   (unsigned)(params->advert_interval_ns / NS_PER_CS) & INTERVAL_MASK);
+        return;
+    }
+    bytes[V2_AUTH_TYPE_OFFSET] = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
+    bytes[V2_INTERVAL_OFFSET] = (uint8_t)(params->advert_interval_ns / NS_PER_S);
+}
+
+/* Whether the checksum covers a pseudo-header. */
+static bool has_pseudo_header(const struct vrrp_params *params, const struct vrrp_advert *advert)
+{
+    if (params->version == VERSION_2)
+        return false;
+    return params->family == AF_INET6 || advert->checksum != VRRP_CHECKSUM_RFC9568;
+}
+
+size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
+                          const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES])
+{
+    const size_t step = address_size(params->family);
+    const size_t first = advert->lacks_link_local && params->address_count > 1 ? 1 : 0;
+    size_t length_bytes = HEADER_BYTES;
+    uint32_t sum = 0;
+
+    bytes[0] = (uint8_t)(params->version << 4 | TYPE_ADVERTISEMENT);
+    bytes[1] = params->vrid;
+    bytes[2] = advert->priority;
+    bytes[ADDRESS_COUNT_OFFSET] = (uint8_t)(params->address_count - first);
+    write_interval(params, bytes);
+    write_be16(bytes + CHECKSUM_OFFSET, 0);
+    for (size_t i = first; i < params->address_count; i++, length_bytes += step)
+        memcpy(bytes + length_bytes, params->addresses[i].bytes, step);
+    memcpy(bytes + length_bytes, params->password,
+           tail_bytes(params)); /* zeros without a password */
+    length_bytes += tail_bytes(params);
+    if (has_pseudo_header(params, advert))
+        sum = add_pseudo_header(0, &params->source, destination, length_bytes);
+    write_be16(bytes + CHECKSUM_OFFSET, (uint16_t)~fold(add_words(sum, bytes, length_bytes)));
+    return length_bytes;
+}
+
+void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert)
+{
+    quirks->lacks_link_local = advert->lacks_link_local;
+    if (advert->checksum != VRRP_CHECKSUM_RFC9568)
+        quirks->rfc9568_streak = 0;
+    else if (quirks->rfc9568_streak < QUIRK_AFTER_ADVERTS)
+        quirks->rfc9568_streak++;
+}
+
+enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
+                                               enum vrrp_checksum configured)
+{
+    if (configured != VRRP_CHECKSUM_AUTO)
+        return configured;
+    return quirks->rfc9568_streak >= QUIRK_AFTER_ADVERTS ? VRRP_CHECKSUM_RFC9568
+                                                         : VRRP_CHECKSUM_RFC5798;
+}

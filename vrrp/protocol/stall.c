@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/protocol/stall.h"
+
+#define SLEW_DIVISOR 4 /* adjtimex(2) makes each of two clocks up to a tenth faster or slower */
+#define LOST_MIN_NS  (50 * NS_PER_MS)
+#define CLOCK_MAX_NS (INT64_MAX / 2)
+
+void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t from, int64_t clock_ns,
+                               struct monotime received_at)
+{
+    if (clock_ns > 0 && clock_ns < CLOCK_MAX_NS)
+        stall->last = (struct vrrp_stall_reading){from, clock_ns, received_at};
+}
+
+int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime received_at)
+{
+    if (times->returned_ns <= 0 || times->returned_ns > received_at.ns || times->kept_ns <= 0)
+        return 0;
+    const int64_t age_ns = received_at.ns - times->returned_ns;
+    const int64_t lost_ns = times->kept_ns - age_ns - age_ns / SLEW_DIVISOR;
+
+    return lost_ns >= LOST_MIN_NS ? lost_ns : 0;
+}
+
+/* Readings go back one frame late: a node that is the first to speak after its pause still gets
+ * one from before it. */
+struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall, uint64_t to,
+                                              struct monotime followed, struct monotime now)
+{
+    const struct vrrp_stall_reading reading = stall->to_echo;
+    struct vrrp_stall_times times = {.clock_ns = now.ns};
+
+    stall->to_echo = stall->last;
+    if (to == 0 || to != reading.incarnation)
+        return times;
+    times.returned_ns = reading.clock_ns;
+    times.kept_ns = monotime_since(reading.received_at, now);
+    if (followed.ns != 0)
+        times.followed_ns = reading.clock_ns + (followed.ns - reading.received_at.ns);
+    return times;
+}

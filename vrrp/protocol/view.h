@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * view - the last report of regha-net about each link, and about the addresses of each virtual
+ * router. vrrp/net_client writes it, routers and groups read it. Memory is allocated for the first
+ * report of each only.
+ */
+#ifndef VRRP_PROTOCOL_VIEW_H
+#define VRRP_PROTOCOL_VIEW_H
+
+#include <stddef.h>
+
+#include "vrrp/kernel/message.h"
+#include "vrrp/params.h"
+
+struct vrrp_view {
+    struct kernel_link *links;
+    size_t link_count;
+    struct kernel_status *statuses;
+    size_t status_count;
+};
+
+void vrrp_view_fini(struct vrrp_view *view);
+
+/* Returns 0 or -ENOMEM. */
+int vrrp_view_put_link(struct vrrp_view *view, const struct kernel_link *link);
+int vrrp_view_put_status(struct vrrp_view *view, const struct kernel_status *status);
+
+/* The connection to regha-net is lost: its reports on addresses mean nothing any more. Links are
+ * kept until it reports them again. */
+void vrrp_view_forget_statuses(struct vrrp_view *view);
+
+/* NULL: there is no report yet. */
+const struct kernel_link *vrrp_view_link(const struct vrrp_view *view, const char *interface);
+const struct kernel_status *vrrp_view_status(const struct vrrp_view *view,
+                                             const struct vrrp_params *params);
+
+/* Whether the link is up and every address of `params` is there, held for us. */
+bool vrrp_view_holds(const struct vrrp_view *view, const struct vrrp_params *params);
+
+/* Whether any of them is. */
+bool vrrp_view_has_any(const struct vrrp_view *view, const struct vrrp_params *params);
+
+/* Whether regha-net has removed the addresses of `params`, or never had them. */
+bool vrrp_view_has_removed(const struct vrrp_view *view, const struct vrrp_params *params);
+
+#endif

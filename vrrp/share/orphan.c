@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/share/orphan.h"
+
+#include "base/fnv.h"
+
+/* A client that receives sends no more at once: a keepalive, or HTTP/2's window updates in TLS. */
+#define RECEIVER_DATA_BYTES_MAX 64
+/* Open, so that a client with more to say does, and is reset. */
+#define WINDOW 1024
+/*
+ * A client in TIME-WAIT answers each FIN with its last ACK, at once and for ever. So after this many
+ * one segment gets no answer, which ends the exchange. A client that has lost them is challenged again.
+ */
+#define UNACKED_FINS_MAX 4
+
+static uint32_t hash_endpoint(uint32_t hash, const struct address *address, uint16_t port)
+{
+    const uint8_t port_bytes[] = {(uint8_t)port, (uint8_t)(port >> 8)};
+
+    hash = fnv32_add(hash, address->bytes, address_bytes(address));
+    return fnv32_add(hash, port_bytes, sizeof(port_bytes));
+}
+
+enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
+                                                 const struct segment *segment,
+                                                 struct segment *ret_reply)
+{
+    const uint32_t hash =
+        hash_endpoint(hash_endpoint(FNV32_INIT, &segment->from, segment->from_port), &segment->to,
+                      segment->to_port);
+    struct vrrp_orphan *entry = &orphans->all[(hash ^ hash >> 16) % VRRP_ORPHANS];
+    const bool is_known = entry->hash == hash, client_closes = segment->flags & SEGMENT_FIN;
+    const bool fin_acked = is_known && segment->acknowledged == entry->sequence + 1;
+    const bool send_fin =
+        !fin_acked && !client_closes && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
+
+    if ((segment->flags & (SEGMENT_SYN | SEGMENT_RST | SEGMENT_ACK)) != SEGMENT_ACK)
+        return VRRP_ORPHAN_IGNORE;
+    entry->unacked_fins =
+        send_fin && entry->unacked_fins < UNACKED_FINS_MAX ? (uint8_t)(entry->unacked_fins + 1) : 0;
+    if (send_fin ? entry->unacked_fins == 0
+                 : fin_acked && !client_closes && segment->data_bytes == 0)
+        return VRRP_ORPHAN_IGNORE;
+    *ret_reply = (struct segment){
+        .from = segment->to,
+        .to = segment->from,
+        .from_port = segment->to_port,
+        .to_port = segment->from_port,
+        .sequence = segment->acknowledged,
+        .flags = SEGMENT_RST,
+    };
+    if (send_fin) {
+        ret_reply->flags = SEGMENT_FIN | SEGMENT_ACK;
+        ret_reply->acknowledged = segment->sequence + segment->data_bytes;
+        ret_reply->window = WINDOW;
+    }
+    if (!fin_acked)
+        *entry = (struct vrrp_orphan){hash, ret_reply->sequence, entry->unacked_fins};
+    return is_known || client_closes ? VRRP_ORPHAN_AGAIN : VRRP_ORPHAN_FIRST;
+}

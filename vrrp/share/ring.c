@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/share/ring.h"
+
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/if_ether.h>
+#include <linux/if_packet.h>
+#include <unistd.h>
+
+#include "base/macro.h"
+
+#define TICK_NS      (100 * NS_PER_MS)
+#define REPORT_TICKS 10
+#define LATE_TICKS   5
+#define BROKEN_TICKS 50
+/* Packets for a host that is off wait for ARP, and fill the socket meanwhile. */
+#define BROKEN_TEST_TICKS 5
+/* A flood must not keep the deadlines from running. */
+#define PACKETS_MAX      32
+#define LOOPBACK_IFINDEX 1 /* its index in every network namespace */
+#define SETTLE_NS        (2 * NS_PER_S)
+#define LOG_INTERVAL_NS  (60 * NS_PER_S)
+
+static struct address test_source(uint8_t family)
+{
+    struct address address = {0};
+
+    (void)address_parse(family == AF_INET6 ? KERNEL_SHARE_TEST_IPV6 : KERNEL_SHARE_TEST_IPV4,
+                        &address);
+    return address;
+}
+
+static void set_path(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index,
+                     enum vrrp_ring_path path)
+{
+    if (port->state.nodes[node_index].path == path)
+        return;
+    port->state.nodes[node_index].path = (uint8_t)path;
+    ring->report(ring->owner, &port->state);
+}
+
+/* Receiving. */
+
+static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *port,
+                              const struct segment *reply)
+{
+    const struct kernel_share_goal *goal = &port->goal;
+
+    for (size_t i = 0; i < goal->node_count; i++) {
+        if (reply->sequence != goal->nodes[goal->self].id ||
+            reply->acknowledged != goal->nodes[i].id)
+            continue;
+        port->unanswered[i] = 0;
+        set_path(ring, port, i, VRRP_RING_REACHABLE);
+    }
+}
+
+static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port,
+                             const struct segment *segment, struct monotime now)
+{
+    char client[ADDRESS_TEXT_BYTES];
+    struct segment reply;
+    uint64_t suppressed;
+    const enum vrrp_orphan_verdict verdict =
+        vrrp_orphan_build_reply(&ring->orphans, segment, &reply);
+
+    if (verdict != VRRP_ORPHAN_IGNORE) /* after a failure the client is challenged again */
+        (void)raw_send(&ring->raw, &reply, &reply.to);
+    if (verdict != VRRP_ORPHAN_FIRST)
+        return;
+    port->state.ended++;
+    if (log_limit_pass(&ring->orphan_log, NS_PER_S, now, &suppressed))
+        log_info("a connection that no node has is ended",
+                 "client=%s port=%u by=%s suppressed=%llu",
+                 address_format_host(&segment->from, client), segment->to_port,
+                 reply.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed);
+}
+
+/*
+ * A node that has just come back, as when a partition heals, is not in the ring yet, and one that has just
+ * left may route packets back. Then a segment may have missed its node; its client sends it again. Adverts
+ * are heard before frames, which wait for ARP.
+ */
+static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime now)
+{
+    for (size_t i = 0; i < vrrp_peers_count(peers); i++) {
+        const struct vrrp_peers_node *node = &peers->nodes[i];
+        const struct monotime advert = node->peer.liveness.last_advert;
+
+        if (node->view.reachable || node->peer.leaving
+                ? monotime_since(node->since, now) < SETTLE_NS
+                : node->since.ns != 0 && advert.ns > node->since.ns &&
+                      monotime_since(advert, now) < SETTLE_NS)
+            return false;
+    }
+    return true;
+}
+
+static void handle_segment(struct vrrp_ring *ring, const struct segment *segment,
+                           struct monotime now)
+{
+    const struct address test = test_source(segment->from.family);
+
+    for (size_t i = 0; i < ring->count; i++) {
+        if (!kernel_share_goal_has(&ring->ports[i].goal, &segment->to, segment->to_port))
+            continue;
+        if (address_is_same(&segment->from, &test))
+            handle_test_reply(ring, &ring->ports[i], segment);
+        else if (is_membership_stable(ring->peers, now))
+            terminate_orphan(ring, &ring->ports[i], segment, now);
+    }
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    uint8_t bytes[SEGMENT_READ_BYTES];
+    struct segment segment;
+
+    (void)events;
+    for (int count = 0; count < PACKETS_MAX; count++) {
+        const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
+
+        if (length < 0)
+            return;
+        if (segment_read(bytes, (size_t)length, &segment))
+            handle_segment(io->owner, &segment, now);
+    }
+}
+
+/* Sockets. */
+
+/* Protocol 0: nothing comes before there is a filter. */
+static int open_listener(void)
+{
+    struct sock_filter program[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_HEARD, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SEGMENT_READ_BYTES),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog filter = {ARRAY_SIZE(program), program};
+    const struct sockaddr_ll lo = {
+        .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = LOOPBACK_IFINDEX};
+    const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1;
+
+    if (fd < 0)
+        return -errno;
+    if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0 &&
+        setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) == 0 &&
+        bind(fd, (const struct sockaddr *)&lo, sizeof(lo)) == 0)
+        return fd;
+    const int r = -errno;
+    close(fd);
+    return r;
+}
+
+static void close_sockets(struct vrrp_ring *ring)
+{
+    if (ring->io.fd < 0)
+        return;
+    loop_io_stop(ring->loop, &ring->io);
+    close(ring->io.fd);
+    ring->io.fd = -1;
+    raw_close(&ring->raw);
+}
+
+static void open_sockets(struct vrrp_ring *ring, struct monotime now)
+{
+    int result = open_listener();
+    uint64_t suppressed;
+
+    if (result >= 0) {
+        ring->io.fd = result;
+        raw_open(&ring->raw);
+        result = loop_io_start(ring->loop, &ring->io, LOOP_READ);
+    }
+    if (result == 0)
+        return;
+    close_sockets(ring);
+    if (log_limit_pass(&ring->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        log_err("the way to other nodes cannot be tested, they get no connections", "error=\"%s\"",
+                strerror(-result));
+}
+
+/* Sending. */
+
+static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index)
+{
+    const struct kernel_share_goal *goal = &port->goal;
+    const struct segment test = {
+        .from = test_source(goal->addresses[0].family),
+        .to = goal->addresses[ring->ticks % goal->address_count], /* it may lack a new one */
+        .from_port = KERNEL_SHARE_TEST_ASKS,
+        .to_port = goal->port,
+        .sequence = goal->nodes[goal->self].id,
+        .acknowledged = goal->nodes[node_index].id,
+        .flags = SEGMENT_RST, /* a host without the rules answers nothing */
+    };
+    const bool is_broken = port->unanswered[node_index] >= BROKEN_TICKS;
+
+    if (port->unanswered[node_index] >= LATE_TICKS)
+        set_path(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
+    if (is_broken && ring->ticks % BROKEN_TEST_TICKS != 0)
+        return;
+    /* A full socket says nothing of this node; a firewall's refusal does. */
+    const int r = raw_send(&ring->raw, &test, &goal->nodes[node_index].address);
+    port->unanswered[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
+}
+
+static void handle_tick(struct loop_timer *timer, struct monotime now)
+{
+    struct vrrp_ring *ring = timer->owner;
+
+    (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_NS));
+    if (ring->io.fd < 0)
+        open_sockets(ring, now);
+    ring->ticks++;
+    for (size_t port_index = 0; port_index < ring->count && ring->io.fd >= 0; port_index++) {
+        struct vrrp_ring_port *port = &ring->ports[port_index];
+
+        for (size_t i = 0; i < port->goal.node_count; i++)
+            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_early)
+                test_node(ring, port, i);
+        if (ring->ticks % REPORT_TICKS == 0)
+            ring->report(ring->owner, &port->state);
+    }
+}
+
+/* Goals. */
+
+static void copy_node_state(const struct vrrp_ring_port *previous, struct vrrp_ring_port *port,
+                            size_t to)
+{
+    for (size_t i = 0; i < previous->goal.node_count; i++) {
+        if (previous->goal.nodes[i].id != port->goal.nodes[to].id ||
+            !address_is_same(&previous->goal.nodes[i].address, &port->goal.nodes[to].address))
+            continue;
+        port->state.nodes[to].path = previous->state.nodes[i].path;
+        port->unanswered[to] = previous->unanswered[i];
+    }
+}
+
+static void make_port(const struct vrrp_ring *ring, const struct kernel_share_goal *goal,
+                      struct vrrp_ring_port *port)
+{
+    *port = (struct vrrp_ring_port){.goal = *goal,
+                                    .state = {.id = goal->id, .node_count = goal->node_count}};
+    for (size_t i = 0; i < goal->node_count; i++)
+        port->state.nodes[i].id = goal->nodes[i].id;
+    for (size_t port_index = 0; port_index < ring->count; port_index++) {
+        if (ring->ports[port_index].goal.id != goal->id)
+            continue;
+        port->state.ended = ring->ports[port_index].state.ended;
+        for (size_t i = 0; i < goal->node_count; i++)
+            copy_node_state(&ring->ports[port_index], port, i);
+    }
+}
+
+void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
+                         struct monotime now)
+{
+    struct vrrp_ring_port ports[KERNEL_SHARES];
+
+    if (goals->count == 0)
+        vrrp_ring_fini(ring);
+    else if (ring->count == 0)
+        (void)loop_timer_set(ring->loop, &ring->tick, now);
+    for (size_t i = 0; i < goals->count; i++)
+        make_port(ring, goals->all[i], &ports[i]);
+    for (size_t i = 0; i < goals->count; i++) {
+        ring->ports[i] = ports[i];
+        ring->report(ring->owner, &ports[i].state);
+    }
+    ring->count = goals->count;
+}
+
+void vrrp_ring_init(struct vrrp_ring *ring)
+{
+    ring->io = (struct loop_io){
+        .name = "shared ports", .fd = -1, .handle = handle_readable, .owner = ring};
+    loop_timer_init(&ring->tick, "test packets", handle_tick, ring);
+}
+
+void vrrp_ring_fini(struct vrrp_ring *ring)
+{
+    loop_timer_cancel(ring->loop, &ring->tick);
+    close_sockets(ring);
+}
