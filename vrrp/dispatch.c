@@ -375,6 +375,6 @@ bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now
     bool done = true;
 
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
-        done &= reconcile_rx(&dispatch->rx[i], link ? link->index : 0, now);
+        done &= reconcile_rx(&dispatch->rx[i], link ? link->ifindex : 0, now);
     return done;
 }

@@ -135,7 +135,7 @@ static void handle_goals(void *owner, struct channel_peer *peer, const struct ch
 
     if (goals->stopping)
         return;
-    if (kernel_message_shares(set, &shares)) {
+    if (kernel_message_extract_shares(set, &shares)) {
         vrrp_ring_set_goals(&goals->ring, &shares, now);
         return;
     }

@@ -10,8 +10,9 @@ bool vrrp_kernel_goal_write(struct kernel_goal *goal, const struct vrrp_params *
     static_assert(sizeof(goal->name) == sizeof(params->name), "names of one length");
     static_assert(sizeof(goal->addresses) == sizeof(params->addresses), "as many addresses");
 
-    const bool is_new = goal->address_count != params->address_count ||
-                        memcmp(goal->addresses, params->addresses, sizeof(goal->addresses)) != 0;
+    const bool addresses_changed =
+        goal->address_count != params->address_count ||
+        memcmp(goal->addresses, params->addresses, sizeof(goal->addresses)) != 0;
     memcpy(goal->name, params->name, sizeof(goal->name));
     memcpy(goal->interface, params->interface, sizeof(goal->interface));
     memcpy(goal->addresses, params->addresses, sizeof(goal->addresses));
@@ -22,5 +23,5 @@ bool vrrp_kernel_goal_write(struct kernel_goal *goal, const struct vrrp_params *
     goal->announce_refresh_ns = params->announce_refresh_ns;
     goal->guard_ns = guard_ns;
     goal->virtual_mac = params->virtual_mac;
-    return is_new;
+    return addresses_changed;
 }

@@ -321,7 +321,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, params);
 
     *iface = (struct vrrp_socket_iface){
-        .interface = link->interface, .ifindex = link->index, .family = params->family};
+        .interface = link->interface, .ifindex = link->ifindex, .family = params->family};
     if (!params->virtual_mac || params->transport != VRRP_TRANSPORT_MULTICAST)
         return VRRP_ROUTER_READY;
     /* A status without a device answers a former goal. */
@@ -338,7 +338,7 @@ static bool has_source(const struct vrrp_router *router, const struct kernel_lin
                        const struct address *source, struct monotime now)
 {
     return source->family != AF_INET || address_is_same(source, &link->ipv4) ||
-           vrrp_sender_may_send(router->sender.tx, link->interface, link->index, source, now);
+           vrrp_sender_may_send(router->sender.tx, link->interface, link->ifindex, source, now);
 }
 
 static int fail_missing_source(struct vrrp_router *router, const struct address *source,
@@ -404,7 +404,7 @@ enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struc
 
     if (!link)
         return VRRP_ROUTER_UNKNOWN;
-    if (link->index == 0 || !link->up)
+    if (link->ifindex == 0 || !link->up)
         return VRRP_ROUTER_DOWN;
     const enum vrrp_router_readiness readiness = find_send_interface(router, link, &iface);
     if (readiness != VRRP_ROUTER_READY)

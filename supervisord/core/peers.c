@@ -168,7 +168,7 @@ static void collect_shares(const struct core *core, struct peer_status *status)
 
         if (report->address.family != 0)
             status->shares[status->share_count++] = *report;
-        else if (world->shares[i].status.state == KERNEL_SHARE_WAITS)
+        else if (world->shares[i].status.state == KERNEL_SHARE_WAITING)
             status->shares_pending = true;
     }
 }

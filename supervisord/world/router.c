@@ -19,7 +19,7 @@ const char *world_router_interface_issue(const struct world_router *router, char
 
     if (link->interface[0] == '\0')
         return NULL;
-    if (link->index == 0)
+    if (link->ifindex == 0)
         snprintf(text, TEXT_BYTES, "there is no interface %s", link->interface);
     else if (!link->up)
         snprintf(text, TEXT_BYTES, "%s is down or has no carrier", link->interface);

@@ -43,9 +43,9 @@ struct breaker_view_peer {
     struct monotime unanswered_since; /* nobody has answered since; 0: somebody has */
     struct monotime answered_at;      /* 0: never */
     uint64_t open_counts[BREAKER_REASONS];
-    bool is_seen;                    /* regha-net has reported it */
-    struct kernel_breaker_seen seen; /* by the kernel */
-    bool has_connected;              /* a connection was seen once: a store closes idle ones */
+    bool is_seen;                           /* regha-net has reported it */
+    struct kernel_breaker_peer_status seen; /* by the kernel */
+    bool has_connected; /* a connection was seen once: a store closes idle ones */
 };
 
 struct breaker_view {

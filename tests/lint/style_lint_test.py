@@ -14,7 +14,7 @@ TOO_MANY = "vrrp_socket_f() has more than 5 parameters"
 ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/protocol/fsm.c", '#include "vrrp/protocol/packet.h"\n#include "base/err.h"', None),
     ("vrrp/protocol/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
-    ("vrrp/kernel/pace.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
+    ("vrrp/kernel/address/pace.c", '#include "vrrp/protocol/fsm.h"', "vrrp/kernel may not include vrrp/protocol/fsm.h"),
     ("probes/http/http.c", '#include "vrrp/params.h"', "probes may not include vrrp/params.h"),
     ("supervisord/policy/role.c", '#include "vrrp/message.h"\n#include "probes/params.h"', None),
     ("supervisord/policy/role.c", '#include "vrrp/protocol/fsm.h"', "supervisord may not include vrrp/protocol/fsm.h"),

@@ -286,7 +286,7 @@ static void init_share(struct world_fixture *fixture)
 
     share->settings = (struct settings_share){"registry", AF_INET, 9000, "", "minio-here"};
     share->router = &fixture->routers[0];
-    share->status.state = KERNEL_SHARE_IN_FORCE;
+    share->status.state = KERNEL_SHARE_INSTALLED;
     for (size_t at = 0; at < fixture->world.node_count; at++) {
         fixture->peers[at].settings.weight = 10;
         share->nodes[share->node_count++] = (struct world_share_node){

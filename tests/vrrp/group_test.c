@@ -49,7 +49,7 @@ static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
 
 static void put_link(struct fixture *fixture, const char *interface, bool up)
 {
-    struct kernel_link link = {.index = INDEX, .up = up, .ipv4 = own};
+    struct kernel_link link = {.ifindex = INDEX, .up = up, .ipv4 = own};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
     assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
@@ -547,7 +547,7 @@ static void test_kernel_refuses(void **state)
 /* The others refuse adverts from where we do not say that they come from. */
 static void test_another_source(void **state)
 {
-    struct kernel_link link = {.interface = "lan", .index = INDEX, .up = true, .ipv4 = other};
+    struct kernel_link link = {.interface = "lan", .ifindex = INDEX, .up = true, .ipv4 = other};
     struct fixture *fixture = *state;
 
     fixture->goals[0].params.source = (struct address){0};

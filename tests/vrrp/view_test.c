@@ -38,7 +38,7 @@ static void test_rows(void **state)
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
-        const struct kernel_link link = {.interface = "eth0", .index = 2, .up = row->link_up};
+        const struct kernel_link link = {.interface = "eth0", .ifindex = 2, .up = row->link_up};
         const struct kernel_status status = {
             .interface = "eth0",
             .vrid = row->vrid,
@@ -62,17 +62,17 @@ static void test_rows(void **state)
 
 static void test_newest_word_counts(void **state)
 {
-    struct kernel_link link = {.interface = "eth0", .index = 2, .up = true};
+    struct kernel_link link = {.interface = "eth0", .ifindex = 2, .up = true};
     struct vrrp_view view = {0};
 
     (void)state;
     assert_null(vrrp_view_link(&view, "eth0"));
     for (unsigned index = 1; index < 40; index++) {
-        link.index = index;
+        link.ifindex = index;
         assert_int_equal(vrrp_view_put_link(&view, &link), 0);
     }
     assert_int_equal(view.link_count, 1);
-    assert_int_equal(vrrp_view_link(&view, "eth0")->index, 39);
+    assert_int_equal(vrrp_view_link(&view, "eth0")->ifindex, 39);
     assert_null(vrrp_view_link(&view, "eth1"));
     vrrp_view_fini(&view);
 }

@@ -135,7 +135,8 @@ static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_ro
             const struct vrrp_conflict_ownership ownership = get_ownership(router, address);
             const struct vrrp_address_claim *claim = &claims->all[j];
             struct vrrp_conflict *conflict =
-                claim->ifindex == link->index && !is_own_mac(conflicts, &router->params, claim->mac)
+                claim->ifindex == link->ifindex &&
+                        !is_own_mac(conflicts, &router->params, claim->mac)
                     ? get_conflict(router, address)
                     : NULL;
 
@@ -171,7 +172,7 @@ static void defend(struct vrrp_router *router, const struct address *address)
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
         if (address_is_same(&router->kernel_goal.addresses[i], address))
-            router->kernel_goal.defences[i]++;
+            router->kernel_goal.defend_serials[i]++;
     router->kernel_dirty = true;
 }
 
@@ -183,7 +184,7 @@ static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_route
         vrrp_view_link(&router->shared->view, router->params.interface);
 
     if (link && link->up)
-        vrrp_arp_socket_send_probe(&conflicts->socket, link->index, link->mac, address);
+        vrrp_arp_socket_send_probe(&conflicts->socket, link->ifindex, link->mac, address);
     conflicts->probes_left--;
 }
 

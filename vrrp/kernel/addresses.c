@@ -8,12 +8,12 @@
 
 #include "base/log.h"
 #include "base/os/process.h"
-#include "vrrp/kernel/address_request.h"
-#include "vrrp/kernel/announce.h"
-#include "vrrp/kernel/guard.h"
-#include "vrrp/kernel/macvlan.h"
-#include "vrrp/kernel/stale_clients.h"
-#include "vrrp/kernel/state.h"
+#include "vrrp/kernel/address/announce.h"
+#include "vrrp/kernel/address/request.h"
+#include "vrrp/kernel/address/state.h"
+#include "vrrp/kernel/clients/stale_clients.h"
+#include "vrrp/kernel/guard/guard.h"
+#include "vrrp/kernel/vmac/macvlan.h"
 
 /*
  * sends states to reghad and regha-vrrp, and logs what people should know.
@@ -21,11 +21,11 @@
  * A state is sent when it differs from the one that was sent last; counters alone each second.
  */
 
-#define REPORT_LOG_EVERY_NS NS_PER_S
-#define UNMARKED_EVERY_NS   (60 * 60 * NS_PER_S)
+#define REPORT_LOG_EVERY_NS      NS_PER_S
+#define UNTAGGED_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
 
-static struct kernel_status describe(const struct kernel_state *state,
-                                     struct kernel_wanted_goal *goal, struct monotime now)
+static struct kernel_status build_status(const struct kernel_state *state,
+                                         struct kernel_wanted_goal *goal, struct monotime now)
 {
     struct kernel_status status;
     bool settled = true;
@@ -38,10 +38,10 @@ static struct kernel_status describe(const struct kernel_state *state,
     status.hold = goal->goal.hold;
     status.address_count = goal->goal.address_count;
     memcpy(status.addresses, goal->goal.addresses, sizeof(status.addresses));
-    for (size_t at = 0; at < goal->goal.address_count; at++) {
-        const struct kernel_want *want = &state->wanted.wants[goal->first_want + at];
+    for (size_t i = 0; i < goal->goal.address_count; i++) {
+        const struct kernel_wanted_address *want = &state->wanted.wants[goal->first_want + i];
 
-        status.present[at] = kernel_reconcile_is_present(&state->reconcile, want);
+        status.present[i] = kernel_reconcile_is_present(&state->reconcile, want);
         settled &= kernel_reconcile_is_settled(&state->reconcile, want);
         if (status.error == 0)
             status.error = want->error;
@@ -54,12 +54,13 @@ static struct kernel_status describe(const struct kernel_state *state,
     status.restored = goal->restored;
     status.removed_strays = goal->removed_strays;
     status.guarded = goal->guarded;
-    status.guard_rebuilt = goal->guard_rebuilt;
+    status.guard_rebuilt = goal->guard_rebuild_count;
     status.changed_ns = goal->settled_at.ns;
-    const struct kernel_link_entry *device = kernel_link_at(&state->links, goal->device);
+    const struct kernel_link_entry *device =
+        kernel_link_by_index(&state->links, goal->device_ifindex);
     if (device != NULL) {
         memcpy(status.device, device->link.name, sizeof(status.device));
-        status.device_index = device->link.index;
+        status.device_index = device->link.ifindex;
     }
     return status;
 }
@@ -79,12 +80,12 @@ static void log_status(const struct kernel_status *status, const struct kernel_s
 static void send_status(const struct kernel_report *report, const struct kernel_state *state,
                         struct kernel_wanted_goal *goal, bool counters, struct monotime now)
 {
-    const struct kernel_status status = describe(state, goal, now);
-    struct kernel_status same = status;
+    const struct kernel_status status = build_status(state, goal, now);
+    struct kernel_status comparable = status;
 
     if (!counters)
-        same.announcements = goal->last_sent.announcements;
-    if (goal->is_sent && memcmp(&same, &goal->last_sent, sizeof(same)) == 0)
+        comparable.announcements = goal->last_sent.announcements;
+    if (goal->is_sent && memcmp(&comparable, &goal->last_sent, sizeof(comparable)) == 0)
         return;
     log_status(&status, &goal->last_sent);
     goal->last_sent = status;
@@ -102,7 +103,7 @@ static void send_link(const struct kernel_report *report, const struct kernel_st
     if (interface->is_sent && memcmp(&link, &interface->last_sent, sizeof(link)) == 0)
         return;
     log_info("an interface has changed" LOG_ID("an interface is as follows"),
-             "interface=%s index=%u up=%d address=%s", link.interface, link.index, link.up,
+             "interface=%s index=%u up=%d address=%s", link.interface, link.ifindex, link.up,
              link.ipv4.family != 0 ? address_format(&link.ipv4, text) : "none");
     interface->last_sent = link;
     interface->is_sent = true;
@@ -113,8 +114,8 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
 {
     struct kernel_macs macs = {0};
 
-    for (size_t at = 0; at < links->count && macs.bytes < sizeof(macs.all); at++) {
-        memcpy(macs.all + macs.bytes, links->entries[at].link.mac, KERNEL_MAC_BYTES);
+    for (size_t i = 0; i < links->count && macs.bytes < sizeof(macs.all); i++) {
+        memcpy(macs.all + macs.bytes, links->entries[i].link.mac, KERNEL_MAC_BYTES);
         macs.bytes += KERNEL_MAC_BYTES;
     }
     report->macs = macs;
@@ -125,13 +126,13 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
 static void kernel_report_changes(struct kernel_report *report, struct kernel_state *state,
                                   bool counters, struct monotime now)
 {
-    if (state->links.news != report->links_news)
+    if (state->links.change_count != report->links_change_count)
         send_macs(report, &state->links);
-    report->links_news = state->links.news;
-    for (size_t at = 0; at < state->wanted.interface_count; at++)
-        send_link(report, state, &state->wanted.interfaces[at]);
-    for (size_t at = 0; at < state->wanted.goal_count; at++)
-        send_status(report, state, &state->wanted.goals[at], counters, now);
+    report->links_change_count = state->links.change_count;
+    for (size_t i = 0; i < state->wanted.interface_count; i++)
+        send_link(report, state, &state->wanted.interfaces[i]);
+    for (size_t i = 0; i < state->wanted.goal_count; i++)
+        send_status(report, state, &state->wanted.goals[i], counters, now);
 }
 
 /* All states as they were sent last, to this listener. */
@@ -140,15 +141,15 @@ static void kernel_report_snapshot(const struct kernel_report *report,
                                    const struct kernel_listener *listener)
 {
     listener->send(listener->owner, &kernel_message_macs, &report->macs);
-    for (size_t at = 0; at < state->wanted.interface_count; at++)
+    for (size_t i = 0; i < state->wanted.interface_count; i++)
         listener->send(listener->owner, &kernel_message_link,
-                       &state->wanted.interfaces[at].last_sent);
-    for (size_t at = 0; at < state->wanted.goal_count; at++)
-        listener->send(listener->owner, &kernel_message_status, &state->wanted.goals[at].last_sent);
+                       &state->wanted.interfaces[i].last_sent);
+    for (size_t i = 0; i < state->wanted.goal_count; i++)
+        listener->send(listener->owner, &kernel_message_status, &state->wanted.goals[i].last_sent);
 }
 
 /* Log that an address was set again and again, and does not bear our mark. */
-static void kernel_report_unmarked(struct kernel_report *report, const struct kernel_change *change,
+static void kernel_report_untagged(struct kernel_report *report, const struct kernel_change *change,
                                    struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
@@ -156,7 +157,7 @@ static void kernel_report_unmarked(struct kernel_report *report, const struct ke
     uint64_t suppressed;
 
     if (uname(&kernel) < 0 ||
-        !log_limit_pass(&report->unmarked, UNMARKED_EVERY_NS, now, &suppressed))
+        !log_limit_pass(&report->untagged_log, UNTAGGED_LOG_INTERVAL_NS, now, &suppressed))
         return;
     log_err("an address does not keep the mark of regha: another program sets it, too, or this "
             "kernel is too old" LOG_ID("this kernel is too old to hold virtual addresses"),
@@ -173,29 +174,29 @@ static void kernel_report_change(struct kernel_report *report, const struct kern
 
     (void)address_format(&change->address, text);
     if (outcome == KERNEL_OUTCOME_FAILED &&
-        log_limit_pass(&report->failed, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_pass(&report->failure_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_err("the kernel refused to change an address",
-                "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->index,
+                "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
                 change->kind == KERNEL_CHANGE_REMOVE ? "remove" : "add", strerror(error),
                 (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_RESTORED &&
-        log_limit_pass(&report->restored, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_pass(&report->restored_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_warning("another program removed an address that is held here, it is restored" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
-                    "address=%s index=%u suppressed=%llu", text, change->index,
+                    "address=%s index=%u suppressed=%llu", text, change->ifindex,
                     (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_REMOVED_STRAY &&
-        log_limit_pass(&report->stray, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_pass(&report->stray_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
-                 change->index, (unsigned long long)suppressed);
+                 change->ifindex, (unsigned long long)suppressed);
 }
 
 /* Log that a request could not be sent. */
-static void kernel_report_refusal(struct kernel_report *report, int error, struct monotime now)
+static void kernel_report_send_error(struct kernel_report *report, int error, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&report->refused, REPORT_LOG_EVERY_NS, now, &suppressed))
+    if (log_limit_pass(&report->send_error_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
                     "the kernel cannot be asked, trying again"),
                 "error=\"%s\" suppressed=%llu", strerror(error), (unsigned long long)suppressed);
@@ -205,17 +206,17 @@ static void kernel_report_refusal(struct kernel_report *report, int error, struc
 
 /* The former values of sysctls, for the next regha-net. */
 #define SYSCTL_KEEP_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
-#define CHANGES          1024 /* in one callback; the rest comes after other descriptors */
-#define RENEWED_NS       (KERNEL_RECONCILE_RENEW_NS / 2) /* no renewal is due before */
-#define ANSWER_NS        (100 * NS_PER_MS)
-#define ANSWER_POLL_NS   (20 * NS_PER_MS)
-#define LOG_EVERY_NS     NS_PER_S
+#define CHANGES_MAX      1024 /* in one callback; the rest comes after other descriptors */
+#define RENEW_MIN_NS     (KERNEL_RECONCILE_RENEW_NS / 2) /* no renewal is due before */
+#define REPLY_TIMEOUT_NS (100 * NS_PER_MS)
+#define REPLY_POLL_NS    (20 * NS_PER_MS)
+#define LOG_INTERVAL_NS  NS_PER_S
 
 struct kernel_addresses {
     struct loop *loop;
     struct kernel_observe *observe;
-    struct kernel_address_request *address;
-    struct kernel_announce announce;
+    struct kernel_address_request *requester;
+    struct kernel_announce announcer;
     struct kernel_guard *guard;
     struct kernel_macvlan *macvlan;
     struct kernel_stale_clients *stale_clients;
@@ -223,24 +224,24 @@ struct kernel_addresses {
     struct kernel_state state;
     struct loop_timer work_timer;
     struct loop_timer announce_timer;
-    uint32_t list; /* number of the last full list of the kernel */
-    bool listing;  /* it is being read */
+    uint32_t dump_generation; /* number of the last full list of the kernel */
+    bool is_dumping;          /* it is being read */
     bool links_changed;
-    bool is_behind;           /* more changes are missing than fit one callback */
-    bool is_released;         /* an orderly end: events lead to nothing any more */
-    bool dirty;               /* a state to report may have changed */
-    struct monotime asked_at; /* since when answers are outstanding; 0: none are */
-    struct monotime now;      /* of this callback */
+    bool is_behind;               /* more changes are missing than fit one callback */
+    bool is_released;             /* an orderly end: events lead to nothing any more */
+    bool dirty;                   /* a state to report may have changed */
+    struct monotime requested_at; /* since when answers are outstanding; 0: none are */
+    struct monotime now;          /* of this callback */
     struct log_limit memory_limit;
 };
 
-static void work(struct kernel_addresses *addresses, struct monotime now);
+static void run_pass(struct kernel_addresses *addresses, struct monotime now);
 
 /* Events of the kernel. */
 
 /* A renewal alone changes no state. */
-static bool is_news(const struct kernel_observed_entry *known,
-                    const struct kernel_observed_entry *event)
+static bool has_entry_changed(const struct kernel_observed_entry *known,
+                              const struct kernel_observed_entry *event)
 {
     return known == NULL || known->tagged != event->tagged || known->usable != event->usable ||
            known->scope != event->scope;
@@ -252,27 +253,27 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
     struct kernel_addresses *addresses = owner;
     struct kernel_observed_entry entry = *event;
     const struct kernel_observed_entry *known =
-        kernel_observed_find(&addresses->state.observed, event->index, &event->address);
+        kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
     uint64_t suppressed;
 
-    if (known != NULL && known->early && !event->tagged)
+    if (known != NULL && known->is_placeholder && !event->tagged)
         return; /* another program's address, which ours is about to replace */
-    const bool has_changed = gone || is_news(known, event);
+    const bool has_changed = gone || has_entry_changed(known, event);
     addresses->dirty |= has_changed;
-    addresses->state.links.news += has_changed && !event->tagged;
+    addresses->state.links.change_count += has_changed && !event->tagged;
     if (gone) {
-        kernel_observed_remove(&addresses->state.observed, event->index, &event->address);
+        kernel_observed_remove(&addresses->state.observed, event->ifindex, &event->address);
         return;
     }
     if (event->address.family == AF_INET && !event->tagged)
-        kernel_link_number(&addresses->state.links, event->index);
-    entry.dump = addresses->list;
-    if (addresses->listing) {
-        entry.seen = known != NULL ? known->seen : (struct monotime){0};
+        kernel_link_mark_has_ipv4(&addresses->state.links, event->ifindex);
+    entry.dump_generation = addresses->dump_generation;
+    if (addresses->is_dumping) {
+        entry.last_event = known != NULL ? known->last_event : (struct monotime){0};
         entry.valid_s = known != NULL ? known->valid_s : event->valid_s;
     }
-    if (!kernel_state_make_room(&addresses->state) &&
-        log_limit_pass(&addresses->memory_limit, LOG_EVERY_NS, addresses->now, &suppressed))
+    if (!kernel_state_reserve_address(&addresses->state) &&
+        log_limit_pass(&addresses->memory_limit, LOG_INTERVAL_NS, addresses->now, &suppressed))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
     (void)kernel_observed_put(&addresses->state.observed, &entry); /* logged above */
@@ -285,52 +286,53 @@ static void handle_link(void *owner, const struct kernel_observe_link *link, boo
     addresses->dirty = true;
     addresses->links_changed = true;
     if (gone) {
-        kernel_link_remove(&addresses->state.links, link->index);
-        kernel_observed_remove_link(&addresses->state.observed, link->index);
+        kernel_link_remove(&addresses->state.links, link->ifindex);
+        kernel_observed_remove_link(&addresses->state.observed, link->ifindex);
         return;
     }
-    const int fresh = kernel_link_put(&addresses->state.links, link, addresses->list);
-    if (fresh < 0)
+    const int needs_announce =
+        kernel_link_put(&addresses->state.links, link, addresses->dump_generation);
+    if (needs_announce < 0)
         log_err("no memory for another interface, it is not seen", "interface=%s", link->name);
-    if (fresh > 0)
+    if (needs_announce > 0)
         kernel_announce_link(&addresses->state, link->name, addresses->now);
 }
 
-static void handle_forwarding(void *owner, uint32_t index, bool forwards)
+static void handle_forwarding(void *owner, uint32_t ifindex, bool forwards)
 {
     const struct kernel_addresses *addresses = owner;
-    const struct kernel_link_entry *known = kernel_link_at(&addresses->state.links, index);
+    const struct kernel_link_entry *known = kernel_link_by_index(&addresses->state.links, ifindex);
     struct kernel_observe_link link;
 
-    if (known == NULL || known->link.router == forwards)
+    if (known == NULL || known->link.is_router == forwards)
         return;
     link = known->link;
-    link.router = forwards;
+    link.is_router = forwards;
     handle_link(owner, &link, false);
 }
 
-static void handle_list_begins(void *owner)
+static void handle_dump_begin(void *owner)
 {
     struct kernel_addresses *addresses = owner;
 
-    addresses->list++;
-    addresses->listing = true;
+    addresses->dump_generation++;
+    addresses->is_dumping = true;
 }
 
-static void handle_list_ended(void *owner)
+static void handle_dump_end(void *owner)
 {
     struct kernel_addresses *addresses = owner;
 
-    kernel_observed_sweep(&addresses->state.observed, addresses->list);
-    kernel_link_sweep(&addresses->state.links, addresses->list);
-    addresses->listing = false;
+    kernel_observed_sweep(&addresses->state.observed, addresses->dump_generation);
+    kernel_link_sweep(&addresses->state.links, addresses->dump_generation);
+    addresses->is_dumping = false;
     addresses->links_changed = true;
     addresses->dirty = true;
 }
 
 static void handle_drained(void *owner, struct monotime now)
 {
-    work(owner, now);
+    run_pass(owner, now);
 }
 
 static void read_events(void *owner)
@@ -340,18 +342,18 @@ static void read_events(void *owner)
     (void)kernel_observe_drain(addresses->observe, addresses->now);
     if (addresses->links_changed) {
         kernel_wanted_resolve(&addresses->state.wanted, &addresses->state.links);
-        kernel_macvlan_note(addresses->macvlan);
+        kernel_macvlan_mark_outdated(addresses->macvlan);
     }
     addresses->links_changed = false;
 }
 
 /* While addresses are still to be added, repeats wait: first announcements are urgent. */
-static void announce(struct kernel_addresses *addresses)
+static void send_announcements(struct kernel_addresses *addresses)
 {
     const struct monotime next =
         addresses->is_behind
-            ? kernel_announce_first(&addresses->announce, &addresses->state, addresses->now)
-            : kernel_announce_all(&addresses->announce, &addresses->state, addresses->now);
+            ? kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now)
+            : kernel_announce_all(&addresses->announcer, &addresses->state, addresses->now);
 
     /* -ENOMEM: the next event announces. */
     (void)loop_timer_set(addresses->loop, &addresses->announce_timer, next);
@@ -362,16 +364,16 @@ static void handle_announce_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_addresses *addresses = timer->owner;
 
     addresses->now = now;
-    announce(addresses);
+    send_announcements(addresses);
 }
 
 /* Changes. */
 
-static void handle_answer(void *owner, const struct kernel_change *change, int error,
-                          struct monotime now)
+static void handle_reply(void *owner, const struct kernel_change *change, int error,
+                         struct monotime now)
 {
     struct kernel_addresses *addresses = owner;
-    (void)kernel_state_make_room(&addresses->state); /* a failure is logged with the event */
+    (void)kernel_state_reserve_address(&addresses->state); /* a failure is logged with the event */
     const enum kernel_outcome outcome =
         kernel_reconcile_result(&addresses->state.reconcile, change, error, now);
 
@@ -380,96 +382,96 @@ static void handle_answer(void *owner, const struct kernel_change *change, int e
     addresses->dirty = true;
     kernel_report_change(&addresses->report, change, outcome, error, now);
     if (outcome != KERNEL_OUTCOME_FAILED)
-        kernel_stale_clients_note(addresses->stale_clients, &change->address,
-                                  change->kind != KERNEL_CHANGE_REMOVE, now);
-    if (change->want == KERNEL_RECONCILE_NO_WANT)
+        kernel_stale_clients_record_move(addresses->stale_clients, &change->address,
+                                         change->kind != KERNEL_CHANGE_REMOVE, now);
+    if (change->want_index == KERNEL_RECONCILE_NO_WANT)
         return;
     struct kernel_wanted_goal *goal =
-        &addresses->state.wanted.goals[addresses->state.wanted.goal_of[change->want]];
-    const struct kernel_want *want = &addresses->state.wanted.wants[change->want];
-    if (outcome == KERNEL_OUTCOME_RESTORED && want->adds == KERNEL_RECONCILE_ADDS &&
+        &addresses->state.wanted.goals[addresses->state.wanted.goal_of[change->want_index]];
+    const struct kernel_wanted_address *want = &addresses->state.wanted.wants[change->want_index];
+    if (outcome == KERNEL_OUTCOME_RESTORED && want->adds == KERNEL_RECONCILE_ADDS_PER_S &&
         !kernel_reconcile_is_settled(&addresses->state.reconcile, want) &&
         kernel_reconcile_is_present(&addresses->state.reconcile, want))
-        kernel_report_unmarked(&addresses->report, change, now);
+        kernel_report_untagged(&addresses->report, change, now);
     goal->restored += outcome == KERNEL_OUTCOME_RESTORED;
     goal->removed_strays += outcome == KERNEL_OUTCOME_REMOVED_STRAY;
     if (outcome == KERNEL_OUTCOME_ADDED || outcome == KERNEL_OUTCOME_RESTORED)
-        kernel_pace_start(&addresses->state.wanted.paces[change->want], goal->goal.announce_repeat,
-                          goal->goal.announce_refresh_ns, now);
+        kernel_pace_start(&addresses->state.wanted.paces[change->want_index],
+                          goal->goal.announce_repeat, goal->goal.announce_refresh_ns, now);
 }
 
 /* Each batch is announced as soon as the kernel has it. Returns whether all changes were requested. */
-static bool carry_out(struct kernel_addresses *addresses, const struct kernel_change *changes,
-                      size_t count)
+static bool apply_changes(struct kernel_addresses *addresses, const struct kernel_change *changes,
+                          size_t count)
 {
-    for (size_t at = 0; at < count;) {
-        const int asked = kernel_address_request_send(addresses->address, changes + at, count - at,
-                                                      addresses->now);
+    for (size_t i = 0; i < count;) {
+        const int sent = kernel_address_request_send(addresses->requester, changes + i, count - i,
+                                                     addresses->now);
 
-        if (asked < 0) {
-            kernel_report_refusal(&addresses->report, -asked, addresses->now);
+        if (sent < 0) {
+            kernel_report_send_error(&addresses->report, -sent, addresses->now);
             return false;
         }
-        at += (size_t)asked;
+        i += (size_t)sent;
         read_events(addresses);
-        (void)kernel_announce_first(&addresses->announce, &addresses->state, addresses->now);
+        (void)kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now);
     }
     return true;
 }
 
 /* An answer that does not come was lost; then all is read again instead. */
-static bool is_answered(struct kernel_addresses *addresses)
+static bool check_replies(struct kernel_addresses *addresses)
 {
-    if (kernel_address_request_outstanding(addresses->address) == 0) {
-        addresses->asked_at = (struct monotime){0};
+    if (kernel_address_request_outstanding(addresses->requester) == 0) {
+        addresses->requested_at = (struct monotime){0};
         return true;
     }
-    if (addresses->asked_at.ns == 0)
-        addresses->asked_at = addresses->now;
-    if (monotime_since(addresses->asked_at, addresses->now) < ANSWER_NS)
+    if (addresses->requested_at.ns == 0)
+        addresses->requested_at = addresses->now;
+    if (monotime_since(addresses->requested_at, addresses->now) < REPLY_TIMEOUT_NS)
         return false;
     log_warning("answers of the kernel were lost, all addresses are read again" LOG_ID(
                     "the kernel's answers were lost, everything is read again"),
-                "outstanding=%zu", kernel_address_request_outstanding(addresses->address));
-    kernel_address_request_forget(addresses->address);
+                "outstanding=%zu", kernel_address_request_outstanding(addresses->requester));
+    kernel_address_request_forget(addresses->requester);
     kernel_observe_resync(addresses->observe, addresses->now);
-    addresses->asked_at = (struct monotime){0};
+    addresses->requested_at = (struct monotime){0};
     return true;
 }
 
 /* Carry out the changes that are missing. Returns when to come again. */
 static struct monotime converge(struct kernel_addresses *addresses)
 {
-    struct kernel_change changes[CHANGES];
+    struct kernel_change changes[CHANGES_MAX];
     struct monotime next = MONOTIME_NEVER;
     addresses->state.reconcile.is_unchanged = !addresses->dirty;
-    const size_t count =
-        kernel_reconcile_diff(&addresses->state.reconcile, addresses->now, changes, CHANGES, &next);
+    const size_t count = kernel_reconcile_diff(&addresses->state.reconcile, addresses->now, changes,
+                                               CHANGES_MAX, &next);
 
     addresses->is_behind = false;
-    if (count > 0 && (!carry_out(addresses, changes, count) || !is_answered(addresses)))
-        return monotime_add(addresses->now, ANSWER_POLL_NS);
-    addresses->is_behind = count == CHANGES;
+    if (count > 0 && (!apply_changes(addresses, changes, count) || !check_replies(addresses)))
+        return monotime_add(addresses->now, REPLY_POLL_NS);
+    addresses->is_behind = count == CHANGES_MAX;
     if (count > 0 && !addresses->is_behind && !addresses->dirty)
-        return monotime_earlier(next, monotime_add(addresses->now, RENEWED_NS));
+        return monotime_earlier(next, monotime_add(addresses->now, RENEW_MIN_NS));
     return count > 0 ? addresses->now : next;
 }
 
 /* Returns whether any address is guarded now, or no longer: then its lifetime has another length. */
-static bool guard(struct kernel_addresses *addresses)
+static bool update_guard(struct kernel_addresses *addresses)
 {
     bool changed = false;
 
     kernel_guard_update(addresses->guard, addresses->now);
-    for (size_t at = 0; at < addresses->state.wanted.goal_count; at++) {
-        struct kernel_wanted_goal *goal = &addresses->state.wanted.goals[at];
+    for (size_t i = 0; i < addresses->state.wanted.goal_count; i++) {
+        struct kernel_wanted_goal *goal = &addresses->state.wanted.goals[i];
         const bool guarded = kernel_guard_protects(addresses->guard, &goal->goal);
 
         changed |= goal->guarded != guarded;
         goal->guarded = guarded;
-        goal->guard_rebuilt = guarded ? kernel_guard_rebuilt(addresses->guard) : 0;
-        for (size_t of = 0; of < goal->goal.address_count; of++)
-            addresses->state.wanted.wants[goal->first_want + of].guarded = guarded;
+        goal->guard_rebuild_count = guarded ? kernel_guard_rebuild_count(addresses->guard) : 0;
+        for (size_t j = 0; j < goal->goal.address_count; j++)
+            addresses->state.wanted.wants[goal->first_want + j].guarded = guarded;
     }
     addresses->dirty |= changed;
     return changed;
@@ -480,11 +482,11 @@ static void handle_guard_changed(void *owner, struct monotime now)
     struct kernel_addresses *addresses = owner;
 
     addresses->dirty = true;
-    work(addresses, now);
+    run_pass(addresses, now);
 }
 
 /* Follows every event: see addresses.h. */
-static void work(struct kernel_addresses *addresses, struct monotime now)
+static void run_pass(struct kernel_addresses *addresses, struct monotime now)
 {
     const bool was_behind = addresses->is_behind;
 
@@ -492,12 +494,12 @@ static void work(struct kernel_addresses *addresses, struct monotime now)
         return;
     addresses->now = now;
     read_events(addresses);
-    struct monotime next = kernel_macvlan_fit(addresses->macvlan, now);
-    next = monotime_earlier(next, is_answered(addresses) ? converge(addresses)
-                                                         : monotime_add(now, ANSWER_POLL_NS));
+    struct monotime next = kernel_macvlan_reconcile(addresses->macvlan, now);
+    next = monotime_earlier(next, check_replies(addresses) ? converge(addresses)
+                                                           : monotime_add(now, REPLY_POLL_NS));
     if (addresses->dirty || was_behind || monotime_reached(addresses->announce_timer.deadline, now))
-        announce(addresses);
-    if (guard(addresses))
+        send_announcements(addresses);
+    if (update_guard(addresses))
         next = now;
     if (addresses->dirty)
         kernel_report_changes(&addresses->report, &addresses->state, false, now);
@@ -509,22 +511,22 @@ static void work(struct kernel_addresses *addresses, struct monotime now)
 
 static void handle_work_timer(struct loop_timer *timer, struct monotime now)
 {
-    work(timer->owner, now);
+    run_pass(timer->owner, now);
 }
 
 /* For goals.c. */
 
 static int open_all(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
-    const struct kernel_address_request_params address = {
-        .owner = addresses, .answered = handle_answer, .settled = handle_drained};
+    const struct kernel_address_request_params request_params = {
+        .owner = addresses, .on_reply = handle_reply, .on_all_replied = handle_drained};
     const struct kernel_observe_params observe = {
         .owner = addresses,
         .link = handle_link,
         .address = handle_address,
         .forwarding = handle_forwarding,
-        .list_begins = handle_list_begins,
-        .list_ended = handle_list_ended,
+        .dump_begin = handle_dump_begin,
+        .dump_end = handle_dump_end,
         .drained = handle_drained,
     };
     const struct kernel_guard_params guard_params = {
@@ -533,20 +535,21 @@ static int open_all(struct kernel_addresses *addresses, struct monotime now, str
                                                   .path = SYSCTL_KEEP_PATH,
                                                   .owner = addresses,
                                                   .read_events = read_events};
-    int failed = kernel_announce_open(&addresses->announce, err);
+    int r = kernel_announce_open(&addresses->announcer, err);
 
-    if (failed == 0)
-        failed = kernel_address_request_open(addresses->loop, &address, &addresses->address, err);
-    if (failed == 0)
-        failed = kernel_guard_open(addresses->loop, &guard_params, &addresses->guard, err);
-    if (failed == 0)
-        failed = kernel_macvlan_open(&macvlan, &addresses->macvlan, err);
-    if (failed == 0)
-        failed = kernel_stale_clients_open(addresses->loop, &addresses->state.shared,
-                                           &addresses->stale_clients, err);
-    if (failed == 0)
-        failed = kernel_observe_open(addresses->loop, &observe, now, &addresses->observe, err);
-    return failed;
+    if (r == 0)
+        r = kernel_address_request_open(addresses->loop, &request_params, &addresses->requester,
+                                        err);
+    if (r == 0)
+        r = kernel_guard_open(addresses->loop, &guard_params, &addresses->guard, err);
+    if (r == 0)
+        r = kernel_macvlan_open(&macvlan, &addresses->macvlan, err);
+    if (r == 0)
+        r = kernel_stale_clients_open(addresses->loop, &addresses->state.shared,
+                                      &addresses->stale_clients, err);
+    if (r == 0)
+        r = kernel_observe_open(addresses->loop, &observe, now, &addresses->observe, err);
+    return r;
 }
 
 int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
@@ -559,18 +562,18 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listen
         return err_set(err, ENOMEM, "no memory to hold addresses");
     addresses->report.listener = *listener;
     addresses->loop = loop;
-    addresses->announce.fd = -1;
+    addresses->announcer.fd = -1;
     addresses->now = now;
     addresses->state.reconcile.observed = &addresses->state.observed;
-    addresses->state.reconcile.act_until = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
+    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
     loop_timer_init(&addresses->work_timer, "addresses", handle_work_timer, addresses);
     loop_timer_init(&addresses->announce_timer, "announcements", handle_announce_timer, addresses);
-    const int failed = open_all(addresses, now, err);
-    if (failed < 0) {
+    const int r = open_all(addresses, now, err);
+    if (r < 0) {
         kernel_addresses_free(addresses);
-        return failed;
+        return r;
     }
-    work(addresses, now);
+    run_pass(addresses, now);
     *ret_addresses = addresses;
     return 0;
 }
@@ -585,8 +588,8 @@ void kernel_addresses_free(struct kernel_addresses *addresses)
     kernel_guard_close(addresses->guard);
     kernel_macvlan_close(addresses->macvlan);
     kernel_stale_clients_close(addresses->stale_clients);
-    kernel_address_request_close(addresses->address);
-    kernel_announce_close(&addresses->announce);
+    kernel_address_request_close(addresses->requester);
+    kernel_announce_close(&addresses->announcer);
     kernel_wanted_fini(&addresses->state.wanted);
     kernel_link_fini(&addresses->state.links);
     free(addresses->state.observed.entries);
@@ -598,44 +601,45 @@ struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses)
     return &addresses->state;
 }
 
-int kernel_addresses_want(struct kernel_addresses *addresses, const struct kernel_wanted_set *set,
-                          struct monotime now, struct err *err)
+int kernel_addresses_set_goals(struct kernel_addresses *addresses,
+                               const struct kernel_wanted_set *set, struct monotime now,
+                               struct err *err)
 {
-    const int failed = kernel_wanted_apply(&addresses->state.wanted, set, err);
+    const int r = kernel_wanted_apply(&addresses->state.wanted, set, err);
 
-    if (failed < 0)
-        return failed;
+    if (r < 0)
+        return r;
     /* Late answers would name wants of the former set; what they did comes as events. */
-    kernel_address_request_forget(addresses->address);
-    addresses->asked_at = (struct monotime){0};
+    kernel_address_request_forget(addresses->requester);
+    addresses->requested_at = (struct monotime){0};
     addresses->now = now;
     addresses->state.reconcile.wants = addresses->state.wanted.wants;
     addresses->state.reconcile.want_count = addresses->state.wanted.want_count;
     addresses->state.reconcile.goals_known |= !set->partial;
-    addresses->state.reconcile.act_until = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
+    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
     addresses->dirty = true;
-    kernel_macvlan_note(addresses->macvlan);
+    kernel_macvlan_mark_outdated(addresses->macvlan);
     kernel_wanted_resolve(&addresses->state.wanted, &addresses->state.links);
     kernel_announce_wanted(&addresses->state, now);
     /* At the end of the pass, for virtual routers that lose their Active together come in many sets. */
     if (loop_timer_set(addresses->loop, &addresses->work_timer, now) < 0)
-        work(addresses, now);
+        run_pass(addresses, now);
     return 0;
 }
 
-void kernel_addresses_note_life(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now)
 {
-    const bool was_orphaned = monotime_reached(addresses->state.reconcile.act_until, now);
+    const bool was_orphaned = monotime_reached(addresses->state.reconcile.orphaned_at, now);
 
-    addresses->state.reconcile.act_until = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
+    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
     if (was_orphaned)
-        work(addresses, now);
+        run_pass(addresses, now);
 }
 
-void kernel_addresses_orphaned(struct kernel_addresses *addresses, struct monotime now)
+void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now)
 {
-    addresses->state.reconcile.act_until = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
-    work(addresses, now);
+    addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
+    run_pass(addresses, now);
 }
 
 void kernel_addresses_snapshot(struct kernel_addresses *addresses,
@@ -651,19 +655,20 @@ void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct
 
 size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now)
 {
-    struct kernel_change changes[CHANGES];
+    struct kernel_change changes[CHANGES_MAX];
     struct monotime next;
     size_t count;
 
-    kernel_address_request_forget(addresses->address);
+    kernel_address_request_forget(addresses->requester);
     addresses->now = now;
-    for (size_t at = 0; at < addresses->state.wanted.want_count; at++)
-        addresses->state.wanted.wants[at].hold = false;
+    for (size_t i = 0; i < addresses->state.wanted.want_count; i++)
+        addresses->state.wanted.wants[i].hold = false;
     addresses->state.reconcile.goals_known = true; /* left over addresses go, too */
-    addresses->state.reconcile.act_until = MONOTIME_NEVER;
+    addresses->state.reconcile.orphaned_at = MONOTIME_NEVER;
     do {
-        count = kernel_reconcile_diff(&addresses->state.reconcile, now, changes, CHANGES, &next);
-        if (!carry_out(addresses, changes, count))
+        count =
+            kernel_reconcile_diff(&addresses->state.reconcile, now, changes, CHANGES_MAX, &next);
+        if (!apply_changes(addresses, changes, count))
             break;
     } while (count > 0);
     kernel_macvlan_release(addresses->macvlan);
@@ -678,12 +683,12 @@ struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_add
     struct kernel_addresses_summary summary = {
         .goals = addresses->state.wanted.goal_count,
         .addresses = kernel_observed_count_tagged(&addresses->state.observed),
-        .is_orphan = monotime_reached(addresses->state.reconcile.act_until, now),
+        .is_orphan = monotime_reached(addresses->state.reconcile.orphaned_at, now),
     };
 
-    for (size_t at = 0; at < addresses->state.wanted.goal_count; at++) {
-        summary.held += addresses->state.wanted.goals[at].goal.hold;
-        summary.unsettled += !addresses->state.wanted.goals[at].settled;
+    for (size_t i = 0; i < addresses->state.wanted.goal_count; i++) {
+        summary.held += addresses->state.wanted.goals[i].goal.hold;
+        summary.unsettled += !addresses->state.wanted.goals[i].settled;
     }
     return summary;
 }

@@ -26,7 +26,7 @@
 #include "base/err.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "vrrp/kernel/state.h"
+#include "vrrp/kernel/address/state.h"
 
 /* Gets each state that is sent. */
 struct kernel_listener {
@@ -37,8 +37,8 @@ struct kernel_listener {
 struct kernel_report {
     struct kernel_listener listener;
     struct kernel_macs macs; /* as sent last, and the number of links.news then */
-    uint32_t links_news;
-    struct log_limit failed, restored, stray, refused, unmarked;
+    uint32_t links_change_count;
+    struct log_limit failure_log, restored_log, stray_log, send_error_log, untagged_log;
 };
 
 struct kernel_addresses;
@@ -60,14 +60,15 @@ void kernel_addresses_free(struct kernel_addresses *addresses); /* changes nothi
 struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
 
 /* As kernel_wanted_apply(), and the work that follows. */
-int kernel_addresses_want(struct kernel_addresses *addresses, const struct kernel_wanted_set *set,
-                          struct monotime now, struct err *err);
+int kernel_addresses_set_goals(struct kernel_addresses *addresses,
+                               const struct kernel_wanted_set *set, struct monotime now,
+                               struct err *err);
 
 /* A sign of life from regha-vrrp. After 3 s without one it counts as gone: see reconcile. */
-void kernel_addresses_note_life(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now);
 
 /* regha-vrrp has disconnected. */
-void kernel_addresses_orphaned(struct kernel_addresses *addresses, struct monotime now);
+void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
 
 /* All states as they were sent last, to this listener. */
 void kernel_addresses_snapshot(struct kernel_addresses *addresses,

@@ -8,18 +8,18 @@
 #include "base/ipc/channel.h"
 #include "base/log.h"
 #include "base/os/process.h"
+#include "vrrp/kernel/address/reconcile.h"
 #include "vrrp/kernel/addresses.h"
-#include "vrrp/kernel/breaker.h"
-#include "vrrp/kernel/hold.h"
-#include "vrrp/kernel/netlink.h"
-#include "vrrp/kernel/nft_query.h"
-#include "vrrp/kernel/reconcile.h"
-#include "vrrp/kernel/share.h"
+#include "vrrp/kernel/breaker/breaker.h"
+#include "vrrp/kernel/clients/hold.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/nft_query.h"
+#include "vrrp/kernel/share/share.h"
 
 #define TICK_NS NS_PER_S
 /* By then the elements that a killed regha-net left have ended, and goals have come. */
-#define CLEAN_NS  (3 * NS_PER_S)
-#define GOALS_MAX 1024 /* in one set, as in the channel */
+#define CLEANUP_DELAY_NS (3 * NS_PER_S)
+#define GOALS_MAX        1024 /* in one set, as in the channel */
 
 static const struct wire_layout *const layouts[] = {
     &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal,
@@ -33,15 +33,16 @@ struct kernel_goals {
     struct kernel_breaker *breaker;
     struct kernel_hold *hold;
     struct kernel_share *share;
-    const struct channel_peer *wanting; /* whose goals are in force; NULL: it has disconnected */
-    struct channel_peer *reghad;        /* gets states that are for it alone; NULL: not connected */
-    bool is_silent;                     /* `wanting` is connected, and gives no sign of life */
+    const struct channel_peer
+        *address_client;         /* whose goals are in force; NULL: it has disconnected */
+    struct channel_peer *reghad; /* gets states that are for it alone; NULL: not connected */
+    bool is_silent;              /* `wanting` is connected, and gives no sign of life */
     struct loop_timer tick;
-    struct loop_timer clean;
+    struct loop_timer cleanup_timer;
     struct log_limit refused_limit;
 };
 
-static void tell_all(void *owner, const struct wire_layout *layout, const void *state)
+static void broadcast_state(void *owner, const struct wire_layout *layout, const void *state)
 {
     const struct kernel_goals *goals = owner;
 
@@ -50,12 +51,12 @@ static void tell_all(void *owner, const struct wire_layout *layout, const void *
 }
 
 /* A peer that cannot be sent to is cut by the channel. */
-static void tell_one(void *owner, const struct wire_layout *layout, const void *state)
+static void send_state(void *owner, const struct wire_layout *layout, const void *state)
 {
     (void)channel_send(owner, layout, state, -1);
 }
 
-static void tell_breaker(void *owner, const struct kernel_breaker_status *status)
+static void send_breaker_status(void *owner, const struct kernel_breaker_status *status)
 {
     const struct kernel_goals *goals = owner;
 
@@ -63,7 +64,7 @@ static void tell_breaker(void *owner, const struct kernel_breaker_status *status
         (void)channel_send(goals->reghad, &kernel_message_breaker_status, status, -1);
 }
 
-static void tell_share(void *owner, const struct kernel_share_status *status)
+static void send_share_status(void *owner, const struct kernel_share_status *status)
 {
     const struct kernel_goals *goals = owner;
 
@@ -74,7 +75,7 @@ static void tell_share(void *owner, const struct kernel_share_status *status)
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct kernel_goals *goals = owner;
-    const struct kernel_listener listener = {peer, tell_one};
+    const struct kernel_listener listener = {peer, send_state};
     struct process_state state;
 
     process_state_read(goals->loop, &state);
@@ -82,132 +83,133 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     kernel_addresses_snapshot(goals->addresses, &listener);
     if (channel_peer_user(peer) == goals->params.reghad_user) {
         goals->reghad = peer;
-        tell_breaker(goals, kernel_breaker_status(goals->breaker));
+        send_breaker_status(goals, kernel_breaker_status(goals->breaker));
     }
 }
 
-static bool may_want(const struct kernel_goals *goals, uid_t user)
+static bool may_set_addresses(const struct kernel_goals *goals, uid_t user)
 {
     return user == goals->params.vrrp_user || user == 0 || user == geteuid();
 }
 
-static bool may_break(const struct kernel_goals *goals, uid_t user)
+static bool may_set_rules(const struct kernel_goals *goals, uid_t user)
 {
     return user == goals->params.reghad_user || user == 0 || user == geteuid();
 }
 
 /* The channel has no answers to goals: the states are the answer. */
-static void refuse(struct kernel_goals *goals, const struct channel_peer *peer, const char *why,
-                   struct monotime now)
+static void reject_goals(struct kernel_goals *goals, const struct channel_peer *peer,
+                         const char *reason, struct monotime now)
 {
     char quoted[ERR_TEXT_BYTES];
     uint64_t suppressed;
 
     if (log_limit_pass(&goals->refused_limit, NS_PER_S, now, &suppressed))
         log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
-                (unsigned)channel_peer_user(peer), log_quote(why, quoted, sizeof(quoted)),
+                (unsigned)channel_peer_user(peer), log_quote(reason, quoted, sizeof(quoted)),
                 (unsigned long long)suppressed);
 }
 
 /* reghad sends a set of its own for the breaker: one goal, or none. */
 static bool is_for_breaker(const struct kernel_goals *goals, const struct channel_peer *peer,
-                           const struct channel_goals *sent)
+                           const struct channel_goals *received)
 {
-    if (sent->count == 0)
+    if (received->count == 0)
         return channel_peer_user(peer) == goals->params.reghad_user;
-    return sent->messages[0].layout == &kernel_message_breaker_goal;
+    return received->messages[0].layout == &kernel_message_breaker_goal;
 }
 
-static void take_breaker(struct kernel_goals *goals, struct channel_peer *peer,
-                         const struct channel_goals *sent, struct monotime now)
+static void handle_breaker_goal(struct kernel_goals *goals, struct channel_peer *peer,
+                                const struct channel_goals *received, struct monotime now)
 {
-    static const struct kernel_breaker_goal nothing;
+    static const struct kernel_breaker_goal empty_goal;
 
-    if (!may_break(goals, channel_peer_user(peer)) || sent->count > 1) {
-        refuse(goals, peer, "one goal of the circuit breaker, from reghad", now);
+    if (!may_set_rules(goals, channel_peer_user(peer)) || received->count > 1) {
+        reject_goals(goals, peer, "one goal of the circuit breaker, from reghad", now);
         return;
     }
     goals->reghad = peer;
-    kernel_breaker_want(goals->breaker, sent->count == 1 ? sent->messages[0].value : &nothing, now);
+    kernel_breaker_set_goal(goals->breaker,
+                            received->count == 1 ? received->messages[0].value : &empty_goal, now);
 }
 
-static bool is_for_hold(const struct channel_goals *sent)
+static bool is_for_hold(const struct channel_goals *received)
 {
-    return sent->count > 0 && sent->messages[0].layout == &kernel_message_hold_goal;
+    return received->count > 0 && received->messages[0].layout == &kernel_message_hold_goal;
 }
 
-static void take_hold(struct kernel_goals *goals, struct channel_peer *peer,
-                      const struct channel_goals *sent, struct monotime now)
+static void handle_hold_goal(struct kernel_goals *goals, struct channel_peer *peer,
+                             const struct channel_goals *received, struct monotime now)
 {
     struct kernel_hold_status status;
 
-    if (!may_break(goals, channel_peer_user(peer)) || sent->count > 1) {
-        refuse(goals, peer, "one goal of a hand-over, from reghad", now);
+    if (!may_set_rules(goals, channel_peer_user(peer)) || received->count > 1) {
+        reject_goals(goals, peer, "one goal of a hand-over, from reghad", now);
         return;
     }
-    kernel_hold_want(goals->hold, sent->messages[0].value, now, &status);
+    kernel_hold_set_goal(goals->hold, received->messages[0].value, now, &status);
     (void)channel_send(peer, &kernel_message_hold_status, &status, -1);
 }
 
-static void take_shares(struct kernel_goals *goals, struct channel_peer *peer,
-                        const struct kernel_share_goals *shares, struct monotime now)
+static void handle_share_goals(struct kernel_goals *goals, struct channel_peer *peer,
+                               const struct kernel_share_goals *shares, struct monotime now)
 {
-    if (!may_break(goals, channel_peer_user(peer))) {
-        refuse(goals, peer, "goals of shared ports come from reghad", now);
+    if (!may_set_rules(goals, channel_peer_user(peer))) {
+        reject_goals(goals, peer, "goals of shared ports come from reghad", now);
         return;
     }
     goals->reghad = peer;
-    kernel_share_want(goals->share, shares, now);
+    kernel_share_set_goals(goals->share, shares, now);
 }
 
-static bool are_all_goals(const struct channel_goals *sent)
+static bool is_address_goal_set(const struct channel_goals *received)
 {
-    for (size_t at = 0; at < sent->count; at++)
-        if (sent->messages[at].layout != &kernel_message_goal)
+    for (size_t i = 0; i < received->count; i++)
+        if (received->messages[i].layout != &kernel_message_goal)
             return false;
-    return sent->count <= GOALS_MAX;
+    return received->count <= GOALS_MAX;
 }
 
-static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *sent,
-                          struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_goals *received, struct monotime now)
 {
     struct kernel_goals *goals = owner;
     const struct kernel_goal *wanted[GOALS_MAX];
-    const struct kernel_wanted_set set = {wanted, sent->count, sent->partial};
+    const struct kernel_wanted_set set = {wanted, received->count, received->partial};
     struct kernel_share_goals shares;
     struct err err;
 
-    if (kernel_message_shares(sent, &shares)) {
-        take_shares(goals, peer, &shares, now);
+    if (kernel_message_extract_shares(received, &shares)) {
+        handle_share_goals(goals, peer, &shares, now);
         return;
     }
-    if (is_for_breaker(goals, peer, sent)) {
-        take_breaker(goals, peer, sent, now);
+    if (is_for_breaker(goals, peer, received)) {
+        handle_breaker_goal(goals, peer, received, now);
         return;
     }
-    if (is_for_hold(sent)) {
-        take_hold(goals, peer, sent, now);
+    if (is_for_hold(received)) {
+        handle_hold_goal(goals, peer, received, now);
         return;
     }
-    if (!may_want(goals, channel_peer_user(peer))) {
-        refuse(goals, peer, "this user only listens", now);
+    if (!may_set_addresses(goals, channel_peer_user(peer))) {
+        reject_goals(goals, peer, "this user only listens", now);
         return;
     }
-    if (sent->count == 0 && sent->partial) {
-        kernel_addresses_note_life(goals->addresses, now);
+    if (received->count == 0 && received->partial) {
+        kernel_addresses_keepalive(goals->addresses, now);
         return;
     }
-    if (!are_all_goals(sent)) {
-        refuse(goals, peer, "too many goals, or of two kinds", now);
+    if (!is_address_goal_set(received)) {
+        reject_goals(goals, peer, "too many goals, or of two kinds", now);
         return;
     }
-    for (size_t at = 0; at < sent->count; at++)
-        wanted[at] = sent->messages[at].value;
-    if (kernel_addresses_want(goals->addresses, &set, now, &err) < 0) {
-        refuse(goals, peer, err.text, now);
+    for (size_t i = 0; i < received->count; i++)
+        wanted[i] = received->messages[i].value;
+    if (kernel_addresses_set_goals(goals->addresses, &set, now, &err) < 0) {
+        reject_goals(goals, peer, err.text, now);
         return;
     }
-    goals->wanting = peer;
+    goals->address_client = peer;
 }
 
 static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
@@ -216,22 +218,22 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
 
     if (goals->reghad == peer)
         goals->reghad = NULL; /* peers that it had cut open again by themselves */
-    if (goals->wanting != peer)
+    if (goals->address_client != peer)
         return;
-    goals->wanting = NULL;
-    const uint32_t stretch =
-        kernel_reconcile_stretch(kernel_addresses_state(goals->addresses)->wanted.want_count);
+    goals->address_client = NULL;
+    const uint32_t lifetime_factor = kernel_reconcile_lifetime_factor(
+        kernel_addresses_state(goals->addresses)->wanted.want_count);
     log_warning("regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
                 (long long)(KERNEL_RECONCILE_ORPHAN_NS / NS_PER_S +
-                            KERNEL_RECONCILE_GUARDED_VALID_S * stretch));
-    kernel_addresses_orphaned(goals->addresses, now);
+                            KERNEL_RECONCILE_GUARDED_VALID_S * lifetime_factor));
+    kernel_addresses_handle_disconnect(goals->addresses, now);
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_goals *goals = timer->owner;
     const struct kernel_addresses_summary summary = kernel_addresses_summary(goals->addresses, now);
-    const bool is_silent = summary.is_orphan && goals->wanting != NULL;
+    const bool is_silent = summary.is_orphan && goals->address_client != NULL;
     struct process_state state;
 
     if (is_silent && !goals->is_silent)
@@ -251,7 +253,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, TICK_NS));
 }
 
-static void handle_clean(struct loop_timer *timer, struct monotime now)
+static void handle_cleanup(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_goals *goals = timer->owner;
     struct err err;
@@ -263,8 +265,8 @@ static void handle_clean(struct loop_timer *timer, struct monotime now)
                     "reason=\"%s\"", err.text);
         return;
     }
-    kernel_hold_clean(goals->hold, queries, now);
-    kernel_breaker_clean(goals->breaker, queries, now);
+    kernel_hold_remove_stale(goals->hold, queries, now);
+    kernel_breaker_remove_stale(goals->breaker, queries, now);
     kernel_netlink_close(queries);
 }
 
@@ -278,7 +280,7 @@ static int open_server(struct kernel_goals *goals, struct err *err)
         .goals = layouts,
         .owner = goals,
         .connected = handle_connected,
-        .goals_received = handle_wanted,
+        .goals_received = handle_goals,
         .closed = handle_closed,
     };
 
@@ -289,9 +291,9 @@ static int open_share(struct kernel_goals *goals, struct err *err)
 {
     const struct kernel_share_params params = {
         .state = kernel_addresses_state(goals->addresses),
-        .prober = goals->params.reghad_user,
+        .prober_user = goals->params.reghad_user,
         .owner = goals,
-        .tell = tell_share,
+        .report = send_share_status,
     };
 
     return kernel_share_open(goals->loop, &params, &goals->share, err);
@@ -304,32 +306,32 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
 
     if (goals == NULL)
         return err_set(err, ENOMEM, "no memory for goals");
-    const struct kernel_listener everyone = {goals, tell_all};
+    const struct kernel_listener everyone = {goals, broadcast_state};
     const struct kernel_breaker_params breaker = {
-        .exempt = params->reghad_user,
+        .exempt_user = params->reghad_user,
         .owner = goals,
-        .changed = tell_breaker,
+        .changed = send_breaker_status,
     };
     goals->params = *params;
     goals->loop = loop;
     loop_timer_init(&goals->tick, "tick", handle_tick, goals);
-    loop_timer_init(&goals->clean, "leftovers", handle_clean, goals);
-    int failed = kernel_addresses_new(loop, &everyone, now, &goals->addresses, err);
-    if (failed == 0)
-        failed = kernel_breaker_open(loop, &breaker, &goals->breaker, err);
-    if (failed == 0)
-        failed = kernel_hold_open(loop, &goals->hold, err);
-    if (failed == 0)
-        failed = open_share(goals, err);
-    if (failed == 0)
-        failed = open_server(goals, err);
-    if (failed < 0) {
+    loop_timer_init(&goals->cleanup_timer, "leftovers", handle_cleanup, goals);
+    int r = kernel_addresses_new(loop, &everyone, now, &goals->addresses, err);
+    if (r == 0)
+        r = kernel_breaker_open(loop, &breaker, &goals->breaker, err);
+    if (r == 0)
+        r = kernel_hold_open(loop, &goals->hold, err);
+    if (r == 0)
+        r = open_share(goals, err);
+    if (r == 0)
+        r = open_server(goals, err);
+    if (r < 0) {
         kernel_goals_close(goals);
-        return failed;
+        return r;
     }
     handle_tick(&goals->tick, now);
     /* -ENOMEM: such rules stay, and do nothing. */
-    (void)loop_timer_set(loop, &goals->clean, monotime_add(now, CLEAN_NS));
+    (void)loop_timer_set(loop, &goals->cleanup_timer, monotime_add(now, CLEANUP_DELAY_NS));
     *ret_goals = goals;
     return 0;
 }
@@ -340,7 +342,7 @@ void kernel_goals_stop(struct kernel_goals *goals, struct monotime now)
 
     kernel_breaker_remove(goals->breaker, now);
     kernel_hold_remove(goals->hold, now);
-    kernel_share_want(goals->share, &(struct kernel_share_goals){0}, now);
+    kernel_share_set_goals(goals->share, &(struct kernel_share_goals){0}, now);
     if (left > 0)
         log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
                 left);
@@ -351,8 +353,8 @@ void kernel_goals_close(struct kernel_goals *goals)
     if (goals == NULL)
         return;
     loop_timer_cancel(goals->loop, &goals->tick);
-    loop_timer_cancel(goals->loop, &goals->clean);
-    goals->wanting = NULL; /* its end now is no loss to report */
+    loop_timer_cancel(goals->loop, &goals->cleanup_timer);
+    goals->address_client = NULL; /* its end now is no loss to report */
     channel_server_close(goals->server);
     kernel_breaker_close(goals->breaker);
     kernel_hold_close(goals->hold);

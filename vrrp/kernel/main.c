@@ -52,18 +52,17 @@ static int find_users(struct kernel_goals_params *params, struct err *err)
 {
     gid_t group;
     uid_t user;
-    int failed = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_user, &group, err);
+    int r = confine_lookup_user(PROCESS_VRRP_USER, &params->vrrp_user, &group, err);
 
-    if (failed == 0)
-        failed =
-            confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_user, &params->group, err);
-    if (failed == 0)
-        failed = confine_lookup_user(PROCESS_NET_USER, &user, &group, err);
-    return failed;
+    if (r == 0)
+        r = confine_lookup_user(PROCESS_REGHAD_USER, &params->reghad_user, &params->group, err);
+    if (r == 0)
+        r = confine_lookup_user(PROCESS_NET_USER, &user, &group, err);
+    return r;
 }
 
 /* `may_open_raw`: until the packet sockets are open, on which it only sends. */
-static int confine(bool may_open_raw, struct err *err)
+static int drop_privileges(bool may_open_raw, struct err *err)
 {
     const struct confine_params params = {
         .user = PROCESS_NET_USER,
@@ -82,24 +81,24 @@ static int start(struct program *program, struct err *err)
         .socket_path = PROCESS_NET_SOCKET,
         .service = &program->service,
     };
-    int failed = find_users(&params, err);
+    int r = find_users(&params, err);
 
     process_raise_priority(NICE);
     process_exit_on_signal(SIGUSR2);
-    if (failed == 0)
-        failed = confine(true, err);
-    if (failed == 0)
-        failed = loop_new(STALL_NS, &program->loop, err);
-    if (failed < 0)
-        return failed;
+    if (r == 0)
+        r = drop_privileges(true, err);
+    if (r == 0)
+        r = loop_new(STALL_NS, &program->loop, err);
+    if (r < 0)
+        return r;
     service_start(&program->service, program->loop);
-    failed = kernel_goals_open(program->loop, &params, monotime_now(), &program->goals, err);
-    if (failed == 0)
-        failed = confine(false, err);
-    if (failed < 0)
-        return failed;
-    failed = loop_signals(program->loop, signals, handle_signal, program);
-    return failed < 0 ? err_set(err, -failed, "cannot wait for signals: %s", strerror(-failed)) : 0;
+    r = kernel_goals_open(program->loop, &params, monotime_now(), &program->goals, err);
+    if (r == 0)
+        r = drop_privileges(false, err);
+    if (r < 0)
+        return r;
+    r = loop_signals(program->loop, signals, handle_signal, program);
+    return r < 0 ? err_set(err, -r, "cannot wait for signals: %s", strerror(-r)) : 0;
 }
 
 int main(int argc, char **argv)

@@ -24,7 +24,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_UPTO(kernel_goal, announce_refresh_ns, INT64_MAX),
     WIRE_INT(kernel_goal, announce_serial),
     WIRE_UPTO(kernel_goal, guard_ns, INT64_MAX),
-    WIRE_BYTES(kernel_goal, defences),
+    WIRE_BYTES(kernel_goal, defend_serials),
     WIRE_BOOL(kernel_goal, virtual_mac),
     WIRE_END,
 };
@@ -52,7 +52,7 @@ static const struct wire_field status_fields[] = {
 };
 
 static const struct wire_field link_fields[] = {
-    WIRE_TEXT(kernel_link, interface), WIRE_INT(kernel_link, index),
+    WIRE_TEXT(kernel_link, interface), WIRE_INT(kernel_link, ifindex),
     WIRE_BOOL(kernel_link, up),        WIRE_BYTES(kernel_link, mac),
     WIRE_INT(kernel_link, mtu),        ADDRESS(kernel_link, ipv4),
     ADDRESS(kernel_link, ipv6),        WIRE_END,
@@ -75,20 +75,20 @@ static const struct wire_field breaker_goal_fields[] = {
     WIRE_END,
 };
 
-static const struct wire_field breaker_seen_fields[] = {
-    ADDRESS(kernel_breaker_seen, address),
-    WIRE_INT(kernel_breaker_seen, port),
-    WIRE_BOOL(kernel_breaker_seen, open),
-    WIRE_INT(kernel_breaker_seen, sockets),
-    WIRE_BOOL(kernel_breaker_seen, forwarded),
-    WIRE_INT(kernel_breaker_seen, destroyed),
+static const struct wire_field breaker_peer_status_fields[] = {
+    ADDRESS(kernel_breaker_peer_status, address),
+    WIRE_INT(kernel_breaker_peer_status, port),
+    WIRE_BOOL(kernel_breaker_peer_status, open),
+    WIRE_INT(kernel_breaker_peer_status, sockets),
+    WIRE_BOOL(kernel_breaker_peer_status, forwarded),
+    WIRE_INT(kernel_breaker_peer_status, destroyed),
     WIRE_END,
 };
 
 static const struct wire_field breaker_status_fields[] = {
     WIRE_BOOL(kernel_breaker_status, supported),
     WIRE_INT(kernel_breaker_status, error),
-    WIRE_ARRAY(kernel_breaker_status, peers, peer_count, breaker_seen_fields),
+    WIRE_ARRAY(kernel_breaker_status, peers, peer_count, breaker_peer_status_fields),
     WIRE_END,
 };
 
@@ -123,8 +123,8 @@ static const struct wire_field share_goal_fields[] = {
     WIRE_TEXT(kernel_share_goal, interface),
     WIRE_INT(kernel_share_goal, port),
     WIRE_ARRAY(kernel_share_goal, addresses, address_count, wire_address_fields),
-    WIRE_BOOL(kernel_share_goal, is_early),
-    WIRE_BOOL(kernel_share_goal, leaves),
+    WIRE_BOOL(kernel_share_goal, is_provisional),
+    WIRE_BOOL(kernel_share_goal, is_leaving),
     WIRE_INT(kernel_share_goal, failovers),
     WIRE_INT(kernel_share_goal, self),
     WIRE_ARRAY(kernel_share_goal, nodes, node_count, share_node_fields),
@@ -136,7 +136,7 @@ static const struct wire_field share_status_fields[] = {
     WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATES - 1),
     ADDRESS(kernel_share_status, address),
     WIRE_INT(kernel_share_status, unsent),
-    WIRE_INT(kernel_share_status, unanswered),
+    WIRE_INT(kernel_share_status, unanswered_syns),
     WIRE_INT(kernel_share_status, counters.connections),
     WIRE_INT(kernel_share_status, counters.sent_bytes),
     WIRE_INT(kernel_share_status, counters.received_bytes),
@@ -181,33 +181,34 @@ const struct wire_layout kernel_message_share_status = {
 };
 
 /* Whether it names a port, and its indices and families agree. */
-static bool is_share_whole(const struct kernel_share_goal *goal)
+static bool is_share_valid(const struct kernel_share_goal *goal)
 {
     const uint8_t family = goal->addresses[0].family;
-    bool is_whole = goal->port != 0 && goal->address_count > 0 && goal->self < goal->node_count &&
+    bool is_valid = goal->port != 0 && goal->address_count > 0 && goal->self < goal->node_count &&
                     (family == AF_INET || family == AF_INET6);
 
-    for (size_t at = 0; at < goal->node_count; at++) {
-        const struct kernel_share_node *node = &goal->nodes[at];
+    for (size_t i = 0; i < goal->node_count; i++) {
+        const struct kernel_share_node *node = &goal->nodes[i];
 
-        is_whole &= !node->serves || (node->in_ring && node->weight > 0);
-        is_whole &= node->address.family == family ||
-                    (node->address.family == 0 && (at == goal->self || !node->in_ring));
+        is_valid &= !node->serves || (node->in_ring && node->weight > 0);
+        is_valid &= node->address.family == family ||
+                    (node->address.family == 0 && (i == goal->self || !node->in_ring));
     }
-    return is_whole;
+    return is_valid;
 }
 
-bool kernel_message_shares(const struct channel_goals *set, struct kernel_share_goals *ret_goals)
+bool kernel_message_extract_shares(const struct channel_goals *set,
+                                   struct kernel_share_goals *ret_goals)
 {
     bool any = false;
 
     ret_goals->count = 0;
-    for (size_t at = 0; at < set->count; at++) {
-        if (set->messages[at].layout != &kernel_message_share_goal)
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->messages[i].layout != &kernel_message_share_goal)
             continue;
         any = true;
-        if (ret_goals->count < KERNEL_SHARES && is_share_whole(set->messages[at].value))
-            ret_goals->all[ret_goals->count++] = set->messages[at].value;
+        if (ret_goals->count < KERNEL_SHARES && is_share_valid(set->messages[i].value))
+            ret_goals->all[ret_goals->count++] = set->messages[i].value;
     }
     return any;
 }

@@ -27,21 +27,21 @@
 #define KERNEL_SHARE_ADDRESSES 20
 
 /* The mark of packets that the rules copy to lo, where regha-vrrp reads them. */
-#define KERNEL_SHARE_MARK_HEARD 0x72000400
+#define KERNEL_SHARE_MARK_CAPTURED 0x72000400
 /* The mark of packets for a virtual address that are delivered here, whichever node holds it. */
 #define KERNEL_SHARE_MARK_LOCAL 0x72000401
 /* The mark of answers from a shared port: the guard lets them pass. */
-#define KERNEL_SHARE_MARK_ANSWER 0x72000402
+#define KERNEL_SHARE_MARK_REPLY 0x72000402
 
 /*
  * A test packet is a reset for the shared port from a dummy address (RFC 7600, RFC 9780). Its sequence
  * number is the id of the node that asks, its acknowledgement number that of the node that is asked, and
  * its source port says which way it goes.
  */
-#define KERNEL_SHARE_TEST_IPV4   "192.0.0.8"
-#define KERNEL_SHARE_TEST_IPV6   "100:0:0:1::8"
-#define KERNEL_SHARE_TEST_ASKS   1
-#define KERNEL_SHARE_TEST_ANSWER 2
+#define KERNEL_SHARE_TEST_IPV4    "192.0.0.8"
+#define KERNEL_SHARE_TEST_IPV6    "100:0:0:1::8"
+#define KERNEL_SHARE_TEST_REQUEST 1
+#define KERNEL_SHARE_TEST_REPLY   2
 
 struct kernel_share_node {
     uint32_t id;            /* the same on all nodes */
@@ -58,8 +58,8 @@ struct kernel_share_goal {
     uint8_t address_count;
     struct address addresses[KERNEL_SHARE_ADDRESSES]; /* of one family */
     bool
-        is_early; /* not all nodes have been heard: rules stay as they are, only a status is wanted */
-    bool leaves;       /* this node finishes its connections: count those with unsent data */
+        is_provisional; /* not all nodes have been heard: rules stay as they are, only a status is wanted */
+    bool is_leaving;   /* this node finishes its connections: count those with unsent data */
     uint8_t failovers; /* when it changes: packets to the former holder were lost */
     uint8_t self;
     uint8_t node_count;
@@ -72,8 +72,8 @@ struct kernel_share_goals {
 };
 
 enum kernel_share_state {
-    KERNEL_SHARE_WAITS, /* for a goal that is not early */
-    KERNEL_SHARE_IN_FORCE,
+    KERNEL_SHARE_WAITING, /* for a goal that is not early */
+    KERNEL_SHARE_INSTALLED,
     KERNEL_SHARE_NO_ADDRESS, /* the interface has none of its own from which clients are reached */
     KERNEL_SHARE_NO_ROUTES,  /* the kernel refuses them */
     KERNEL_SHARE_NO_RULES,   /* the same */
@@ -92,15 +92,16 @@ struct kernel_share_status {
     uint8_t state;          /* enum kernel_share_state */
     struct address address; /* this node's own on the link */
     uint32_t unsent;        /* while it leaves: connections with data that the client has not got */
-    uint64_t unanswered;    /* SYNs from the link that were taken since one of them was answered */
+    uint64_t
+        unanswered_syns; /* SYNs from the link that were taken since one of them was answered */
     struct kernel_share_counters counters;
 };
 
-static inline bool kernel_share_goal_has(const struct kernel_share_goal *goal,
-                                         const struct address *address, uint16_t port)
+static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goal,
+                                             const struct address *address, uint16_t port)
 {
-    for (size_t at = 0; at < goal->address_count && port == goal->port; at++)
-        if (address_is_same(&goal->addresses[at], address))
+    for (size_t i = 0; i < goal->address_count && port == goal->port; i++)
+        if (address_is_same(&goal->addresses[i], address))
             return true;
     return false;
 }
@@ -144,7 +145,7 @@ struct kernel_goal {
     int64_t announce_refresh_ns; /* between single ones afterwards; 0: none */
     uint32_t announce_serial;    /* when it changes: announce all addresses again */
     int64_t guard_ns;            /* the addresses are silent so long after an advert; 0: no guard */
-    uint8_t defences[KERNEL_ADDRESSES]; /* when one changes: announce that address once */
+    uint8_t defend_serials[KERNEL_ADDRESSES]; /* when one changes: announce that address once */
     bool virtual_mac; /* the addresses are on a macvlan with the virtual MAC address */
 };
 
@@ -171,8 +172,8 @@ struct kernel_status {
 
 struct kernel_link {
     char interface[IFNAMSIZ];
-    uint32_t index; /* 0: no such device */
-    bool up;        /* administratively up and carrier */
+    uint32_t ifindex; /* 0: no such device */
+    bool up;          /* administratively up and carrier */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
     struct address ipv4; /* the first one of its own, no virtual address; family 0: none */
@@ -193,7 +194,7 @@ struct kernel_macs {
 
 #define KERNEL_BREAKER_PEERS 64
 /* A peer is to be open again a second after reghad ends: a goal travels, and timers are late. */
-#define KERNEL_BREAKER_LIFE_NS INT64_C(900000000)
+#define KERNEL_BREAKER_LIFETIME_NS INT64_C(900000000)
 
 /* A storage peer; `open`: connections to it, local and forwarded ones, are to be reset. */
 struct kernel_breaker_peer {
@@ -212,7 +213,7 @@ struct kernel_breaker_goal {
 };
 
 /* The state of one of them. */
-struct kernel_breaker_seen {
+struct kernel_breaker_peer_status {
     struct address address;
     uint16_t port;
     bool open;          /* it is cut */
@@ -225,12 +226,12 @@ struct kernel_breaker_status {
     bool supported; /* rules and sock_diag work here */
     int32_t error;  /* errno of the last change that failed; 0: none */
     uint8_t peer_count;
-    struct kernel_breaker_seen peers[KERNEL_BREAKER_PEERS];
+    struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS];
 };
 
 #define KERNEL_HOLD_ENDPOINTS 64
 /* Connections wait until so long after the last goal. */
-#define KERNEL_HOLD_LIFE_NS INT64_C(1000000000)
+#define KERNEL_HOLD_LIFETIME_NS INT64_C(1000000000)
 
 struct kernel_hold_endpoint {
     struct address address;
@@ -283,6 +284,7 @@ void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KE
 
 /* Whether a set is of shared ports; then `ret_goals` has those that are whole. */
 struct channel_goals;
-bool kernel_message_shares(const struct channel_goals *set, struct kernel_share_goals *ret_goals);
+bool kernel_message_extract_shares(const struct channel_goals *set,
+                                   struct kernel_share_goals *ret_goals);
 
 #endif

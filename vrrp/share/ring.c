@@ -102,7 +102,7 @@ static void handle_segment(struct vrrp_ring *ring, const struct segment *segment
     const struct address test = test_source(segment->from.family);
 
     for (size_t i = 0; i < ring->count; i++) {
-        if (!kernel_share_goal_has(&ring->ports[i].goal, &segment->to, segment->to_port))
+        if (!kernel_share_goal_matches(&ring->ports[i].goal, &segment->to, segment->to_port))
             continue;
         if (address_is_same(&segment->from, &test))
             handle_test_reply(ring, &ring->ports[i], segment);
@@ -134,7 +134,7 @@ static int open_listener(void)
 {
     struct sock_filter program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_HEARD, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_CAPTURED, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, SEGMENT_READ_BYTES),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
@@ -190,7 +190,7 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
     const struct segment test = {
         .from = test_source(goal->addresses[0].family),
         .to = goal->addresses[ring->ticks % goal->address_count], /* it may lack a new one */
-        .from_port = KERNEL_SHARE_TEST_ASKS,
+        .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self].id,
         .acknowledged = goal->nodes[node_index].id,
@@ -219,7 +219,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
         struct vrrp_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->goal.node_count; i++)
-            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_early)
+            if (port->goal.nodes[i].address.family != 0 && !port->goal.is_provisional)
                 test_node(ring, port, i);
         if (ring->ticks % REPORT_TICKS == 0)
             ring->report(ring->owner, &port->state);

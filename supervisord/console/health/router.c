@@ -347,7 +347,7 @@ void health_router_report_share(struct health_report *report, const struct world
                           "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
                           "this node takes no connections of %s for a while: the last %llu that it "
                           "was handed got no answer",
-                          port, (unsigned long long)share->status.unanswered);
+                          port, (unsigned long long)share->status.unanswered_syns);
     for (size_t i = 0; i < share->node_count && !failure; i++)
         check_share_node(report, &share->nodes[i], port);
 }

@@ -124,11 +124,11 @@ static void breaker_log_peer(struct world *world, const struct breaker_evidence 
 /* A peer that has not answered for longer is asked each SLOW_NS only. */
 #define FAST_PROBING_NS (5 * NS_PER_S)
 /* Four goals in KERNEL_BREAKER_LIFE_NS. */
-#define GOAL_INTERVAL_NS (KERNEL_BREAKER_LIFE_NS / 4)
+#define GOAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
 /*
  * A peer that the former reghad had cut off stays so for this long, unless another one is opened.
  */
-#define FIRST_GOAL_NS KERNEL_BREAKER_LIFE_NS
+#define FIRST_GOAL_NS KERNEL_BREAKER_LIFETIME_NS
 /* Reads of a store may wait 38 s for a silent peer; this is that and a reserve. */
 #define IN_DOUBT_NS (60 * NS_PER_S)
 
@@ -157,7 +157,7 @@ struct breakers {
 _Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
                    (int)BREAKER_PEERS == KERNEL_BREAKER_PEERS,
                "all peers of the settings are watched and can be cut off");
-_Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFE_NS, "one life");
+_Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
 /* Soon, but after all that has come in by now. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)

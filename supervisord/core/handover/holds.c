@@ -114,7 +114,7 @@ static struct monotime next_goal_time(const struct core *core)
             return holds->sent_at;
     /* A registry that is stopped for gc waits for no answer. */
     const bool needs_fast_reply = is_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
-    return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFE_NS / 4);
+    return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFETIME_NS / 4);
 }
 
 void holds_send(struct core *core, struct monotime now)

@@ -89,12 +89,12 @@ build_own_report(const struct world *world, const struct world_share *share, str
 
     return (struct peer_status_share){
         .id = share->id,
-        .serves = share->status.state == KERNEL_SHARE_IN_FORCE && share->router->link.up &&
+        .serves = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
                   (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
                   world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
                   monotime_reached(share->syn_backoff.until, now),
-        .address = share->status.state <= KERNEL_SHARE_IN_FORCE ? share->status.address
-                                                                : (struct address){0},
+        .address = share->status.state <= KERNEL_SHARE_INSTALLED ? share->status.address
+                                                                 : (struct address){0},
         .is_reserve = is_reserve(share, now),
         .addresses_hash = hash_addresses(&share->router->settings.params),
         .orphans_reset = share->orphans_reset,
@@ -308,7 +308,7 @@ static void make_share(struct core *core, const struct settings_share *settings,
     share->id = router ? id_of(router, settings) : 0;
     share->settings = *settings;
     share->router = router;
-    share->syn_backoff = (struct share_syn_backoff){.counted = share->status.unanswered};
+    share->syn_backoff = (struct share_syn_backoff){.counted = share->status.unanswered_syns};
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -357,7 +357,7 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
     share->status = *status;
-    if (!share_syn_backoff_update(&share->syn_backoff, status->unanswered, now))
+    if (!share_syn_backoff_update(&share->syn_backoff, status->unanswered_syns, now))
         return;
     core->is_dirty = true;
     log_warning("connections to a shared port are not answered, a firewall may drop them",
@@ -405,7 +405,7 @@ void shares_evaluate_leave(struct core *core, struct monotime now)
             share->is_finishing = true;
         }
         share->leave.limit_ns = world->settings->policy.share_drain_ns;
-        share->is_finishing &= share->status.state <= KERNEL_SHARE_IN_FORCE &&
+        share->is_finishing &= share->status.state <= KERNEL_SHARE_INSTALLED &&
                                !world->operator_forced &&
                                !monotime_reached(share_leave_end(&share->leave), now);
         if (share->is_finishing)
@@ -426,9 +426,9 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
     for (size_t i = 0; i < params->address_count; i++)
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
-    goal->is_early = share->started_at.ns == 0;
+    goal->is_provisional = share->started_at.ns == 0;
     goal->failovers = share->failovers;
-    goal->leaves = share->is_finishing;
+    goal->is_leaving = share->is_finishing;
     goal->node_count = (uint8_t)share->node_count;
     for (size_t i = 0; i < share->node_count; i++) {
         const struct world_share_node *node = &share->nodes[i];
@@ -525,7 +525,7 @@ bool shares_survive_move(const struct world *world, const struct world_registry 
 
         if (share->registry != registry)
             continue;
-        if (share->status.state != KERNEL_SHARE_IN_FORCE ||
+        if (share->status.state != KERNEL_SHARE_INSTALLED ||
             !share_is_in_ring(share->nodes[node].state))
             return false;
         any = true;

@@ -451,7 +451,7 @@ static void test_reason_of_no_part(void **state)
     router->status.state = VRRP_INITIALIZE;
     snprintf(link->interface, sizeof(link->interface), "eth9");
     expect_trouble(2, "and no node holds its addresses: there is no interface eth9");
-    link->index = 9;
+    link->ifindex = 9;
     expect_trouble(2, ": eth9 is down or has no carrier");
     link->up = true;
     expect_trouble(2, ": eth9 has no IPv4 address of its own, which adverts come from");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How many addresses are announced at once: it is the wire that has a limit, not the device. */
-#include "vrrp/kernel/announce.h"
+#include "vrrp/kernel/address/announce.h"
 
 #include <linux/if_link.h>
 #include <setjmp.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel/device.h"
+#include "vrrp/kernel/vmac/device.h"
 
 #define ROUTERS     120
 #define DEVICES_AT  100 /* the number of the first device of a virtual MAC address */
@@ -42,7 +42,7 @@ static void put_link(struct kernel_state *state, const struct kernel_observe_lin
 static void put_device(struct kernel_state *state, const struct kernel_goal *goal, uint32_t parent)
 {
     struct kernel_observe_link device = {
-        .index = DEVICES_AT + goal->vrid,
+        .ifindex = DEVICES_AT + goal->vrid,
         .up = true,
         .enabled = true,
         .parent = parent,
@@ -77,7 +77,7 @@ static void set_up(struct kernel_state *state, const struct row *row)
     struct err err;
 
     for (uint32_t at = 1; at <= INTERFACES; at++) {
-        struct kernel_observe_link link = {.index = at, .up = true, .enabled = true};
+        struct kernel_observe_link link = {.ifindex = at, .up = true, .enabled = true};
 
         snprintf(link.name, sizeof(link.name), "eth%u", at);
         put_link(state, &link);
@@ -91,11 +91,11 @@ static void set_up(struct kernel_state *state, const struct row *row)
     assert_int_equal(kernel_wanted_apply(&state->wanted, &set, &err), 0);
     kernel_wanted_resolve(&state->wanted, &state->links);
     for (size_t at = 0; at < ALL; at++) {
-        const struct kernel_want *want = &state->wanted.wants[at];
+        const struct kernel_wanted_address *want = &state->wanted.wants[at];
         const struct kernel_observed_entry entry = {
-            .index = want->index, .address = want->address, .tagged = true, .usable = true};
+            .ifindex = want->ifindex, .address = want->address, .tagged = true, .usable = true};
 
-        assert_true(kernel_state_make_room(state));
+        assert_true(kernel_state_reserve_address(state));
         assert_non_null(kernel_observed_put(&state->observed, &entry));
     }
     state->reconcile.observed = &state->observed;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The breaker's text, and what it reads of nft's. The kernel's view is in breaker_test.py. */
-#include "vrrp/kernel/breaker_rules.h"
+#include "vrrp/kernel/breaker/rules.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -193,8 +193,8 @@ static void answers_are_read(void **state)
         const struct kernel_breaker_peer one = peer(rows[at].address, rows[at].port);
 
         print_message("%s %u\n", rows[at].address, rows[at].port);
-        assert_int_equal(kernel_breaker_rules_names(answer, &one), rows[at].is_named);
-        assert_false(kernel_breaker_rules_names("", &one));
+        assert_int_equal(kernel_breaker_rules_is_listed(answer, &one), rows[at].is_named);
+        assert_false(kernel_breaker_rules_is_listed("", &one));
     }
 }
 
@@ -244,7 +244,7 @@ static void connections_are_read(void **state)
 
         print_message("%s\n", rows[at].rule);
         assert_int_equal(address_parse(rows[at].peer, &peer.address), 0);
-        assert_int_equal(kernel_breaker_rules_forwarded(rows[at].answer, &peer, paths, 3),
+        assert_int_equal(kernel_breaker_rules_parse_forwarded(rows[at].answer, &peer, paths, 3),
                          rows[at].count);
     }
 }
@@ -257,10 +257,10 @@ static void all_of_a_connection_is_read(void **state)
 
     (void)state;
     assert_int_equal(address_parse("192.0.2.11", &peer.address), 0);
-    assert_int_equal(kernel_breaker_rules_forwarded(ELEMENTS ONE END, &peer, &path, 1), 1);
-    assert_string_equal(address_format_host(&path.asked, text), "10.88.0.2");
+    assert_int_equal(kernel_breaker_rules_parse_forwarded(ELEMENTS ONE END, &peer, &path, 1), 1);
+    assert_string_equal(address_format_host(&path.target, text), "10.88.0.2");
     assert_string_equal(address_format_host(&path.peer, text), "192.0.2.11");
-    assert_int_equal(path.asked_port, 40000);
+    assert_int_equal(path.target_port, 40000);
     assert_int_equal(path.peer_port, 9000);
 }
 

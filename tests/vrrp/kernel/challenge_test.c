@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The bytes of a segment, compared with ones whose checksums were computed apart. */
-#include "vrrp/kernel/challenge.h"
+#include "vrrp/kernel/clients/challenge.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -34,12 +34,12 @@ static void bytes_are_these(void **state)
 
     (void)state;
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct kernel_challenge_path path = {.asked_port = rows[at].asked_port,
+        struct kernel_challenge_path path = {.target_port = rows[at].asked_port,
                                              .peer_port = rows[at].peer_port};
         uint8_t bytes[SEGMENT_BYTES];
 
         print_message("%s\n", rows[at].rule);
-        assert_int_equal(address_parse(rows[at].asked, &path.asked), 0);
+        assert_int_equal(address_parse(rows[at].asked, &path.target), 0);
         assert_int_equal(address_parse(rows[at].peer, &path.peer), 0);
         const struct segment segment = kernel_challenge_segment(&path);
         assert_int_equal(segment_write(&segment, bytes), rows[at].length);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/device.h"
+#include "vrrp/kernel/vmac/device.h"
 
 #include <linux/if_link.h>
 #include <setjmp.h>
@@ -14,7 +14,7 @@
 static struct kernel_observe_link ours(void)
 {
     struct kernel_observe_link link = {
-        .index = 7,
+        .ifindex = 7,
         .name = "rg4-51-2",
         .mac = {0x00, 0x00, 0x5e, 0x00, 0x01, 51},
         .parent = 2,
@@ -79,14 +79,14 @@ static void test_lack(void **state)
     struct kernel_observe_link link = ours();
 
     (void)state;
-    assert_int_equal(kernel_device_lack(&link), KERNEL_DEVICE_COMPLETE);
+    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_READY);
     link.sysctls.rp_filter = 1;
-    assert_int_equal(kernel_device_lack(&link), KERNEL_DEVICE_ASTRAY);
+    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_MISCONFIGURED);
     link.sysctls.rp_filter = 2;
     link.sysctls.arp_ignore = 0;
-    assert_int_equal(kernel_device_lack(&link), KERNEL_DEVICE_ASTRAY);
+    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_MISCONFIGURED);
     link.enabled = false;
-    assert_int_equal(kernel_device_lack(&link), KERNEL_DEVICE_DOWN);
+    assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_DOWN);
 }
 
 int main(void)

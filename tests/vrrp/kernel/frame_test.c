@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The bytes on the wire, compared with frames of known routers. */
-#include "vrrp/kernel/frame.h"
+#include "vrrp/kernel/address/frame.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

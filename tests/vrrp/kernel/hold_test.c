@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "vrrp/kernel/hold.h"
+#include "vrrp/kernel/clients/hold.h"
 
 static void only_beginnings_to_these(void **unused)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which address an interface calls its own, and when announcements begin anew. */
-#include "vrrp/kernel/link.h"
+#include "vrrp/kernel/address/link.h"
 
 #include <linux/rtnetlink.h>
 #include <setjmp.h>
@@ -75,16 +75,16 @@ static void own_address(void **state)
         struct kernel_links links = {0};
         const struct kernel_reconcile reconcile = {.observed = &observed, .round = 1};
         const struct kernel_observe_link eth0 = {
-            .index = INDEX, .name = "eth0", .up = true, .mtu = 1500};
+            .ifindex = INDEX, .name = "eth0", .up = true, .mtu = 1500};
         char text[ADDRESS_TEXT_BYTES];
 
-        kernel_observed_move(&observed, memory, 16);
+        kernel_observed_rehash(&observed, memory, 16);
         for (size_t of = 0; of < 3; of++)
-            if (rows[at].entries[of].index != 0)
+            if (rows[at].entries[of].ifindex != 0)
                 kernel_observed_put(&observed, &rows[at].entries[of]);
         assert_int_equal(kernel_link_put(&links, &eth0, 0), 1);
         const struct kernel_link link = kernel_link_describe(&links, "eth0", &reconcile);
-        assert_int_equal(link.index, INDEX);
+        assert_int_equal(link.ifindex, INDEX);
         assert_true(link.up);
         if (strcmp(link.ipv4.family ? address_format(&link.ipv4, text) : "", rows[at].ipv4) != 0)
             fail_msg("%s: IPv4 is %s", rows[at].rule, link.ipv4.family ? text : "none");
@@ -103,7 +103,7 @@ static void unknown_interface_has_no_index(void **state)
 
     (void)state;
     assert_string_equal(link.interface, "eth9");
-    assert_int_equal(link.index, 0);
+    assert_int_equal(link.ifindex, 0);
     assert_false(link.up);
 }
 
@@ -111,7 +111,7 @@ static void unknown_interface_has_no_index(void **state)
 static void fresh_links(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.index = INDEX, .name = "eth0"};
+    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0"};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0); /* down */
@@ -121,7 +121,7 @@ static void fresh_links(void **state)
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     link.mac[5] = 1;
     assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* another device behind it */
-    link.router = true;
+    link.is_router = true;
     assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* neighbours keep what an NA says */
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     assert_int_equal(links.count, 1);
@@ -132,21 +132,21 @@ static void fresh_links(void **state)
 static void routes_go(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.index = INDEX, .name = "eth0", .enabled = true};
+    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0", .enabled = true};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    kernel_link_at(&links, INDEX)->routed = true;
+    kernel_link_by_index(&links, INDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    assert_true(kernel_link_at(&links, INDEX)->routed);
+    assert_true(kernel_link_by_index(&links, INDEX)->has_link_local_route);
     link.enabled = false;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     link.enabled = true;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    assert_false(kernel_link_at(&links, INDEX)->routed);
-    kernel_link_at(&links, INDEX)->routed = true;
+    assert_false(kernel_link_by_index(&links, INDEX)->has_link_local_route);
+    kernel_link_by_index(&links, INDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
-    assert_false(kernel_link_at(&links, INDEX)->routed);
+    assert_false(kernel_link_by_index(&links, INDEX)->has_link_local_route);
     kernel_link_fini(&links);
 }
 
@@ -156,16 +156,16 @@ static void lists_replace(void **state)
 
     (void)state;
     for (uint32_t index = 1; index <= 40; index++) {
-        const struct kernel_observe_link link = {.index = index, .name = "x"};
+        const struct kernel_observe_link link = {.ifindex = index, .name = "x"};
         assert_true(kernel_link_put(&links, &link, index % 2) >= 0);
     }
     assert_int_equal(links.count, 40);
     kernel_link_sweep(&links, 1);
     assert_int_equal(links.count, 20);
-    assert_null(kernel_link_at(&links, 2));
-    assert_non_null(kernel_link_at(&links, 39));
+    assert_null(kernel_link_by_index(&links, 2));
+    assert_non_null(kernel_link_by_index(&links, 39));
     kernel_link_remove(&links, 39);
-    assert_null(kernel_link_at(&links, 39));
+    assert_null(kernel_link_by_index(&links, 39));
     kernel_link_fini(&links);
 }
 
@@ -173,28 +173,28 @@ static void lists_replace(void **state)
 static void shape(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.index = INDEX, .name = "eth0", .arp = true};
+    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0", .arp = true};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    link.up = link.enabled = link.router = true;
+    link.up = link.enabled = link.is_router = true;
     assert_int_equal(kernel_link_put(&links, &link, 1), 1);
     kernel_link_sweep(&links, 1);
-    assert_int_equal(links.shape, 0);
-    kernel_link_number(&links, INDEX);
-    kernel_link_number(&links, INDEX);
-    assert_int_equal(links.numbered, 1);
+    assert_int_equal(links.generation, 0);
+    kernel_link_mark_has_ipv4(&links, INDEX);
+    kernel_link_mark_has_ipv4(&links, INDEX);
+    assert_int_equal(links.with_ipv4_count, 1);
     link.mtu = 9000;
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
-    assert_int_equal(links.shape, 0);
+    assert_int_equal(links.generation, 0);
     link.arp = false; /* a port of another one */
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
-    assert_int_equal(links.shape, 1);
+    assert_int_equal(links.generation, 1);
     memcpy(link.name, "eth1", 4);
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
-    assert_int_equal(links.shape, 2);
+    assert_int_equal(links.generation, 2);
     kernel_link_remove(&links, INDEX);
-    assert_int_equal(links.shape, 3);
+    assert_int_equal(links.generation, 3);
     kernel_link_fini(&links);
 }
 

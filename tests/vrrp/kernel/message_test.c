@@ -90,7 +90,7 @@ static void link_travels(void **state)
 {
     const struct kernel_link link = {
         .interface = "a-name-of-15-by",
-        .index = UINT32_MAX,
+        .ifindex = UINT32_MAX,
         .up = true,
         .mac = {2, 0, 0, 0, 0, 1},
         .mtu = 9000,

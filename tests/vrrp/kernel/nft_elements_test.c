@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What goes to the kernel, byte by byte as nft sends it; that it is taken is for the breaker's test. */
-#include "vrrp/kernel/nft_elements.h"
+#include "vrrp/kernel/netlink/nft_elements.h"
 
 #include <linux/netfilter.h>
 #include <linux/netlink.h>
@@ -33,8 +33,8 @@ static void test_ipv4(void **state)
     size_t length;
 
     (void)state;
-    kernel_nft_elements_place(&element, &address, 9000);
-    uint8_t *bytes = kernel_nft_elements_write(&change, 7, &length);
+    kernel_nft_elements_set_key(&element, &address, 9000);
+    uint8_t *bytes = kernel_nft_elements_encode(&change, 7, &length);
     assert_non_null(bytes);
     assert_int_equal(length, 20 + 40 + 76 + 20);
     /* The port of the sender is the kernel's matter. */
@@ -53,7 +53,7 @@ static void test_ipv6_key(void **state)
     struct kernel_nft_element element;
 
     (void)state;
-    kernel_nft_elements_place(&element, &address, 443);
+    kernel_nft_elements_set_key(&element, &address, 443);
     assert_int_equal(element.key_bytes, sizeof(expected));
     assert_memory_equal(element.key, expected, sizeof(expected));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/nft_query.h"
+#include "vrrp/kernel/netlink/nft_query.h"
 
 #include <errno.h>
 #include <linux/netlink.h>
@@ -38,7 +38,7 @@ static void take(struct kernel_nft_query_search *search, uint16_t type, uint32_t
 
     message.header.nlmsg_len = (uint32_t)(NLMSG_HDRLEN + count);
     memcpy(message.bytes + NLMSG_HDRLEN, bytes, count);
-    kernel_nft_query_take(search, &message.header);
+    kernel_nft_query_handle_message(search, &message.header);
 }
 
 #define ROW(bytes) bytes, sizeof(bytes)
@@ -76,7 +76,7 @@ static void test_answers(void **state)
         struct kernel_nft_query_search search = {.sequence = OURS, .key = rows[at].key};
 
         take(&search, rows[at].type, rows[at].sequence, rows[at].bytes, rows[at].count);
-        assert_int_equal(search.whole_ms, rows[at].left_ms > 0 ? 3000 : 0);
+        assert_int_equal(search.timeout_ms, rows[at].left_ms > 0 ? 3000 : 0);
         if (search.left_ms != rows[at].left_ms || search.error != rows[at].error ||
             search.done != rows[at].done)
             fail_msg("%s: %lld ms, error %d, %s", rows[at].rule, (long long)search.left_ms,
@@ -111,7 +111,7 @@ static uint64_t print_of(uint8_t table, uint8_t first, uint8_t second)
     take(&search, RULE, OURS, ROW(of_first));
     take(&search, RULE, OURS, ROW(of_second));
     take(&search, RULE, OURS - 1, ROW(of_first)); /* for a former question */
-    return search.print;
+    return search.fingerprint;
 }
 
 static void test_print(void **state)

@@ -13,7 +13,7 @@
 #include <linux/netfilter.h>
 
 #include "base/log.h"
-#include "vrrp/kernel/nft.h"
+#include "vrrp/kernel/netlink/nft.h"
 
 #define HOUR_NS (60 * 60 * NS_PER_S)
 #define REFUSED "add rule netdev regha_test none accept"
@@ -39,7 +39,7 @@ static void a_refusal_is_said_once(void **state)
 {
     const struct kernel_nft_params params = {.family = NFPROTO_NETDEV,
                                              .table = "regha_test",
-                                             .refused = "it is refused",
+                                             .rejection_message = "it is refused",
                                              .lost = ignore};
     struct monotime now = monotime_now();
     struct loop *loop;
@@ -59,7 +59,7 @@ static void a_refusal_is_said_once(void **state)
     for (int hour = 0; hour < 4; hour++, now = monotime_add(now, HOUR_NS))
         assert_int_not_equal(kernel_nft_run(nft, REFUSED, now), 0);
     const int before = count_lines(log);
-    kernel_nft_note_accepted(nft);
+    kernel_nft_mark_accepted(nft);
     assert_int_not_equal(kernel_nft_run(nft, REFUSED, now), 0);
     const int after = count_lines(log);
     dup2(kept, STDERR_FILENO);

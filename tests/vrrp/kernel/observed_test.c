@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table against a list that is too simple to be wrong. */
-#include "vrrp/kernel/observed.h"
+#include "vrrp/kernel/address/observed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +14,7 @@
 static struct kernel_observed_entry entry(uint32_t index, uint8_t host, uint8_t prefix_bits)
 {
     return (struct kernel_observed_entry){
-        .index = index,
+        .ifindex = index,
         .address = {.family = AF_INET, .prefix_bits = prefix_bits, .bytes = {10, 0, 0, host}},
     };
 }
@@ -29,7 +29,7 @@ static void put_find_remove(void **state)
 
     (void)state;
     assert_null(kernel_observed_find(&observed, 1, &one.address));
-    kernel_observed_move(&observed, memory, SIZE);
+    kernel_observed_rehash(&observed, memory, SIZE);
     assert_non_null(kernel_observed_put(&observed, &one));
     assert_non_null(kernel_observed_put(&observed, &other));
     assert_non_null(kernel_observed_put(&observed, &elsewhere));
@@ -56,7 +56,7 @@ static void order_survives_replacing(void **state)
     const struct kernel_observed_entry second = entry(1, 2, 32);
 
     (void)state;
-    kernel_observed_move(&observed, memory, SIZE);
+    kernel_observed_rehash(&observed, memory, SIZE);
     kernel_observed_put(&observed, &first);
     kernel_observed_put(&observed, &second);
     first.tagged = true;
@@ -73,7 +73,7 @@ static void full_is_refused_and_grows(void **state)
     struct kernel_observed observed = {0};
 
     (void)state;
-    kernel_observed_move(&observed, small, 8);
+    kernel_observed_rehash(&observed, small, 8);
     for (uint8_t host = 0; host < 6; host++) {
         const struct kernel_observed_entry more = entry(1, host, 32);
         assert_non_null(kernel_observed_put(&observed, &more));
@@ -81,7 +81,7 @@ static void full_is_refused_and_grows(void **state)
     const struct kernel_observed_entry last = entry(1, 6, 32);
     assert_true(kernel_observed_is_full(&observed));
     assert_null(kernel_observed_put(&observed, &last));
-    kernel_observed_move(&observed, large, 16);
+    kernel_observed_rehash(&observed, large, 16);
     assert_int_equal(observed.count, 6);
     assert_non_null(kernel_observed_put(&observed, &last));
     for (uint8_t host = 0; host < 7; host++) {
@@ -113,19 +113,19 @@ static void many_changes(void **state)
     uint32_t random = 1;
 
     (void)state;
-    kernel_observed_move(&observed, memory, 256);
+    kernel_observed_rehash(&observed, memory, 256);
     for (int step = 0; step < 20000; step++) {
         random = random * 1664525U + 1013904223U;
         const uint32_t link = random >> 16 & 0xff;
         const uint8_t host = (uint8_t)(random >> 24) % HOSTS;
         struct kernel_observed_entry some = entry(link % LINKS + 1, host, 32);
 
-        some.dump = random >> 13 & 1;
+        some.dump_generation = random >> 13 & 1;
         there[link % LINKS][host] = random >> 9 & 1;
         if (there[link % LINKS][host])
             kernel_observed_put(&observed, &some);
         else
-            kernel_observed_remove(&observed, some.index, &some.address);
+            kernel_observed_remove(&observed, some.ifindex, &some.address);
         if (step % 500 == 0)
             compare(&observed, there);
     }
@@ -138,8 +138,8 @@ static void many_changes(void **state)
         for (uint8_t host = 0; host < HOSTS; host++) {
             const struct kernel_observed_entry some = entry(link + 1, host, 32);
             const struct kernel_observed_entry *found =
-                kernel_observed_find(&observed, some.index, &some.address);
-            there[link][host] = found != NULL && found->dump == 1;
+                kernel_observed_find(&observed, some.ifindex, &some.address);
+            there[link][host] = found != NULL && found->dump_generation == 1;
         }
     kernel_observed_sweep(&observed, 1);
     compare(&observed, there);

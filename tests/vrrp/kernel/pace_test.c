@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Which announcement goes when. Time is a loop variable. */
-#include "vrrp/kernel/pace.h"
+#include "vrrp/kernel/address/pace.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,7 +22,7 @@ static size_t run(struct kernel_pace *pace, int64_t span_ns, int64_t sent_ms[SEN
     size_t count = 0;
 
     for (; now.ns <= end.ns && count < SENT_MAX; now = kernel_pace_next(pace, &limits))
-        if (kernel_pace_take(pace, &limits, now))
+        if (kernel_pace_try_send(pace, &limits, now))
             sent_ms[count++] = monotime_since(BEGIN, now) / MS;
     return count;
 }
@@ -58,9 +58,9 @@ static void stopped_is_silent(void **state)
 
     (void)state;
     kernel_pace_start(&pace, 5, NS_PER_S, BEGIN);
-    assert_true(kernel_pace_take(&pace, &limits, BEGIN));
+    assert_true(kernel_pace_try_send(&pace, &limits, BEGIN));
     kernel_pace_stop(&pace);
-    assert_false(kernel_pace_take(&pace, &limits, monotime_add(BEGIN, 10 * NS_PER_S)));
+    assert_false(kernel_pace_try_send(&pace, &limits, monotime_add(BEGIN, 10 * NS_PER_S)));
     assert_true(kernel_pace_next(&pace, &limits).ns == MONOTIME_NEVER.ns);
 }
 
@@ -74,15 +74,15 @@ static void firsts_do_not_wait_for_repeats(void **state)
 
     (void)state;
     kernel_pace_start(&busy, 5, 1, BEGIN);
-    assert_true(kernel_pace_take(&busy, &limits, BEGIN));
+    assert_true(kernel_pace_try_send(&busy, &limits, BEGIN));
     busy.due = BEGIN;
-    for (; kernel_pace_take(&busy, &limits, BEGIN); repeats++)
+    for (; kernel_pace_try_send(&busy, &limits, BEGIN); repeats++)
         busy.due = BEGIN;
     assert_int_equal(repeats, KERNEL_PACE_REPEAT_BURST);
     for (size_t at = 0; at < ARRAY_SIZE(firsts); at++) {
         kernel_pace_start(&firsts[at], 5, 0, BEGIN);
         assert_true(kernel_pace_is_first(&firsts[at]));
-        assert_true(kernel_pace_take(&firsts[at], &limits, BEGIN));
+        assert_true(kernel_pace_try_send(&firsts[at], &limits, BEGIN));
         assert_false(kernel_pace_is_first(&firsts[at]));
     }
 }
@@ -105,7 +105,7 @@ static void rate_is_bounded(void **state)
         for (size_t at = 0; at < ARRAY_SIZE(all); at++) {
             const bool first = kernel_pace_is_first(&all[at]);
 
-            if (!kernel_pace_take(&all[at], &limits, now))
+            if (!kernel_pace_try_send(&all[at], &limits, now))
                 continue;
             sent++;
             last_ms = ms;

@@ -11,7 +11,7 @@ static void many_are_routed_first(void **state)
     static const unsigned steps[] = {KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE,
                                      KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD};
     struct story story;
-    struct kernel_want wants[3];
+    struct kernel_wanted_address wants[3];
 
     (void)state;
     begin(&story, true);
@@ -24,7 +24,7 @@ static void many_are_routed_first(void **state)
     story.reconcile.want_count = 3;
     for (unsigned at = 0; at < 6; at++) {
         assert_int_equal(step(&story, NOW), steps[at]);
-        assert_int_equal(story.change.early, at >= 3);
+        assert_int_equal(story.change.has_placeholder, at >= 3);
         assert_int_equal(result(&story, 0, NOW),
                          at < 3 ? KERNEL_OUTCOME_ADDED : KERNEL_OUTCOME_RENEWED);
         assert_true(kernel_reconcile_is_settled(&story.reconcile, &wants[at % 3]));
@@ -49,7 +49,7 @@ static void a_route_goes_with_its_want(void **state)
     route(&story);
     story.want.hold = false;
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_REMOVE);
-    assert_true(story.change.early);
+    assert_true(story.change.has_placeholder);
     assert_int_equal(result(&story, ESRCH, NOW), KERNEL_OUTCOME_REMOVED); /* its link went down */
     assert_int_equal(step(&story, NOW), NOTHING);
 
@@ -72,7 +72,7 @@ static void an_address_that_fails_after_its_route_is_absent(void **state)
     assert_false(kernel_reconcile_is_settled(&story.reconcile, &story.want));
     assert_int_equal(step(&story, NOW), NOTHING);
     assert_int_not_equal(step(&story, story.next), NOTHING);
-    assert_false(story.change.early);
+    assert_false(story.change.has_placeholder);
 }
 
 static void anothers_address_is_never_routed(void **state)
@@ -92,19 +92,19 @@ static void anothers_address_is_never_routed(void **state)
 static void begin_crowd(struct story *story, size_t routed_from)
 {
     static struct kernel_observed_entry entries[512];
-    static struct kernel_want wants[CROWD];
+    static struct kernel_wanted_address wants[CROWD];
 
     begin(story, true);
     memset(entries, 0, sizeof(entries));
-    kernel_observed_move(&story->observed, entries, ARRAY_SIZE(entries));
+    kernel_observed_rehash(&story->observed, entries, ARRAY_SIZE(entries));
     for (size_t at = 0; at < CROWD; at++) {
         wants[at] = story->want;
         wants[at].address.bytes[3] = (uint8_t)at;
-        const struct kernel_observed_entry entry = {.index = LINK,
+        const struct kernel_observed_entry entry = {.ifindex = LINK,
                                                     .address = wants[at].address,
                                                     .tagged = true,
-                                                    .early = at >= routed_from,
-                                                    .seen = NOW,
+                                                    .is_placeholder = at >= routed_from,
+                                                    .last_event = NOW,
                                                     .valid_s = KERNEL_RECONCILE_VALID_S};
         assert_non_null(kernel_observed_put(&story->observed, &entry));
     }
@@ -128,8 +128,9 @@ static void run_slowly(struct story *story)
         for (size_t at = 0; at < story->observed.size; at++) {
             const struct kernel_observed_entry *entry = &story->observed.entries[at];
 
-            if (entry->index != 0 && !entry->early)
-                assert_true(monotime_since(entry->seen, now) < KERNEL_RECONCILE_VALID_S * NS_PER_S);
+            if (entry->ifindex != 0 && !entry->is_placeholder)
+                assert_true(monotime_since(entry->last_event, now) <
+                            KERNEL_RECONCILE_VALID_S * NS_PER_S);
         }
     }
 }
@@ -151,7 +152,7 @@ static void no_route_stays_while_renewals_are_behind(void **state)
     begin_crowd(&story, 0);
     run_slowly(&story);
     for (size_t at = 0; at < story.observed.size; at++)
-        assert_false(story.observed.entries[at].early);
+        assert_false(story.observed.entries[at].is_placeholder);
 }
 
 int main(void)

@@ -45,13 +45,13 @@ static void rules(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct row *row = &rows[at];
         struct kernel_observed observed;
-        struct kernel_want want = {.index = LINK, .address = vip, .hold = row->hold};
+        struct kernel_wanted_address want = {.ifindex = LINK, .address = vip, .hold = row->hold};
         struct kernel_reconcile reconcile = {
             .wants = &want,
             .want_count = row->wanted,
             .observed = &observed,
             .goals_known = row->goals_known,
-            .act_until = row->orphaned ? NOW : MONOTIME_NEVER,
+            .orphaned_at = row->orphaned ? NOW : MONOTIME_NEVER,
         };
         struct kernel_change changes[CHANGES_MAX];
         struct monotime next;
@@ -104,7 +104,7 @@ static void fight_is_limited(void **state)
     begin(&story, true);
     for (; step(&story, NOW) == KERNEL_CHANGE_ADD && adds < 100; adds++)
         result(&story, 0, NOW);
-    assert_int_equal(adds, KERNEL_RECONCILE_ADDS);
+    assert_int_equal(adds, KERNEL_RECONCILE_ADDS_PER_S);
     assert_true(story.next.ns == monotime_add(NOW, NS_PER_S).ns);
     assert_int_equal(step(&story, story.next), KERNEL_CHANGE_ADD);
 }
@@ -131,7 +131,7 @@ static void no_interface_is_an_error(void **state)
 
     (void)state;
     begin(&story, true);
-    story.want.index = 0;
+    story.want.ifindex = 0;
     assert_int_equal(step(&story, NOW), NOTHING);
     assert_int_equal(story.want.error, ENODEV);
 }
@@ -145,7 +145,7 @@ static void leftovers_and_ours_are_told_apart(void **state)
     put(&story.observed, TAGGED, NOW);
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_REMOVE);
     assert_int_equal(result(&story, 0, NOW), KERNEL_OUTCOME_REMOVED_STRAY);
-    story.want.held = true;
+    story.want.was_present = true;
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_REMOVE);
     assert_int_equal(result(&story, EADDRNOTAVAIL, NOW), KERNEL_OUTCOME_REMOVED);
     kernel_observed_remove(&story.observed, LINK, &vip);
@@ -194,9 +194,9 @@ static void rest_needs_no_comparison(void **state)
     const uint32_t round = story.reconcile.round;
     assert_int_equal(step_unchanged(&story, story.next), KERNEL_CHANGE_RENEW);
     assert_int_equal(story.reconcile.round, round);
-    kernel_observed_find(&story.observed, LINK, &vip)->want = 7;
+    kernel_observed_find(&story.observed, LINK, &vip)->want_index = 7;
     put(&story.observed, TAGGED, NOW); /* the event of a renewal */
-    assert_int_equal(kernel_observed_find(&story.observed, LINK, &vip)->want, 7);
+    assert_int_equal(kernel_observed_find(&story.observed, LINK, &vip)->want_index, 7);
     kernel_observed_remove(&story.observed, LINK, &vip);
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
 }
@@ -244,7 +244,7 @@ static void lifetime_follows_the_guard(void **state)
 
 static void many_addresses_are_renewed_less_often(void **state)
 {
-    static struct kernel_want wants[5100];
+    static struct kernel_wanted_address wants[5100];
     const struct monotime now = monotime_add(NOW, KERNEL_RECONCILE_RETRY_NS);
     struct story story;
 
@@ -275,7 +275,7 @@ static void orphans_are_kept_for_a_while(void **state)
     begin(&story, true);
     story.reconcile.want_count = 0;
     story.reconcile.goals_known = false;
-    story.reconcile.act_until = end;
+    story.reconcile.orphaned_at = end;
     put(&story.observed, TAGGED, (struct monotime){0}); /* found at start */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = story.next)
         if (step(&story, now) == KERNEL_CHANGE_RENEW) {
@@ -295,10 +295,10 @@ static void lapsed_while_orphaned_is_no_restore(void **state)
     begin(&story, true);
     put(&story.observed, TAGGED, NOW);
     assert_int_equal(step(&story, NOW), NOTHING);
-    story.reconcile.act_until = NOW;
+    story.reconcile.orphaned_at = NOW;
     kernel_observed_remove(&story.observed, LINK, &vip);
     assert_int_equal(step(&story, NOW), NOTHING);
-    story.reconcile.act_until = MONOTIME_NEVER;
+    story.reconcile.orphaned_at = MONOTIME_NEVER;
     assert_int_equal(step(&story, NOW), KERNEL_CHANGE_ADD);
     assert_int_equal(result(&story, 0, NOW), KERNEL_OUTCOME_ADDED);
 }
@@ -307,7 +307,7 @@ static void lapsed_while_orphaned_is_no_restore(void **state)
 static void hold_wins(void **state)
 {
     struct story story;
-    struct kernel_want wants[2];
+    struct kernel_wanted_address wants[2];
 
     (void)state;
     begin(&story, true);
@@ -323,7 +323,7 @@ static void hold_wins(void **state)
 static void what_does_not_fit_is_due_at_once(void **state)
 {
     struct story story;
-    struct kernel_want wants[2];
+    struct kernel_wanted_address wants[2];
 
     (void)state;
     begin(&story, true);
@@ -338,7 +338,7 @@ static void what_does_not_fit_is_due_at_once(void **state)
 static void own_address_is_nobodys_goal(void **state)
 {
     struct story story;
-    struct kernel_observed_entry own = {.index = LINK, .address = vip};
+    struct kernel_observed_entry own = {.ifindex = LINK, .address = vip};
 
     (void)state;
     begin(&story, false);
@@ -353,13 +353,14 @@ static void own_address_is_nobodys_goal(void **state)
     assert_true(kernel_reconcile_is_present(&story.reconcile, &story.want));
 }
 
-static struct kernel_reconcile wanting(struct kernel_want *want, struct kernel_observed *observed)
+static struct kernel_reconcile wanting(struct kernel_wanted_address *want,
+                                       struct kernel_observed *observed)
 {
     return (struct kernel_reconcile){.wants = want,
                                      .want_count = 1,
                                      .observed = observed,
                                      .goals_known = true,
-                                     .act_until = MONOTIME_NEVER};
+                                     .orphaned_at = MONOTIME_NEVER};
 }
 
 /* The kernel would keep what is wrong with it, and remove ours along with the stray. */
@@ -382,19 +383,20 @@ static void an_unfit_ipv6_address_goes_first(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
         static struct kernel_observed_entry entries[8];
         struct kernel_observed observed = {0};
-        struct kernel_observed_entry there = {.index = LINK,
+        struct kernel_observed_entry there = {.ifindex = LINK,
                                               .address = {AF_INET6, 128, {0xfd, [15] = 1}},
                                               .tagged = cases[at].tagged,
                                               .usable = cases[at].usable,
                                               .valid_s = KERNEL_RECONCILE_VALID_S,
-                                              .seen = NOW};
-        struct kernel_want want = {.index = LINK, .address = there.address, .hold = true};
+                                              .last_event = NOW};
+        struct kernel_wanted_address want = {
+            .ifindex = LINK, .address = there.address, .hold = true};
         struct kernel_reconcile reconcile = wanting(&want, &observed);
         struct kernel_change changes[CHANGES_MAX];
         struct monotime next;
 
         memset(entries, 0, sizeof(entries));
-        kernel_observed_move(&observed, entries, 8);
+        kernel_observed_rehash(&observed, entries, 8);
         there.address.prefix_bits = cases[at].prefix_bits;
         kernel_observed_put(&observed, &there);
         const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
@@ -417,14 +419,14 @@ static void an_ipv6_address_is_there_with_the_answer(void **state)
 {
     static struct kernel_observed_entry entries[8];
     struct kernel_observed observed = {0};
-    struct kernel_want want = {
-        .index = LINK, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .hold = true};
+    struct kernel_wanted_address want = {
+        .ifindex = LINK, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .hold = true};
     struct kernel_reconcile reconcile = wanting(&want, &observed);
     struct kernel_change changes[CHANGES_MAX];
     struct monotime next;
 
     (void)state;
-    kernel_observed_move(&observed, entries, 8);
+    kernel_observed_rehash(&observed, entries, 8);
     assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
     assert_int_equal(kernel_reconcile_result(&reconcile, &changes[0], 0, NOW),
                      KERNEL_OUTCOME_ADDED);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The guard's text: whole for one virtual router, and what varies. The kernel's view is in namespaces_test.py. */
-#include "vrrp/kernel/rules.h"
+#include "vrrp/kernel/guard/rules.h"
 
 #include <linux/if_link.h>
 #include <setjmp.h>
@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "vrrp/kernel/device.h"
+#include "vrrp/kernel/vmac/device.h"
 
 #define MS NS_PER_MS
 
@@ -35,8 +35,8 @@ static void set(struct stage *stage, const struct kernel_goal *one, const struct
 {
     const struct kernel_goal *goals[] = {one, other};
     const struct kernel_wanted_set wanted = {goals, other != NULL ? 2 : 1, false};
-    const struct kernel_observe_link links[] = {{.index = 4, .name = "eth0"},
-                                                {.index = 5, .name = "eth\"1"}};
+    const struct kernel_observe_link links[] = {{.ifindex = 4, .name = "eth0"},
+                                                {.ifindex = 5, .name = "eth\"1"}};
     struct err err;
 
     *stage = (struct stage){0};
@@ -116,35 +116,35 @@ static void one_router(void **state)
         "add element netdev regha guarded_4 { 4 . 10.0.0.100 : goto check_4_51_4 }\n";
     const struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 303 * MS);
     int64_t left = 120;
-    const struct kernel_rules_lives lives = {&left, left_ms};
+    const struct kernel_guard_rules_grace_source lives = {&left, left_ms};
     struct stage stage;
 
     (void)state;
     set(&stage, &one, NULL);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_string_equal(text, table);
     free(text);
-    text = kernel_rules_grace(&stage.wanted, &stage.links, &lives);
+    text = kernel_guard_rules_grace(&stage.wanted, &stage.links, &lives);
     assert_string_equal(text,
                         "add element netdev regha alive_4_51 { 4 timeout 300ms expires 120ms }\n");
     free(text);
     left = 0; /* whoever is silent stays so */
-    text = kernel_rules_grace(&stage.wanted, &stage.links, &lives);
+    text = kernel_guard_rules_grace(&stage.wanted, &stage.links, &lives);
     assert_string_equal(text, "");
     free(text);
-    text = kernel_rules_refresh(&stage.wanted, &stage.links);
+    text = kernel_guard_rules_refresh(&stage.wanted, &stage.links);
     assert_string_equal(text, "flush set netdev regha guarding\n"
                               "add element netdev regha guarding { 4 timeout 14s }\n");
     free(text);
     struct kernel_nft_element element;
     const uint32_t index = 4;
-    assert_int_equal(kernel_rules_guarding(&stage.wanted, &stage.links, &element), 1);
+    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, &element), 1);
     assert_string_equal(element.set, "guarding");
     assert_int_equal(element.timeout_ms, 14000);
     assert_int_equal(element.key_bytes, sizeof(index));
     assert_memory_equal(element.key, &index, sizeof(index));
     stage.wanted.want_count = 5100;
-    assert_int_equal(kernel_rules_guarding(&stage.wanted, &stage.links, &element), 1);
+    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, &element), 1);
     assert_int_equal(element.timeout_ms, 70000); /* their lifetime is 45 s */
     clear(&stage);
 }
@@ -167,9 +167,9 @@ static void nothing_to_guard_is_no_table(void **state)
             goal("a", rows[at].interface, "10.0.0.100", rows[at].guard_ns);
 
         set(&stage, &one, NULL);
-        char *text = kernel_rules_table(&stage.wanted, &stage.links);
+        char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
         assert_string_equal(text, "");
-        assert_false(kernel_rules_covers(&stage.links, &one));
+        assert_false(kernel_guard_rules_covers(&stage.links, &one));
         free(text);
         clear(&stage);
     }
@@ -185,7 +185,7 @@ static void shared_address_is_written_once(void **state)
     (void)state;
     other.vrid = 52;
     set(&stage, &one, &other);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_int_equal(occurrences(text, "10.0.0.100 : goto check_4_51_4"), 1);
     assert_int_equal(occurrences(text, "10.0.0.100"), 1);
     assert_int_equal(occurrences(text, "hook egress"), 1);
@@ -202,7 +202,7 @@ static void families_are_apart(void **state)
 
     (void)state;
     set(&stage, &four, &six);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000033 : goto advert_4_51_4 }"));
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "guarded_6 { 4 . fd00::100 : goto check_6_51_4 }"));
@@ -218,13 +218,13 @@ static void interfaces_are_apart(void **state)
 {
     const struct kernel_goal front = goal("a", "eth0", "fe80::100", 300 * MS);
     const struct kernel_goal back = goal("b", "eth2", "fe80::100", 900 * MS);
-    const struct kernel_observe_link link = {.index = 6, .name = "eth2"};
+    const struct kernel_observe_link link = {.ifindex = 6, .name = "eth2"};
     struct stage stage;
 
     (void)state;
     set(&stage, &front, &back);
     assert_int_equal(kernel_link_put(&stage.links, &link, 0), 0);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "adverts { 6 . 0x72000133 : goto advert_6_51_6 }"));
     assert_non_null(
@@ -242,9 +242,9 @@ static void interfaces_are_apart(void **state)
 static void others_are_asked(void **state)
 {
     const struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    const struct kernel_observe_link links[] = {{.index = 6, .name = "eth2", .arp = true},
-                                                {.index = 7, .name = "veth1", .arp = true},
-                                                {.index = 8, .name = "port1"}};
+    const struct kernel_observe_link links[] = {{.ifindex = 6, .name = "eth2", .arp = true},
+                                                {.ifindex = 7, .name = "veth1", .arp = true},
+                                                {.ifindex = 8, .name = "port1"}};
     struct kernel_nft_element elements[5];
     struct stage stage;
 
@@ -252,15 +252,15 @@ static void others_are_asked(void **state)
     set(&stage, &one, NULL);
     for (size_t at = 0; at < 3; at++)
         assert_int_equal(kernel_link_put(&stage.links, &links[at], 0), 0);
-    kernel_link_number(&stage.links, 6);
-    kernel_link_number(&stage.links, 8);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    kernel_link_mark_has_ipv4(&stage.links, 6);
+    kernel_link_mark_has_ipv4(&stage.links, 8);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_int_equal(occurrences(text, "hook egress"), 2);
     assert_non_null(strstr(text, "out_6 meta protocol arp meta oif @guarding goto local_arp\n"));
     assert_int_equal(occurrences(text, " out_6 "), 2);
     assert_int_equal(occurrences(text, "add rule netdev regha local_arp"), 1);
     free(text);
-    assert_int_equal(kernel_rules_guarding(&stage.wanted, &stage.links, elements), 2);
+    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, elements), 2);
     clear(&stage);
 }
 
@@ -268,19 +268,20 @@ static void others_are_asked(void **state)
 static void device_is_deaf(void **state)
 {
     struct kernel_goal one = goal("a", "eth0", "fd00::100", 300 * MS);
-    struct kernel_observe_link link = {.index = 6, .parent = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
+    struct kernel_observe_link link = {
+        .ifindex = 6, .parent = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
     struct stage stage;
 
     (void)state;
     one.virtual_mac = true;
     set(&stage, &one, NULL);
-    char *text = kernel_rules_table(&stage.wanted, &stage.links);
+    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_int_equal(occurrences(text, "hook ingress"), 0); /* it is not there yet */
     free(text);
     assert_true(kernel_device_name(AF_INET6, 51, 4, link.name));
     kernel_message_virtual_mac(AF_INET6, 51, link.mac);
     assert_int_equal(kernel_link_put(&stage.links, &link, 0), 0);
-    text = kernel_rules_table(&stage.wanted, &stage.links);
+    text = kernel_guard_rules_table(&stage.wanted, &stage.links);
     assert_int_equal(occurrences(text, "in_6 { type filter hook ingress device \"rg6-51-4\""), 1);
     assert_non_null(strstr(text, "in_6 meta iif and 0 or 4 @guarding goto check_6_51_4\n"));
     free(text);
@@ -292,19 +293,19 @@ static void table_does_not_depend_on_who_holds(void **state)
 {
     struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 300 * MS);
     int64_t left = 120;
-    const struct kernel_rules_lives lives = {&left, left_ms};
+    const struct kernel_guard_rules_grace_source lives = {&left, left_ms};
     struct stage held, idle;
 
     (void)state;
     set(&held, &one, NULL);
     one.hold = false;
     set(&idle, &one, NULL);
-    char *text = kernel_rules_table(&held.wanted, &held.links);
-    char *other = kernel_rules_table(&idle.wanted, &idle.links);
+    char *text = kernel_guard_rules_table(&held.wanted, &held.links);
+    char *other = kernel_guard_rules_table(&idle.wanted, &idle.links);
     assert_string_equal(text, other);
     free(text);
     free(other);
-    text = kernel_rules_grace(&idle.wanted, &idle.links, &lives);
+    text = kernel_guard_rules_grace(&idle.wanted, &idle.links, &lives);
     assert_string_equal(text, "");
     free(text);
     clear(&held);

@@ -3,7 +3,7 @@
 #ifndef TESTS_VRRP_KERNEL_STORY_H
 #define TESTS_VRRP_KERNEL_STORY_H
 
-#include "vrrp/kernel/reconcile.h"
+#include "vrrp/kernel/address/reconcile.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -36,10 +36,10 @@ static const struct address vip = {.family = AF_INET, .prefix_bits = 32, .bytes 
 static inline void put(struct kernel_observed *observed, enum there there, struct monotime seen)
 {
     struct kernel_observed_entry entry = {
-        .index = there == TAGGED_ELSEWHERE ? OTHER : LINK,
+        .ifindex = there == TAGGED_ELSEWHERE ? OTHER : LINK,
         .address = vip,
         .tagged = there == TAGGED || there == TAGGED_WIDE || there == TAGGED_ELSEWHERE,
-        .seen = seen,
+        .last_event = seen,
         .valid_s = KERNEL_RECONCILE_VALID_S,
     };
 
@@ -53,12 +53,12 @@ static inline void clear(struct kernel_observed *observed)
 {
     memset(memory, 0, sizeof(memory));
     *observed = (struct kernel_observed){0};
-    kernel_observed_move(observed, memory, ARRAY_SIZE(memory));
+    kernel_observed_rehash(observed, memory, ARRAY_SIZE(memory));
 }
 
 struct story {
     struct kernel_observed observed;
-    struct kernel_want want;
+    struct kernel_wanted_address want;
     struct kernel_reconcile reconcile;
     struct kernel_change change;
     struct monotime next;
@@ -66,14 +66,14 @@ struct story {
 
 static inline void begin(struct story *story, bool hold)
 {
-    *story = (struct story){.want = {.index = LINK, .address = vip, .hold = hold}};
+    *story = (struct story){.want = {.ifindex = LINK, .address = vip, .hold = hold}};
     clear(&story->observed);
     story->reconcile = (struct kernel_reconcile){
         .wants = &story->want,
         .want_count = 1,
         .observed = &story->observed,
         .goals_known = true,
-        .act_until = MONOTIME_NEVER,
+        .orphaned_at = MONOTIME_NEVER,
     };
 }
 

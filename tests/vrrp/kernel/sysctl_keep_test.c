@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/sysctl_keep.h"
+#include "vrrp/kernel/vmac/sysctl_keep.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -31,7 +31,7 @@ static void test_recipe_and_undo(void **state)
     for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
         const struct kernel_observe_sysctls before = {rows[at].before[0], rows[at].before[1], 0};
         const struct kernel_observe_sysctls is = {rows[at].is[0], rows[at].is[1], 0};
-        const struct kernel_observe_sysctls recipe = kernel_sysctl_keep_recipe(&before);
+        const struct kernel_observe_sysctls recipe = kernel_sysctl_keep_required(&before);
         const struct kernel_observe_sysctls undone = kernel_sysctl_keep_undo(&before, &is);
 
         if (recipe.arp_ignore != rows[at].recipe[0] || recipe.arp_announce != rows[at].recipe[1] ||
@@ -42,7 +42,7 @@ static void test_recipe_and_undo(void **state)
 
 static struct kernel_observe_link interface(uint32_t index, const char *name)
 {
-    struct kernel_observe_link link = {.index = index, .sysctls = {.arp_announce = index % 3}};
+    struct kernel_observe_link link = {.ifindex = index, .sysctls = {.arp_announce = index % 3}};
 
     memcpy(link.name, name, strlen(name) + 1);
     return link;
@@ -59,12 +59,12 @@ static void test_write_and_read(void **state)
     assert_non_null(text);
     for (uint32_t index = 1; index <= KERNEL_SYSCTL_KEEP_ENTRIES; index++) {
         link = interface(UINT32_MAX - index, "abcdefghijklmno");
-        assert_true(kernel_sysctl_keep_note(keep, &link));
+        assert_true(kernel_sysctl_keep_save(keep, &link));
     }
     link = interface(1, "eth0");
-    assert_false(kernel_sysctl_keep_note(keep, &link));
+    assert_false(kernel_sysctl_keep_save(keep, &link));
     link = interface(UINT32_MAX - 1, "renamed");
-    assert_true(kernel_sysctl_keep_note(keep, &link)); /* what was noted first stays */
+    assert_true(kernel_sysctl_keep_save(keep, &link)); /* what was noted first stays */
     assert_string_equal(kernel_sysctl_keep_find(keep, UINT32_MAX - 1)->name, "abcdefghijklmno");
     assert_true(kernel_sysctl_keep_write(keep, BOOT, text) < KERNEL_SYSCTL_KEEP_BYTES);
     assert_true(kernel_sysctl_keep_read(back, BOOT, text));

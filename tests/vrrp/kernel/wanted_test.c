@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sets of goals: what is replaced, what keeps its history, what is refused. */
-#include "vrrp/kernel/wanted.h"
+#include "vrrp/kernel/address/wanted.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -81,8 +81,8 @@ static void history_is_kept(void **state)
     (void)state;
     apply(&wanted, &a, NULL, false);
     wanted.goals[0].restored = 7;
-    wanted.wants[1].held = true;
-    wanted.wants[1].index = 4;
+    wanted.wants[1].was_present = true;
+    wanted.wants[1].ifindex = 4;
     wanted.paces[1].active = true;
     a.address_count = 1;
     a.addresses[0] = a.addresses[1]; /* the first is gone, the second stays */
@@ -90,11 +90,11 @@ static void history_is_kept(void **state)
     apply(&wanted, &b, &a, false);
     assert_int_equal(wanted.goals[1].restored, 7);
     assert_true(wanted.goals[1].announce_again);
-    assert_true(wanted.wants[1].held);
+    assert_true(wanted.wants[1].was_present);
     assert_true(wanted.paces[1].active);
     assert_int_equal(wanted.goals[0].restored, 0);
     assert_false(wanted.goals[0].announce_again);
-    assert_false(wanted.wants[0].held);
+    assert_false(wanted.wants[0].was_present);
     kernel_wanted_fini(&wanted);
 }
 
@@ -105,10 +105,10 @@ static void another_interface_is_another_address(void **state)
 
     (void)state;
     apply(&wanted, &here, NULL, false);
-    wanted.wants[0].held = true;
+    wanted.wants[0].was_present = true;
     wanted.paces[0].active = true;
     apply(&wanted, &there, NULL, false);
-    assert_false(wanted.wants[0].held);
+    assert_false(wanted.wants[0].was_present);
     assert_false(wanted.paces[0].active);
     kernel_wanted_fini(&wanted);
 }
@@ -121,9 +121,9 @@ static void who_moves_stays_in_place(void **state)
 
     (void)state;
     apply(&wanted, &a, &b, false);
-    const struct kernel_want *wants = wanted.wants;
-    wanted.wants[2].held = true;
-    wanted.wants[2].index = 4;
+    const struct kernel_wanted_address *wants = wanted.wants;
+    wanted.wants[2].was_present = true;
+    wanted.wants[2].ifindex = 4;
     wanted.paces[2].active = true;
     b.hold = false;
     b.announce_serial++;
@@ -135,8 +135,8 @@ static void who_moves_stays_in_place(void **state)
     assert_false(wanted.goals[0].announce_again);
     assert_true(wanted.wants[0].hold && wanted.wants[1].hold);
     assert_false(wanted.wants[2].hold);
-    assert_true(wanted.wants[2].held && wanted.paces[2].active);
-    assert_int_equal(wanted.wants[2].index, 4);
+    assert_true(wanted.wants[2].was_present && wanted.paces[2].active);
+    assert_int_equal(wanted.wants[2].ifindex, 4);
     a.hold = false;
     apply(&wanted, &a, &b, true);
     assert_false(wanted.goals[1].announce_again); /* asked for once */
@@ -153,17 +153,17 @@ static void shape_is_more_than_hold(void **state)
 
     (void)state;
     apply(&wanted, &a, &b, false);
-    const uint32_t shape = wanted.shape;
+    const uint32_t shape = wanted.generation;
     a.hold = false;
     a.announce_serial++;
     apply(&wanted, &a, NULL, true);
-    assert_int_equal(wanted.shape, shape);
+    assert_int_equal(wanted.generation, shape);
     a.guard_ns = 1;
     apply(&wanted, &a, NULL, true);
-    assert_int_not_equal(wanted.shape, shape);
-    const uint32_t with_b = wanted.shape;
+    assert_int_not_equal(wanted.generation, shape);
+    const uint32_t with_b = wanted.generation;
     apply(&wanted, &a, NULL, false);
-    assert_int_not_equal(wanted.shape, with_b);
+    assert_int_not_equal(wanted.generation, with_b);
     kernel_wanted_fini(&wanted);
 }
 
@@ -186,29 +186,29 @@ static void families_are_apart(void **state)
 static void interfaces_are_resolved(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 1);
-    struct kernel_observe_link eth0 = {.index = 4, .name = "eth0"};
+    struct kernel_observe_link eth0 = {.ifindex = 4, .name = "eth0"};
     struct kernel_links links = {0};
     struct kernel_wanted wanted = {0};
 
     (void)state;
     apply(&wanted, &a, NULL, false);
     kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].index, 0);
+    assert_int_equal(wanted.wants[0].ifindex, 0);
     assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
     kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].index, 4);
-    wanted.wants[0].held = true;
-    const uint32_t shape = wanted.shape;
+    assert_int_equal(wanted.wants[0].ifindex, 4);
+    wanted.wants[0].was_present = true;
+    const uint32_t shape = wanted.generation;
     kernel_wanted_resolve(&wanted, &links);
-    assert_true(wanted.wants[0].held);
-    assert_int_equal(wanted.shape, shape);
+    assert_true(wanted.wants[0].was_present);
+    assert_int_equal(wanted.generation, shape);
     kernel_link_remove(&links, 4);
-    eth0.index = 5; /* made again */
+    eth0.ifindex = 5; /* made again */
     assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
     kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].index, 5);
-    assert_false(wanted.wants[0].held);
-    assert_int_not_equal(wanted.shape, shape);
+    assert_int_equal(wanted.wants[0].ifindex, 5);
+    assert_false(wanted.wants[0].was_present);
+    assert_int_not_equal(wanted.generation, shape);
     kernel_link_fini(&links);
     kernel_wanted_fini(&wanted);
 }

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/frame.h"
+
+#include <string.h>
+
+#include "base/net/checksum.h"
+
+#define ETHERNET_BYTES 14
+#define NA_BYTES       32 /* with a Target Link-Layer Address option */
+
+static uint8_t *append_bytes(uint8_t *out, const void *bytes, size_t length_bytes)
+{
+    memcpy(out, bytes, length_bytes);
+    return out + length_bytes;
+}
+
+static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
+                         uint8_t *frame)
+{
+    static const uint8_t broadcast[KERNEL_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    /* Type ARP; hardware Ethernet, protocol IPv4, 6 and 4 bytes of address, a request. */
+    static const uint8_t fixed[] = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
+    uint8_t *out = frame;
+
+    out = append_bytes(out, broadcast, sizeof(broadcast));
+    out = append_bytes(out, mac, KERNEL_MAC_BYTES);
+    out = append_bytes(out, fixed, sizeof(fixed));
+    out = append_bytes(out, mac, KERNEL_MAC_BYTES);
+    out = append_bytes(out, address->bytes, ADDRESS_IPV4_BYTES);
+    out = append_bytes(out, mac, KERNEL_MAC_BYTES);
+    out = append_bytes(out, address->bytes, ADDRESS_IPV4_BYTES);
+    return (size_t)(out - frame);
+}
+
+/*
+ * RFC 4861 section 7.2.6: the Solicited flag is clear, for no host has asked; Override is set, so that
+ * caches change; to all nodes. Section 4.4: the Router flag is as it is. A host that set it would become a
+ * default router of its neighbours, and a router that cleared it would cease to be one.
+ */
+static size_t encode_na(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
+                        bool is_router, uint8_t *frame)
+{
+    static const uint8_t all_nodes_mac[KERNEL_MAC_BYTES] = {0x33, 0x33, 0, 0, 0, 1};
+    static const uint8_t all_nodes[ADDRESS_IPV6_BYTES] = {0xff, 0x02, [15] = 1};
+    static const uint8_t ether_type[] = {0x86, 0xdd};
+    static const uint8_t ipv6[] = {0x60, 0, 0, 0, 0, NA_BYTES, 58, 255};
+    const uint8_t na[] = {136, 0, 0, 0, is_router ? 0xa0 : 0x20, 0, 0, 0};
+    static const uint8_t option[] = {2, 1};
+    uint8_t *out = frame;
+
+    out = append_bytes(out, all_nodes_mac, sizeof(all_nodes_mac));
+    out = append_bytes(out, mac, KERNEL_MAC_BYTES);
+    out = append_bytes(out, ether_type, sizeof(ether_type));
+    out = append_bytes(out, ipv6, sizeof(ipv6));
+    out = append_bytes(out, address->bytes, ADDRESS_IPV6_BYTES);
+    out = append_bytes(out, all_nodes, sizeof(all_nodes));
+    out = append_bytes(out, na, sizeof(na));
+    out = append_bytes(out, address->bytes, ADDRESS_IPV6_BYTES);
+    out = append_bytes(out, option, sizeof(option));
+    out = append_bytes(out, mac, KERNEL_MAC_BYTES);
+
+    checksum_write_icmpv6(frame + ETHERNET_BYTES, NA_BYTES);
+    return (size_t)(out - frame);
+}
+
+size_t kernel_frame_encode(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
+                           bool is_router, uint8_t frame[KERNEL_FRAME_BYTES])
+{
+    if (address->family == AF_INET6)
+        return encode_na(address, mac, is_router, frame);
+    return encode_arp(address, mac, frame);
+}

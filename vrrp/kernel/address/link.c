@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/link.h"
+
+#include <errno.h>
+#include <linux/rtnetlink.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "vrrp/kernel/vmac/device.h"
+
+#define CAPACITY_MIN 8
+
+void kernel_link_fini(struct kernel_links *links)
+{
+    free(links->entries);
+    *links = (struct kernel_links){0};
+}
+
+struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links, uint32_t ifindex)
+{
+    for (size_t i = 0; i < links->count; i++)
+        if (links->entries[i].link.ifindex == ifindex)
+            return &links->entries[i];
+    return NULL;
+}
+
+struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, const char *name)
+{
+    for (size_t i = 0; i < links->count; i++)
+        if (strcmp(links->entries[i].link.name, name) == 0)
+            return &links->entries[i];
+    return NULL;
+}
+
+struct kernel_link_entry *kernel_link_of_goal(const struct kernel_links *links,
+                                              const struct kernel_goal *goal)
+{
+    struct kernel_link_entry *parent = kernel_link_find(links, goal->interface);
+    char name[IFNAMSIZ];
+
+    if (parent == NULL || !goal->virtual_mac)
+        return parent;
+    if (!kernel_device_name(goal->family, goal->vrid, parent->link.ifindex, name))
+        return NULL;
+    struct kernel_link_entry *device = kernel_link_find(links, name);
+    return device != NULL && kernel_device_is_ours(&device->link) ? device : NULL;
+}
+
+static struct kernel_link_entry *append_entry(struct kernel_links *links)
+{
+    if (links->count == links->capacity) {
+        const size_t size = links->capacity == 0 ? CAPACITY_MIN : 2 * links->capacity;
+        struct kernel_link_entry *entries = reallocarray(links->entries, size, sizeof(*entries));
+
+        if (entries == NULL)
+            return NULL;
+        links->entries = entries;
+        links->capacity = size;
+    }
+    struct kernel_link_entry *entry = &links->entries[links->count++];
+    *entry = (struct kernel_link_entry){0};
+    return entry;
+}
+
+int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link *link,
+                    uint32_t dump_generation)
+{
+    struct kernel_link_entry *entry = kernel_link_by_index(links, link->ifindex);
+
+    if (entry == NULL)
+        entry = append_entry(links);
+    if (entry == NULL)
+        return -ENOMEM;
+    const bool needs_announce =
+        link->up && (!entry->link.up || entry->link.is_router != link->is_router ||
+                     memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
+    /* The kernel drops the routes of an interface that goes down; in a full list that may be missed. */
+    entry->has_link_local_route =
+        entry->has_link_local_route && link->enabled && entry->dump_generation == dump_generation;
+    links->generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
+                                             entry->link.arp != link->arp);
+    entry->link = *link;
+    entry->dump_generation = dump_generation;
+    links->change_count++;
+    return needs_announce;
+}
+
+void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex)
+{
+    struct kernel_link_entry *entry = kernel_link_by_index(links, ifindex);
+
+    if (entry == NULL || entry->had_ipv4)
+        return;
+    entry->had_ipv4 = true;
+    links->with_ipv4_count++;
+}
+
+static void remove_at(struct kernel_links *links, size_t position)
+{
+    links->generation += links->entries[position].had_ipv4;
+    links->change_count++;
+    links->count--;
+    memmove(&links->entries[position], &links->entries[position + 1],
+            (links->count - position) * sizeof(links->entries[0]));
+}
+
+void kernel_link_remove(struct kernel_links *links, uint32_t ifindex)
+{
+    for (size_t i = 0; i < links->count; i++)
+        if (links->entries[i].link.ifindex == ifindex)
+            remove_at(links, i--);
+}
+
+void kernel_link_sweep(struct kernel_links *links, uint32_t dump_generation)
+{
+    for (size_t i = 0; i < links->count; i++)
+        if (links->entries[i].dump_generation != dump_generation)
+            remove_at(links, i--);
+}
+
+static bool is_link_local(const struct address *address)
+{
+    return address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
+}
+
+/* As a source of adverts: of IPv4 the first one with the widest scope, of IPv6 a link-local one. */
+static bool is_better_source(const struct kernel_observed_entry *entry,
+                             const struct kernel_observed_entry *best)
+{
+    if (!entry->usable || entry->scope >= RT_SCOPE_HOST)
+        return false;
+    if (entry->address.family == AF_INET6 && !is_link_local(&entry->address))
+        return false;
+    if (best == NULL || entry->scope != best->scope)
+        return best == NULL || entry->scope < best->scope;
+    return entry->order < best->order;
+}
+
+struct kernel_link kernel_link_describe(const struct kernel_links *links, const char *name,
+                                        const struct kernel_reconcile *reconcile)
+{
+    const struct kernel_observed *observed = reconcile->observed;
+    const struct kernel_link_entry *found = kernel_link_find(links, name);
+    const struct kernel_observed_entry *ipv4 = NULL, *ipv6 = NULL;
+    struct kernel_link link;
+
+    memset(&link, 0, sizeof(link)); /* padding, too: it is compared as bytes */
+    memcpy(link.interface, name, strnlen(name, sizeof(link.interface) - 1));
+    if (found == NULL)
+        return link;
+    for (size_t i = 0; i < observed->size; i++) {
+        const struct kernel_observed_entry *entry = &observed->entries[i];
+        const struct kernel_observed_entry **best =
+            entry->address.family == AF_INET6 ? &ipv6 : &ipv4;
+
+        if (entry->ifindex == found->link.ifindex && is_better_source(entry, *best) &&
+            !kernel_reconcile_is_ours(reconcile, entry))
+            *best = entry;
+    }
+    link.ifindex = found->link.ifindex;
+    link.up = found->link.up;
+    memcpy(link.mac, found->link.mac, sizeof(link.mac));
+    link.mtu = found->link.mtu;
+    if (ipv4 != NULL)
+        link.ipv4 = ipv4->address;
+    if (ipv6 != NULL)
+        link.ipv6 = ipv6->address;
+    return link;
+}

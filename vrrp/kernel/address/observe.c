@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/observe.h"
+
+#include <errno.h>
+#include <linux/if_addr.h>
+#include <linux/if_arp.h>
+#include <linux/if_link.h>
+#include <linux/ip.h>
+#include <linux/ipv6.h>
+#include <linux/netconf.h>
+#include <linux/rtnetlink.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+#include "base/log.h"
+#include "base/os/system.h"
+#include "vrrp/kernel/netlink/netlink.h"
+
+/* Thousands of events may come at once when many addresses move. */
+#define RECEIVE_BYTES (8 * 1024 * 1024)
+#define RETRY_NS      (50 * NS_PER_MS)
+#define DUMP_ATTEMPTS 3
+
+struct kernel_observe {
+    struct kernel_observe_params params;
+    struct loop *loop;
+    struct nl_sock *socket;
+    struct loop_io io;
+    struct loop_timer retry_timer;
+    struct log_limit failure_log;
+    struct monotime now; /* of this callback */
+};
+
+/* One list of links or addresses while it is read. */
+struct dump {
+    struct kernel_observe *observe;
+    bool done;
+    bool interrupted; /* it changed while the kernel wrote it */
+    int error;
+};
+
+/* The sysctl `forwarding` of IPv6, which is in each link event. */
+static bool read_ipv6_forwarding(struct nlattr *families)
+{
+    struct nlattr *attrs[AF_INET6 + 1], *ipv6[IFLA_INET6_CONF + 1];
+    const size_t bytes = (DEVCONF_FORWARDING + 1) * sizeof(int32_t);
+    int32_t values[DEVCONF_FORWARDING + 1];
+
+    if (families == NULL || nla_parse_nested(attrs, AF_INET6, families, NULL) < 0 ||
+        attrs[AF_INET6] == NULL ||
+        nla_parse_nested(ipv6, IFLA_INET6_CONF, attrs[AF_INET6], NULL) < 0 ||
+        ipv6[IFLA_INET6_CONF] == NULL || nla_len(ipv6[IFLA_INET6_CONF]) < (int)bytes)
+        return false;
+    memcpy(values, nla_data(ipv6[IFLA_INET6_CONF]), bytes);
+    return values[DEVCONF_FORWARDING] != 0;
+}
+
+/* The kernel sends the sysctls of IPv4 in the order of their numbers, from 1. */
+static void read_sysctls(struct nlattr *families, struct kernel_observe_sysctls *sysctls)
+{
+    struct nlattr *attrs[AF_INET6 + 1], *ipv4[IFLA_INET_CONF + 1];
+    uint32_t values[IPV4_DEVCONF_ARP_IGNORE];
+
+    if (families == NULL || nla_parse_nested(attrs, AF_INET6, families, NULL) < 0 ||
+        attrs[AF_INET] == NULL ||
+        nla_parse_nested(ipv4, IFLA_INET_CONF, attrs[AF_INET], NULL) < 0 ||
+        ipv4[IFLA_INET_CONF] == NULL || nla_len(ipv4[IFLA_INET_CONF]) < (int)sizeof(values))
+        return;
+    memcpy(values, nla_data(ipv4[IFLA_INET_CONF]), sizeof(values));
+    sysctls->arp_ignore = values[IPV4_DEVCONF_ARP_IGNORE - 1];
+    sysctls->arp_announce = values[IPV4_DEVCONF_ARP_ANNOUNCE - 1];
+    sysctls->rp_filter = values[IPV4_DEVCONF_RP_FILTER - 1];
+}
+
+static uint32_t read_macvlan_mode(struct nlattr *info)
+{
+    struct nlattr *attrs[IFLA_INFO_DATA + 1], *macvlan[IFLA_MACVLAN_MODE + 1];
+
+    if (info == NULL || nla_parse_nested(attrs, IFLA_INFO_DATA, info, NULL) < 0 ||
+        attrs[IFLA_INFO_KIND] == NULL || attrs[IFLA_INFO_DATA] == NULL ||
+        nla_strcmp(attrs[IFLA_INFO_KIND], "macvlan") != 0 ||
+        nla_parse_nested(macvlan, IFLA_MACVLAN_MODE, attrs[IFLA_INFO_DATA], NULL) < 0 ||
+        macvlan[IFLA_MACVLAN_MODE] == NULL ||
+        nla_len(macvlan[IFLA_MACVLAN_MODE]) < (int)sizeof(uint32_t))
+        return 0;
+    return nla_get_u32(macvlan[IFLA_MACVLAN_MODE]);
+}
+
+/* A change of this sysctl has an event of its own. */
+static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *message)
+{
+    struct nlattr *attributes[NETCONFA_FORWARDING + 1];
+
+    if (nlmsg_parse(message, sizeof(struct netconfmsg), attributes, NETCONFA_FORWARDING, NULL) < 0)
+        return;
+    const struct netconfmsg *header = nlmsg_data(message);
+    if (header->ncm_family != AF_INET6 || attributes[NETCONFA_IFINDEX] == NULL ||
+        attributes[NETCONFA_FORWARDING] == NULL ||
+        nla_len(attributes[NETCONFA_IFINDEX]) < (int)sizeof(int32_t) ||
+        nla_len(attributes[NETCONFA_FORWARDING]) < (int)sizeof(int32_t))
+        return;
+    observe->params.forwarding(observe->params.owner, nla_get_u32(attributes[NETCONFA_IFINDEX]),
+                               nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
+}
+
+static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message)
+{
+    struct nlattr *attributes[IFLA_AF_SPEC + 1];
+    struct kernel_observe_link link = {0};
+
+    if (nlmsg_parse(message, sizeof(struct ifinfomsg), attributes, IFLA_AF_SPEC, NULL) < 0)
+        return;
+    const struct ifinfomsg *header = nlmsg_data(message);
+    /* Events of AF_BRIDGE are about ports of a bridge, not the links themselves. */
+    if (header->ifi_family != AF_UNSPEC || header->ifi_index <= 0)
+        return;
+    link.ifindex = (uint32_t)header->ifi_index;
+    link.up = (header->ifi_flags & IFF_UP) != 0 && (header->ifi_flags & IFF_RUNNING) != 0;
+    if (attributes[IFLA_IFNAME] != NULL)
+        (void)nla_strlcpy(link.name, attributes[IFLA_IFNAME], sizeof(link.name));
+    if (attributes[IFLA_MTU] != NULL && nla_len(attributes[IFLA_MTU]) >= (int)sizeof(uint32_t))
+        link.mtu = nla_get_u32(attributes[IFLA_MTU]);
+    if (attributes[IFLA_ADDRESS] != NULL && nla_len(attributes[IFLA_ADDRESS]) == sizeof(link.mac))
+        memcpy(link.mac, nla_data(attributes[IFLA_ADDRESS]), sizeof(link.mac));
+    link.enabled = (header->ifi_flags & IFF_UP) != 0;
+    if (attributes[IFLA_LINK] != NULL && nla_len(attributes[IFLA_LINK]) >= (int)sizeof(uint32_t))
+        link.parent = nla_get_u32(attributes[IFLA_LINK]);
+    link.arp = header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
+               attributes[IFLA_MASTER] == NULL;
+    link.macvlan_mode = read_macvlan_mode(attributes[IFLA_LINKINFO]);
+    read_sysctls(attributes[IFLA_AF_SPEC], &link.sysctls);
+    link.is_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
+    observe->params.link(observe->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
+}
+
+/* IFA_LOCAL is the address of this host; IPv6 without a peer has only IFA_ADDRESS. */
+static bool read_address(struct nlattr *const attributes[], struct address *address)
+{
+    const struct nlattr *found =
+        attributes[IFA_LOCAL] != NULL ? attributes[IFA_LOCAL] : attributes[IFA_ADDRESS];
+
+    if (found == NULL || nla_len(found) != (int)address_bytes(address))
+        return false;
+    memcpy(address->bytes, nla_data(found), address_bytes(address));
+    return true;
+}
+
+static bool is_tagged(struct nlattr *const attributes[IFA_PROTO + 1])
+{
+    const struct nlattr *priority = attributes[IFA_RT_PRIORITY], *protocol = attributes[IFA_PROTO];
+
+    return (priority != NULL && nla_len(priority) >= (int)sizeof(uint32_t) &&
+            nla_get_u32(priority) == KERNEL_ADDRESS_PRIORITY) ||
+           (protocol != NULL && nla_len(protocol) >= 1 &&
+            nla_get_u8(protocol) == KERNEL_ADDRESS_PROTOCOL);
+}
+
+static void handle_address(struct kernel_observe *observe, struct nlmsghdr *message)
+{
+    struct nlattr *attributes[IFA_PROTO + 1];
+    struct kernel_observed_entry entry = {.last_event = observe->now};
+
+    if (nlmsg_parse(message, sizeof(struct ifaddrmsg), attributes, IFA_PROTO, NULL) < 0)
+        return;
+    const struct ifaddrmsg *header = nlmsg_data(message);
+    uint32_t flags = header->ifa_flags;
+    if (attributes[IFA_FLAGS] != NULL && nla_len(attributes[IFA_FLAGS]) >= (int)sizeof(flags))
+        flags = nla_get_u32(attributes[IFA_FLAGS]);
+    entry.ifindex = header->ifa_index;
+    entry.address.family = header->ifa_family;
+    entry.address.prefix_bits = header->ifa_prefixlen;
+    entry.scope = header->ifa_scope;
+    entry.usable = (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
+    entry.valid_s = UINT32_MAX;
+    if (attributes[IFA_CACHEINFO] != NULL &&
+        nla_len(attributes[IFA_CACHEINFO]) >= (int)sizeof(struct ifa_cacheinfo))
+        entry.valid_s =
+            ((const struct ifa_cacheinfo *)nla_data(attributes[IFA_CACHEINFO]))->ifa_valid;
+    entry.tagged = is_tagged(attributes);
+    if (entry.ifindex == 0 || (header->ifa_family != AF_INET && header->ifa_family != AF_INET6) ||
+        !read_address(attributes, &entry.address))
+        return;
+    observe->params.address(observe->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
+}
+
+static void handle_event(void *owner, struct nlmsghdr *message)
+{
+    switch (message->nlmsg_type) {
+    case RTM_NEWLINK:
+    case RTM_DELLINK:
+        handle_link(owner, message);
+        break;
+    case RTM_NEWADDR:
+    case RTM_DELADDR:
+        handle_address(owner, message);
+        break;
+    case RTM_NEWNETCONF:
+        handle_forwarding(owner, message);
+        break;
+    }
+}
+
+static void handle_dump_message(void *owner, struct nlmsghdr *message)
+{
+    struct dump *dump = owner;
+
+    dump->interrupted |= (message->nlmsg_flags & NLM_F_DUMP_INTR) != 0;
+    if (message->nlmsg_type == NLMSG_DONE) {
+        dump->done = true;
+    } else if (message->nlmsg_type == NLMSG_ERROR) {
+        dump->done = true;
+        dump->error = -EIO;
+    } else {
+        handle_event(dump->observe, message);
+    }
+}
+
+static int request_dump(struct nl_sock *socket, int type)
+{
+    struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_DUMP);
+    const struct ifinfomsg links = {.ifi_family = AF_UNSPEC};
+    const struct ifaddrmsg addresses = {.ifa_family = AF_UNSPEC};
+    int r;
+
+    if (message == NULL)
+        return -ENOMEM;
+    if (type == RTM_GETLINK) {
+        struct ifinfomsg header = links;
+        r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
+        if (r == 0)
+            r = nla_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
+    } else {
+        struct ifaddrmsg header = addresses;
+        r = nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO);
+    }
+    if (r == 0)
+        r = nl_send_auto(socket, message);
+    nlmsg_free(message);
+    return r < 0 ? -EIO : 0;
+}
+
+/* The kernel writes the next part when the former one has been read: there is nothing to wait for. */
+static int read_dump(struct kernel_observe *observe, int type)
+{
+    struct dump dump = {.observe = observe};
+    struct err err;
+    struct nl_sock *socket = kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
+
+    if (socket == NULL)
+        return -EIO;
+    int r = request_dump(socket, type);
+    while (r >= 0 && !dump.done)
+        r = kernel_netlink_receive(socket, handle_dump_message, &dump);
+    kernel_netlink_close(socket);
+    if (r < 0)
+        return r;
+    return dump.interrupted ? -EINTR : dump.error;
+}
+
+static int read_all(struct kernel_observe *observe)
+{
+    int r;
+
+    observe->params.dump_begin(observe->params.owner);
+    r = read_dump(observe, RTM_GETLINK);
+    if (r == 0)
+        r = read_dump(observe, RTM_GETADDR);
+    if (r == 0)
+        observe->params.dump_end(observe->params.owner);
+    return r;
+}
+
+void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
+{
+    int r = -EINTR;
+
+    observe->now = now;
+    for (int attempt = 0; attempt < DUMP_ATTEMPTS && r == -EINTR; attempt++)
+        r = read_all(observe);
+    if (r == 0)
+        return;
+
+    uint64_t suppressed;
+    if (log_limit_pass(&observe->failure_log, NS_PER_S, now, &suppressed))
+        log_warning("the kernel's addresses could not be listed, trying again",
+                    "error=\"%s\" suppressed=%llu", strerror(-r), (unsigned long long)suppressed);
+    /* -ENOMEM: the next event leads here again. */
+    (void)loop_timer_set(observe->loop, &observe->retry_timer, monotime_add(now, RETRY_NS));
+}
+
+bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now)
+{
+    bool lost = false;
+    bool any = false;
+    int count;
+
+    observe->now = now;
+    for (;;) {
+        count = kernel_netlink_receive(observe->socket, handle_event, observe);
+        if (count < 0 && count != -ENOBUFS && count != -EINTR)
+            break;
+        any = true;
+        lost |= count == -ENOBUFS;
+    }
+    if (lost) {
+        log_warning("events of the kernel were lost, everything is read again", "");
+        kernel_observe_resync(observe, now);
+    }
+    return any;
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct kernel_observe *observe = io->owner;
+
+    (void)events;
+    if (kernel_observe_drain(observe, now))
+        observe->params.drained(observe->params.owner, now);
+}
+
+static void handle_retry(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_observe *observe = timer->owner;
+
+    kernel_observe_resync(observe, now);
+    observe->params.drained(observe->params.owner, now);
+}
+
+static int subscribe(struct kernel_observe *observe, struct err *err)
+{
+    observe->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    if (observe->socket == NULL)
+        return -EIO;
+    if (nl_socket_add_memberships(observe->socket, RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
+                                  RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV6_NETCONF, 0) < 0)
+        return err_set(err, EIO, "cannot subscribe to the kernel's events");
+    observe->io = (struct loop_io){
+        .name = "netlink events",
+        .fd = kernel_netlink_fd(observe->socket),
+        .handle = handle_readable,
+        .owner = observe,
+    };
+    const int r = loop_io_start(observe->loop, &observe->io, LOOP_READ);
+    if (r < 0)
+        return err_set(err, -r, "cannot watch the kernel's events");
+    return 0;
+}
+
+int kernel_observe_open(struct loop *loop, const struct kernel_observe_params *params,
+                        struct monotime now, struct kernel_observe **ret_observe, struct err *err)
+{
+    struct kernel_observe *observe = calloc(1, sizeof(*observe));
+
+    if (observe == NULL)
+        return err_set(err, ENOMEM, "no memory to observe the kernel");
+    observe->params = *params;
+    observe->loop = loop;
+    loop_timer_init(&observe->retry_timer, "netlink list", handle_retry, observe);
+    const int r = subscribe(observe, err);
+    if (r < 0) {
+        kernel_observe_close(observe);
+        return r;
+    }
+    *ret_observe = observe;
+    kernel_observe_resync(observe, now);
+    return 0;
+}
+
+void kernel_observe_close(struct kernel_observe *observe)
+{
+    if (observe == NULL)
+        return;
+    loop_timer_cancel(observe->loop, &observe->retry_timer);
+    loop_io_stop(observe->loop, &observe->io);
+    kernel_netlink_close(observe->socket);
+    free(observe);
+}

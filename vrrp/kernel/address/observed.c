@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/observed.h"
+
+#include <string.h>
+
+#include "base/fnv.h"
+
+/* FNV-1a over interface and host: all prefix lengths of a host share a chain. */
+static size_t hash(uint32_t ifindex, const struct address *address)
+{
+    const uint64_t sum = fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_bytes(address));
+
+    return (size_t)(sum ^ sum >> 32);
+}
+
+static size_t home_slot(const struct kernel_observed *observed,
+                        const struct kernel_observed_entry *entry)
+{
+    return hash(entry->ifindex, &entry->address) & (observed->size - 1);
+}
+
+static bool matches_host(const struct kernel_observed_entry *entry, uint32_t ifindex,
+                         const struct address *address)
+{
+    return entry->ifindex == ifindex && address_is_same(&entry->address, address);
+}
+
+static struct kernel_observed_entry *insert(struct kernel_observed *observed,
+                                            const struct kernel_observed_entry *entry)
+{
+    size_t slot = home_slot(observed, entry);
+
+    while (observed->entries[slot].ifindex != 0)
+        slot = (slot + 1) & (observed->size - 1);
+    observed->entries[slot] = *entry;
+    observed->count++;
+    return &observed->entries[slot];
+}
+
+void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_observed_entry *entries,
+                            size_t size)
+{
+    struct kernel_observed moved = {
+        .entries = entries,
+        .size = size,
+        .next_order = observed->next_order,
+    };
+
+    for (size_t i = 0; i < observed->size; i++)
+        if (observed->entries[i].ifindex != 0)
+            insert(&moved, &observed->entries[i]);
+    *observed = moved;
+}
+
+bool kernel_observed_is_full(const struct kernel_observed *observed)
+{
+    return observed->count + 1 > observed->size / 4 * 3;
+}
+
+struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *observed,
+                                                   uint32_t ifindex, const struct address *address,
+                                                   const struct kernel_observed_entry *after)
+{
+    if (observed->size == 0 || ifindex == 0)
+        return NULL;
+
+    const size_t mask = observed->size - 1;
+    size_t slot = after != NULL ? (size_t)(after - observed->entries + 1) & mask
+                                : hash(ifindex, address) & mask;
+    for (; observed->entries[slot].ifindex != 0; slot = (slot + 1) & mask)
+        if (matches_host(&observed->entries[slot], ifindex, address))
+            return &observed->entries[slot];
+    return NULL;
+}
+
+struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *observed,
+                                                   uint32_t ifindex, const struct address *address)
+{
+    struct kernel_observed_entry *entry = NULL;
+
+    do
+        entry = kernel_observed_next(observed, ifindex, address, entry);
+    while (entry != NULL && entry->address.prefix_bits != address->prefix_bits);
+    return entry;
+}
+
+struct kernel_observed_entry *kernel_observed_put(struct kernel_observed *observed,
+                                                  const struct kernel_observed_entry *entry)
+{
+    struct kernel_observed_entry *old =
+        kernel_observed_find(observed, entry->ifindex, &entry->address);
+
+    if (old == NULL && kernel_observed_is_full(observed))
+        return NULL;
+    struct kernel_observed_entry new = *entry;
+    new.order = old != NULL ? old->order : observed->next_order++;
+    new.mark = old != NULL ? old->mark : 0;
+    new.want_index = old != NULL ? old->want_index : 0;
+    if (old == NULL)
+        return insert(observed, &new);
+    *old = new;
+    return old;
+}
+
+/* Close the gap, so that no chain is cut: an entry that may be nearer to its home moves there. */
+static void remove_at(struct kernel_observed *observed, size_t gap)
+{
+    const size_t mask = observed->size - 1;
+
+    for (size_t i = (gap + 1) & mask; observed->entries[i].ifindex != 0; i = (i + 1) & mask) {
+        const size_t from_home = (i - home_slot(observed, &observed->entries[i])) & mask;
+        const size_t from_gap = (i - gap) & mask;
+
+        if (from_home >= from_gap) {
+            observed->entries[gap] = observed->entries[i];
+            gap = i;
+        }
+    }
+    memset(&observed->entries[gap], 0, sizeof(observed->entries[gap]));
+    observed->count--;
+}
+
+void kernel_observed_remove(struct kernel_observed *observed, uint32_t ifindex,
+                            const struct address *address)
+{
+    const struct kernel_observed_entry *entry = kernel_observed_find(observed, ifindex, address);
+
+    if (entry != NULL)
+        remove_at(observed, (size_t)(entry - observed->entries));
+}
+
+static bool should_remove(const struct kernel_observed_entry *entry, uint32_t dump_generation,
+                          uint32_t ifindex)
+{
+    if (entry->ifindex == 0)
+        return false;
+    return ifindex != 0 ? entry->ifindex == ifindex
+                        : entry->dump_generation != dump_generation && !entry->is_placeholder;
+}
+
+/* Another entry may move into a gap, so each place is checked until it holds one that stays. */
+static void remove_matching(struct kernel_observed *observed, uint32_t dump_generation,
+                            uint32_t ifindex)
+{
+    bool moved = true;
+
+    /* A gap near the end may be filled from the start of the table, which has been passed. */
+    while (moved) {
+        moved = false;
+        for (size_t i = 0; i < observed->size; i++)
+            while (should_remove(&observed->entries[i], dump_generation, ifindex)) {
+                remove_at(observed, i);
+                moved = true;
+            }
+    }
+}
+
+void kernel_observed_sweep(struct kernel_observed *observed, uint32_t dump_generation)
+{
+    remove_matching(observed, dump_generation, 0);
+}
+
+void kernel_observed_remove_link(struct kernel_observed *observed, uint32_t ifindex)
+{
+    if (ifindex != 0)
+        remove_matching(observed, 0, ifindex);
+}
+
+size_t kernel_observed_count_tagged(const struct kernel_observed *observed)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < observed->size; i++)
+        count += observed->entries[i].ifindex != 0 && observed->entries[i].tagged;
+    return count;
+}

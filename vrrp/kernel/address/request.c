@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/request.h"
+
+#include <errno.h>
+#include <linux/if_addr.h>
+#include <linux/ip.h>
+#include <linux/rtnetlink.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+#include "base/log.h"
+#include "base/os/system.h"
+#include "vrrp/kernel/address/route.h"
+#include "vrrp/kernel/message.h"
+#include "vrrp/kernel/netlink/netlink.h"
+
+/* An address with all attributes, and the messages that go along: at most 188 for IPv4, 184 for IPv6. */
+#define REQUEST_BYTES 192
+/* The kernel charges about 1 KB for an answer. */
+#define RECEIVE_BYTES (1024 * 1024)
+
+struct request {
+    uint32_t sequence;
+    bool outstanding;
+    struct kernel_change change;
+};
+
+struct kernel_address_request {
+    struct kernel_address_request_params params;
+    struct loop *loop;
+    struct nl_sock *socket;
+    struct loop_io io;
+    struct request requests[KERNEL_ADDRESS_REQUEST_BATCH];
+    size_t outstanding;
+    uint32_t sequence;
+    struct monotime now; /* of the callback that reads answers */
+};
+
+static void handle_reply(void *owner, struct nlmsghdr *message)
+{
+    struct kernel_address_request *requester = owner;
+    struct request *request =
+        &requester->requests[message->nlmsg_seq % KERNEL_ADDRESS_REQUEST_BATCH];
+
+    if (message->nlmsg_type != NLMSG_ERROR ||
+        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) || !request->outstanding ||
+        request->sequence != message->nlmsg_seq)
+        return;
+    const struct nlmsgerr *reply = nlmsg_data(message);
+    const struct kernel_change change = request->change;
+    request->outstanding = false;
+    requester->outstanding--;
+    requester->params.on_reply(requester->params.owner, &change, -reply->error, requester->now);
+}
+
+static void read_replies(struct kernel_address_request *requester, struct monotime now)
+{
+    int count;
+
+    requester->now = now;
+    do
+        count = kernel_netlink_receive(requester->socket, handle_reply, requester);
+    while (count >= 0 || count == -ENOBUFS);
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct kernel_address_request *requester = io->owner;
+    const size_t before = requester->outstanding;
+
+    (void)events;
+    read_replies(requester, now);
+    if (before > 0 && requester->outstanding == 0)
+        requester->params.on_all_replied(requester->params.owner, now);
+}
+
+int kernel_address_request_open(struct loop *loop,
+                                const struct kernel_address_request_params *params,
+                                struct kernel_address_request **ret_requester, struct err *err)
+{
+    struct kernel_address_request *requester = calloc(1, sizeof(*requester));
+
+    if (requester == NULL)
+        return err_set(err, ENOMEM, "no memory for requests to the kernel");
+    requester->params = *params;
+    requester->loop = loop;
+    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    if (requester->socket == NULL) {
+        free(requester);
+        return -EIO;
+    }
+    requester->io = (struct loop_io){
+        .name = "netlink answers",
+        .fd = kernel_netlink_fd(requester->socket),
+        .handle = handle_readable,
+        .owner = requester,
+    };
+    const int r = loop_io_start(loop, &requester->io, LOOP_READ);
+    if (r < 0) {
+        kernel_address_request_close(requester);
+        return err_set(err, -r, "cannot watch the netlink socket");
+    }
+    const int left = kernel_route_purge();
+    if (left > 0)
+        log_info("routes that a killed regha-net left are removed" LOG_ID(
+                     "routes that a former regha-net left are removed"),
+                 "count=%d", left);
+    *ret_requester = requester;
+    return 0;
+}
+
+void kernel_address_request_close(struct kernel_address_request *requester)
+{
+    if (requester == NULL)
+        return;
+    loop_io_stop(requester->loop, &requester->io);
+    kernel_netlink_close(requester->socket);
+    free(requester);
+}
+
+/*
+ * An address of whole length (/32, /128) brings no route to a subnet. A shorter one is configured where the
+ * interface has no other route there, and brings it. IPv6 addresses are deprecated (RFC 4862 section 5.5.4):
+ * then connections of this host prefer a source address that stays.
+ *
+ * There is no duplicate address detection, nor its optimistic kind. RFC 4862 section 5.4 requires it before
+ * an address is assigned, but a virtual address is at two hosts in turn, and RFC 9568 section 6.4.2 has the
+ * new Active answer at once; the election keeps the address unique. With detection it would be silent for a
+ * second, and for good if the former Active has not removed it yet. Other hosts that claim the address are
+ * found by regha-vrrp (vrrp/conflicts). The kernel joins the solicited-node group with the address, and
+ * leaves it with it (RFC 4291 section 2.7.1).
+ */
+static int put_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
+{
+    const struct address *address = &change->address;
+    const bool ipv6 = address->family == AF_INET6;
+    const bool is_host_prefix = address->prefix_bits == 8 * address_bytes(address);
+    const uint32_t flags = (is_host_prefix ? IFA_F_NOPREFIXROUTE : 0U) | (ipv6 ? IFA_F_NODAD : 0U);
+    const struct ifa_cacheinfo lifetime = {
+        .ifa_prefered = ipv6 && is_host_prefix ? 0 : change->valid_s,
+        .ifa_valid = change->valid_s,
+    };
+
+    if (nla_put_u32(message, IFA_FLAGS, flags) < 0 ||
+        nla_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime) < 0 ||
+        nla_put_u32(message, IFA_RT_PRIORITY, KERNEL_ADDRESS_PRIORITY) < 0 ||
+        nla_put_u8(message, IFA_PROTO, KERNEL_ADDRESS_PROTOCOL) < 0)
+        return -EMSGSIZE;
+    return 0;
+}
+
+static int put_request(struct nl_msg *message, const struct kernel_change *change,
+                       uint32_t sequence, uint32_t port)
+{
+    const bool is_removal = change->kind == KERNEL_CHANGE_REMOVE;
+    const int flags = NLM_F_REQUEST | NLM_F_ACK | (is_removal ? 0 : NLM_F_CREATE | NLM_F_REPLACE);
+    const struct ifaddrmsg header = {
+        .ifa_family = change->address.family,
+        .ifa_prefixlen = change->address.prefix_bits,
+        .ifa_scope = RT_SCOPE_UNIVERSE,
+        .ifa_index = change->ifindex,
+    };
+    const int length = (int)address_bytes(&change->address);
+
+    if (nlmsg_put(message, port, sequence, is_removal ? RTM_DELADDR : RTM_NEWADDR, sizeof(header),
+                  flags) == NULL)
+        return -EMSGSIZE;
+    memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
+    if (nla_put(message, IFA_LOCAL, length, change->address.bytes) < 0 ||
+        nla_put(message, IFA_ADDRESS, length, change->address.bytes) < 0)
+        return -EMSGSIZE;
+    return is_removal ? 0 : put_lifetime_and_tag(message, change);
+}
+
+/*
+ * With the sysctl promote_secondaries, which systemd sets by default; it stays set. If the interface's own
+ * address of the same subnet comes back while ours is there, it is a secondary address to the kernel, and
+ * would be removed with ours.
+ */
+static int put_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
+                                   uint32_t sequence, uint32_t port)
+{
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)change->ifindex};
+
+    if (nlmsg_put(message, port, sequence, RTM_SETLINK, sizeof(header), NLM_F_REQUEST) == NULL)
+        return -EMSGSIZE;
+    memcpy(nlmsg_data(nlmsg_hdr(message)), &header, sizeof(header));
+    struct nlattr *families = nla_nest_start(message, IFLA_AF_SPEC);
+    struct nlattr *ipv4 = families != NULL ? nla_nest_start(message, AF_INET) : NULL;
+    struct nlattr *values = ipv4 != NULL ? nla_nest_start(message, IFLA_INET_CONF) : NULL;
+    if (values == NULL || nla_put_u32(message, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1) < 0)
+        return -EMSGSIZE;
+    nla_nest_end(message, values);
+    nla_nest_end(message, ipv4);
+    nla_nest_end(message, families);
+    return 0;
+}
+
+/* Writes a message about a change; `sequence` 0: without an answer. */
+typedef int put_message(struct nl_msg *message, const struct kernel_change *change,
+                        uint32_t sequence, uint32_t port);
+
+/* The messages of one change. */
+struct writer {
+    const struct kernel_change *change;
+    uint32_t port;
+    uint8_t *bytes;
+    int used; /* or a negative errno */
+};
+
+static void write_message(struct writer *writer, uint32_t sequence, put_message *put)
+{
+    struct nl_msg *message = writer->used >= 0 ? nlmsg_alloc_size(REQUEST_BYTES) : NULL;
+    const int r = message != NULL ? put(message, writer->change, sequence, writer->port) : -ENOMEM;
+
+    if (r == 0) {
+        memcpy(writer->bytes + writer->used, nlmsg_hdr(message), nlmsg_hdr(message)->nlmsg_len);
+        writer->used += nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(message)));
+    } else if (writer->used >= 0) {
+        writer->used = r;
+    }
+    nlmsg_free(message);
+}
+
+/* Returns the bytes it took, or a negative errno. */
+static int write_request(struct kernel_address_request *requester,
+                         const struct kernel_change *change, uint8_t *bytes)
+{
+    const uint32_t sequence = requester->sequence + 1;
+    const bool is_add = change->kind == KERNEL_CHANGE_ADD;
+    const bool is_route =
+        change->kind == KERNEL_CHANGE_ROUTE || (!is_add && change->has_placeholder);
+    struct writer writer = {
+        .change = change,
+        .port = nl_socket_get_local_port(requester->socket),
+        .bytes = bytes,
+    };
+
+    if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
+        write_message(&writer, 0, put_promote_secondaries);
+    write_message(&writer, sequence, is_route ? kernel_route_put : put_request);
+    if (is_add && change->has_placeholder) /* the route goes after the address has come */
+        write_message(&writer, 0, kernel_route_put);
+    if (writer.used < 0)
+        return writer.used;
+    requester->sequence = sequence;
+    requester->requests[sequence % KERNEL_ADDRESS_REQUEST_BATCH] =
+        (struct request){sequence, true, *change};
+    requester->outstanding++;
+    return writer.used;
+}
+
+int kernel_address_request_send(struct kernel_address_request *requester,
+                                const struct kernel_change *changes, size_t count,
+                                struct monotime now)
+{
+    _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH * REQUEST_BYTES] = {0};
+    size_t used = 0;
+    int length = 0;
+
+    if (requester->outstanding > 0)
+        return -EBUSY;
+    if (count > KERNEL_ADDRESS_REQUEST_BATCH)
+        count = KERNEL_ADDRESS_REQUEST_BATCH;
+    for (size_t i = 0; i < count && length >= 0; i++, used += (size_t)length) {
+        length = write_request(requester, &changes[i], bytes + used);
+        if (length < 0)
+            break;
+    }
+    if (length >= 0)
+        length = nl_sendto(requester->socket, bytes, used);
+    if (length < 0) {
+        kernel_address_request_forget(requester);
+        return length == -ENOMEM ? -ENOMEM : -EIO;
+    }
+    read_replies(requester, now);
+    return (int)count;
+}
+
+size_t kernel_address_request_outstanding(const struct kernel_address_request *requester)
+{
+    return requester->outstanding;
+}
+
+void kernel_address_request_forget(struct kernel_address_request *requester)
+{
+    memset(requester->requests, 0, sizeof(requester->requests));
+    requester->outstanding = 0;
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/route.h"
+
+#include <errno.h>
+#include <linux/rtnetlink.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+#include "vrrp/kernel/message.h"
+#include "vrrp/kernel/netlink/netlink.h"
+
+/* The first round finds all, unless another program changes the table meanwhile. */
+#define ROUNDS 3
+
+static const struct rtmsg local_route = {
+    .rtm_family = AF_INET,
+    .rtm_dst_len = 32,
+    .rtm_table = RT_TABLE_LOCAL,
+    .rtm_protocol = KERNEL_ADDRESS_PROTOCOL,
+    .rtm_scope = RT_SCOPE_HOST,
+    .rtm_type = RTN_LOCAL,
+};
+
+/* NLM_F_APPEND: beside the kernel's own route, if the address is there already. */
+int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
+                     uint32_t port)
+{
+    const bool is_add = change->kind == KERNEL_CHANGE_ROUTE;
+    const int flags = NLM_F_REQUEST | (sequence != 0 ? NLM_F_ACK : 0) |
+                      (is_add ? NLM_F_CREATE | NLM_F_APPEND : 0);
+    const int length = (int)address_bytes(&change->address);
+
+    if (nlmsg_put(message, port, sequence, is_add ? RTM_NEWROUTE : RTM_DELROUTE,
+                  sizeof(local_route), flags) == NULL)
+        return -EMSGSIZE;
+    memcpy(nlmsg_data(nlmsg_hdr(message)), &local_route, sizeof(local_route));
+    if (nla_put(message, RTA_DST, length, change->address.bytes) < 0 ||
+        nla_put(message, RTA_PREFSRC, length, change->address.bytes) < 0 ||
+        nla_put_u32(message, RTA_OIF, change->ifindex) < 0)
+        return -EMSGSIZE;
+    return 0;
+}
+
+/* While a list of routes is read. */
+struct visit {
+    const struct kernel_route_filter *filter;
+    void (*handle)(void *owner, struct nlmsghdr *message);
+    void *owner;
+    bool done;
+};
+
+static void handle_dump_message(void *owner, struct nlmsghdr *message)
+{
+    struct visit *visit = owner;
+    const struct rtmsg *route = nlmsg_data(message);
+
+    visit->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
+    if (message->nlmsg_type == RTM_NEWROUTE && nlmsg_datalen(message) >= (int)sizeof(*route) &&
+        route->rtm_family == visit->filter->family &&
+        route->rtm_protocol == visit->filter->protocol && route->rtm_type == RTN_LOCAL)
+        visit->handle(visit->owner, message);
+}
+
+/* The kernel filters the list, for a host may have a million other routes. */
+static int request_dump(struct nl_sock *dump_socket, const struct kernel_route_filter *filter)
+{
+    struct rtmsg wanted = {
+        .rtm_family = filter->family, .rtm_protocol = filter->protocol, .rtm_type = RTN_LOCAL};
+    struct nl_msg *message =
+        kernel_netlink_new_request(RTM_GETROUTE, NLM_F_DUMP, &wanted, sizeof(wanted));
+    const int fd = nl_socket_get_fd(dump_socket), on = 1;
+    const bool sent = message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0 &&
+                      setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
+                      nl_send_auto(dump_socket, message) >= 0;
+
+    nlmsg_free(message);
+    return sent ? 0 : -EIO;
+}
+
+int kernel_route_visit(const struct kernel_route_filter *filter,
+                       void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
+{
+    struct visit visit = {filter, handle, owner, false};
+    struct err err;
+    struct nl_sock *dump_socket =
+        kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
+    int r = dump_socket == NULL ? -EIO : request_dump(dump_socket, filter);
+
+    while (r >= 0 && !visit.done)
+        r = kernel_netlink_receive(dump_socket, handle_dump_message, &visit);
+    kernel_netlink_close(dump_socket);
+    return r < 0 ? r : 0;
+}
+
+struct purge {
+    struct nl_sock *remove_socket;
+    int removed;
+};
+
+/* The message that lists a route is also the one that removes it. */
+static void remove_route(void *owner, struct nlmsghdr *message)
+{
+    struct purge *purge = owner;
+
+    message->nlmsg_type = RTM_DELROUTE;
+    message->nlmsg_flags = NLM_F_REQUEST;
+    message->nlmsg_seq = 0;
+    purge->removed += nl_sendto(purge->remove_socket, message, message->nlmsg_len) > 0;
+}
+
+/* Returns how many there were. */
+static int purge_once(struct nl_sock *remove_socket)
+{
+    static const struct kernel_route_filter ours = {AF_INET, KERNEL_ADDRESS_PROTOCOL,
+                                                    RT_TABLE_LOCAL};
+    struct purge purge = {.remove_socket = remove_socket};
+    const int r = kernel_route_visit(&ours, remove_route, &purge);
+
+    return r < 0 ? r : purge.removed;
+}
+
+int kernel_route_purge(void)
+{
+    struct err err;
+    struct nl_sock *remove_socket = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_BYTES, &err);
+    int removed = 0;
+    int found = 1;
+
+    if (remove_socket == NULL)
+        return -EIO;
+    for (int round = 0; round < ROUNDS && found > 0; round++) {
+        found = purge_once(remove_socket);
+        removed += found > 0 ? found : 0;
+    }
+    kernel_netlink_close(remove_socket);
+    return found < 0 ? found : removed;
+}

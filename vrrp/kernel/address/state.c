@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/address/state.h"
+
+#include <stdlib.h>
+
+#define OBSERVED_SIZE_MIN 64
+
+bool kernel_state_reserve_address(struct kernel_state *state)
+{
+    const size_t size = state->observed.size == 0 ? OBSERVED_SIZE_MIN : 2 * state->observed.size;
+    struct kernel_observed_entry *old = state->observed.entries;
+
+    if (!kernel_observed_is_full(&state->observed))
+        return true;
+    struct kernel_observed_entry *entries = calloc(size, sizeof(*entries));
+    if (entries == NULL)
+        return false;
+    kernel_observed_rehash(&state->observed, entries, size);
+    free(old);
+    return true;
+}

@@ -1,0 +1,485 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/breaker/breaker.h"
+
+#include <errno.h>
+#include <linux/netfilter.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/macro.h"
+#include "vrrp/kernel/breaker/rules.h"
+#include "vrrp/kernel/clients/challenge.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/nft.h"
+#include "vrrp/kernel/netlink/nft_query.h"
+#include "vrrp/kernel/netlink/sockets.h"
+#include "vrrp/kernel/netlink/text.h"
+
+#define SURVEY_INTERVAL_NS (10 * NS_PER_S)
+#define AFTER_CUT_NS       (1 * NS_PER_S) /* readers that waited for the cut need the processor first */
+#define CHALLENGE_MAX      256            /* forwarded connections, when a peer is cut */
+
+struct kernel_breaker {
+    struct kernel_breaker_params params;
+    struct loop *loop;
+    struct kernel_nft *nft;
+    struct nl_sock *queries; /* for elements alone */
+    struct raw raw;
+    struct kernel_breaker_goal goal;
+    struct monotime cut_until[KERNEL_BREAKER_PEERS]; /* when the element that cuts the peer ends */
+    bool newly_cut[KERNEL_BREAKER_PEERS];            /* cut now: its sockets are to be destroyed */
+    bool counting[KERNEL_BREAKER_PEERS];             /* its sockets are being counted */
+    bool has_table;                                  /* the kernel has the table for these peers */
+    bool no_destroy_logged;                          /* that it cannot destroy sockets */
+    struct kernel_breaker_status status;
+    struct kernel_breaker_status last_sent;
+    struct loop_timer expiry_timer; /* the first element ends */
+    struct loop_timer survey_timer;
+};
+
+const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_breaker *breaker)
+{
+    return &breaker->last_sent;
+}
+
+static void report_status(struct kernel_breaker *breaker, struct monotime now)
+{
+    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+        breaker->status.peers[i].open = !monotime_reached(breaker->cut_until[i], now);
+    if (memcmp(&breaker->status, &breaker->last_sent, sizeof(breaker->status)) == 0)
+        return;
+    breaker->last_sent = breaker->status;
+    breaker->params.changed(breaker->params.owner, &breaker->last_sent);
+}
+
+/* A connection of this host to the peer, or of the peer to the same port here. */
+static bool is_peer_socket(const struct kernel_socket *socket,
+                           const struct kernel_breaker_peer *peer)
+{
+    return (socket->remote_port == peer->port || socket->local_port == peer->port) &&
+           address_is_same(&socket->remote, &peer->address);
+}
+
+static void handle_socket(void *owner, const struct kernel_socket *socket)
+{
+    struct kernel_breaker *breaker = owner;
+
+    if (socket->user == breaker->params.exempt_user)
+        return;
+    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+        struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
+
+        if (!is_peer_socket(socket, &breaker->goal.peers[i]))
+            continue;
+        /* Between two servers of one store a connection carries requests both ways. */
+        if (breaker->counting[i] && peer_status->sockets < UINT16_MAX)
+            peer_status->sockets++;
+        if (breaker->newly_cut[i])
+            peer_status->destroyed += kernel_sockets_destroy(socket) == 0;
+    }
+}
+
+static void log_cut_ended(const struct kernel_breaker_peer *peer)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    log_warning("a storage peer is no longer cut" LOG_ID("a storage peer is cut no longer"),
+                "address=%s port=%u", address_format_host(&peer->address, text), peer->port);
+}
+
+/* Readers wait for the cut, so the log says how long it took since the goal came: 1 to 9 ms. */
+static void log_cut(const struct kernel_breaker *breaker, struct monotime started_at)
+{
+    const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
+    char text[ADDRESS_TEXT_BYTES];
+
+    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+        if (breaker->newly_cut[i])
+            log_warning("connections to a storage peer are cut",
+                        "address=%s port=%u sockets=%u us=%lld",
+                        address_format_host(&breaker->goal.peers[i].address, text),
+                        breaker->goal.peers[i].port, breaker->status.peers[i].sockets,
+                        (long long)(elapsed_ns / NS_PER_US));
+}
+
+/* A kernel that cannot destroy sockets has the rules all the same. */
+static int check_destroy_support(struct kernel_breaker *breaker)
+{
+    const int r = kernel_sockets_probe();
+
+    if (r != -EOPNOTSUPP)
+        return r;
+    if (!breaker->no_destroy_logged)
+        log_warning(
+            "this kernel cannot end connections of its own: one to a cut peer is reset when "
+            "it next sends something",
+            "missing=CONFIG_INET_DIAG_DESTROY");
+    breaker->no_destroy_logged = true;
+    return 0;
+}
+
+/* A peer that is cut keeps the number of sockets that it had when that began. */
+static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
+{
+    int r = check_destroy_support(breaker);
+
+    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+        breaker->counting[i] =
+            breaker->newly_cut[i] || monotime_reached(breaker->cut_until[i], now);
+        if (breaker->counting[i])
+            breaker->status.peers[i].sockets = 0;
+    }
+    if (r == 0)
+        r = kernel_sockets_visit(KERNEL_SOCKETS_OPEN, handle_socket, breaker);
+    log_cut(breaker, now);
+    breaker->status.supported = r == 0 && breaker->has_table;
+    if (r != 0 && breaker->status.error == 0)
+        breaker->status.error = -r;
+}
+
+/* A client behind this host that waits for the peer's answer sends nothing that would meet a rule. */
+static void challenge_forwarded(struct kernel_breaker *breaker,
+                                const struct kernel_breaker_peer *peer, struct monotime now)
+{
+    const char *const command = kernel_breaker_rules_list_forwarded(peer->address.family);
+    struct kernel_challenge_path paths[CHALLENGE_MAX];
+    char text[ADDRESS_TEXT_BYTES];
+    int error;
+
+    if (!breaker->has_table || kernel_nft_run(breaker->nft, command, now) < 0)
+        return;
+    const size_t count = kernel_breaker_rules_parse_forwarded(kernel_nft_output(breaker->nft), peer,
+                                                              paths, CHALLENGE_MAX);
+    const size_t sent = kernel_challenge_send(&breaker->raw, paths, count, &error);
+    if (error != 0)
+        log_warning("some forwarded connections wait for their own keepalive",
+                    "address=%s connections=%zu sent=%zu error=\"%s\"",
+                    address_format_host(&peer->address, text), count, sent, strerror(error));
+    else if (count > 0)
+        log_info("forwarded connections to a cut peer are being reset" LOG_ID(
+                     "forwarded connections are made to speak"),
+                 "address=%s connections=%zu", address_format_host(&peer->address, text), count);
+}
+
+static void challenge_newly_cut(struct kernel_breaker *breaker, struct monotime now)
+{
+    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+        if (breaker->newly_cut[i])
+            challenge_forwarded(breaker, &breaker->goal.peers[i], now);
+    memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
+}
+
+/* nft lists the peers of a family once for all of them, for its output can be read only once. */
+static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struct monotime now)
+{
+    const char *output = NULL;
+
+    for (size_t i = 0; i < breaker->goal.peer_count && breaker->has_table; i++) {
+        if (breaker->goal.peers[i].address.family != family)
+            continue;
+        if (output == NULL &&
+            kernel_nft_run(breaker->nft, kernel_breaker_rules_list_peers(family), now) < 0)
+            return;
+        if (output == NULL)
+            output = kernel_nft_output(breaker->nft);
+        breaker->status.peers[i].forwarded =
+            kernel_breaker_rules_is_listed(output, &breaker->goal.peers[i]);
+    }
+}
+
+/* Without libnftables, for readers wait. If this is refused, put_once() tries again with it. */
+static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
+{
+    struct kernel_nft_element elements[KERNEL_BREAKER_PEERS];
+    const struct kernel_nft_elements change = {
+        .family = NFPROTO_INET,
+        .table = KERNEL_BREAKER_RULES_TABLE,
+        .sets = kernel_breaker_rules_sets,
+        .set_count = ARRAY_SIZE(kernel_breaker_rules_sets),
+        .elements = elements,
+        .element_count =
+            kernel_breaker_rules_cut_elements(&breaker->goal, breaker->cut_until, now, elements),
+    };
+
+    return breaker->has_table && kernel_nft_elements_replace(breaker->queries, &change) == 0;
+}
+
+/* All that is cut, behind the table if that is not there, in one transaction. */
+static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
+{
+    char *commands = kernel_breaker_rules_elements(&breaker->goal, breaker->cut_until, now);
+
+    if (!breaker->has_table) {
+        char *table = kernel_breaker_rules_table(&breaker->goal, breaker->params.exempt_user);
+        char *both = kernel_text_join(table, commands);
+
+        free(table);
+        free(commands);
+        commands = both;
+    }
+    const int r = commands == NULL ? -ENOMEM : kernel_nft_run(breaker->nft, commands, now);
+    free(commands);
+    breaker->has_table = r == 0;
+    return r;
+}
+
+/* A refusal may mean that the table was removed just now. */
+static void install_rules(struct kernel_breaker *breaker, struct monotime now)
+{
+    const bool had_table = breaker->has_table;
+    int r = update_elements(breaker, now) ? 0 : install_with_nft(breaker, now);
+
+    if (r < 0 && had_table)
+        r = install_with_nft(breaker, now);
+    breaker->status.error = -r;
+    if (r == 0) {
+        kernel_nft_mark_accepted(breaker->nft);
+        return;
+    }
+    /* Elements that the kernel still has end by themselves; the status shows no peer as cut. */
+    memset(breaker->cut_until, 0, sizeof(breaker->cut_until));
+    memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
+    breaker->status.supported = false;
+}
+
+static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
+{
+    struct monotime first = MONOTIME_NEVER;
+
+    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+        if (!monotime_reached(breaker->cut_until[i], now))
+            first = monotime_earlier(first, breaker->cut_until[i]);
+    /* -ENOMEM: the status changes later. */
+    (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, first);
+}
+
+static void survey(struct kernel_breaker *breaker, struct monotime now)
+{
+    visit_sockets(breaker, now);
+    challenge_newly_cut(breaker, now);
+    find_forwarded(breaker, AF_INET, now);
+    find_forwarded(breaker, AF_INET6, now);
+    /* -ENOMEM: the next new goal does it. */
+    (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
+                         monotime_add(now, SURVEY_INTERVAL_NS));
+}
+
+/* Peers that are cut since this goal; the rest of the survey can wait, and readers cannot. */
+static void survey_newly_cut(struct kernel_breaker *breaker, struct monotime now)
+{
+    visit_sockets(breaker, now);
+    challenge_newly_cut(breaker, now);
+    (void)loop_timer_set(breaker->loop, &breaker->survey_timer, monotime_add(now, AFTER_CUT_NS));
+}
+
+static bool are_same_peers(const struct kernel_breaker_goal *one,
+                           const struct kernel_breaker_goal *other)
+{
+    if (one->peer_count != other->peer_count)
+        return false;
+    for (size_t i = 0; i < one->peer_count; i++)
+        if (one->peers[i].port != other->peers[i].port ||
+            !address_is_same(&one->peers[i].address, &other->peers[i].address))
+            return false;
+    return true;
+}
+
+/* A peer keeps its status, wherever it is in the new goal. */
+static void remap_peers(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal)
+{
+    const struct kernel_breaker_goal old = breaker->goal;
+    const struct kernel_breaker_status before = breaker->status;
+    struct monotime cut_until[KERNEL_BREAKER_PEERS] = {{0}};
+
+    memset(breaker->status.peers, 0, sizeof(breaker->status.peers)); /* padding, too: compared */
+    breaker->status.peer_count = goal->peer_count;
+    for (size_t i = 0; i < goal->peer_count; i++) {
+        struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
+
+        peer_status->address = goal->peers[i].address;
+        peer_status->port = goal->peers[i].port;
+        for (size_t old_index = 0; old_index < old.peer_count; old_index++) {
+            if (peer_status->port != old.peers[old_index].port ||
+                !address_is_same(&peer_status->address, &old.peers[old_index].address))
+                continue;
+            peer_status->destroyed = before.peers[old_index].destroyed;
+            peer_status->forwarded = before.peers[old_index].forwarded;
+            cut_until[i] = breaker->cut_until[old_index];
+        }
+    }
+    memcpy(breaker->cut_until, cut_until, sizeof(cut_until));
+    breaker->has_table = false;
+}
+
+/* Returns whether anything is, or was, cut. */
+static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < breaker->goal.peer_count; i++) {
+        const bool was_cut = !monotime_reached(breaker->cut_until[i], now);
+        const bool open =
+            breaker->goal.peers[i].open && kernel_breaker_rules_may_cut(&breaker->goal.peers[i]);
+
+        any |= was_cut || open;
+        breaker->newly_cut[i] = open && !was_cut;
+        breaker->cut_until[i] =
+            open ? monotime_add(now, KERNEL_BREAKER_LIFETIME_NS) : (struct monotime){0};
+        if (was_cut && !open)
+            log_cut_ended(&breaker->goal.peers[i]);
+    }
+    return any;
+}
+
+static void remove_table(struct kernel_breaker *breaker, struct monotime now)
+{
+    if (breaker->nft != NULL)
+        (void)kernel_nft_run(breaker->nft, kernel_breaker_rules_removal(), now); /* logged there */
+    breaker->has_table = false;
+    kernel_nft_close(breaker->nft);
+    breaker->nft = NULL;
+    loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
+    loop_timer_cancel(breaker->loop, &breaker->survey_timer);
+}
+
+static void handle_lost(void *owner, struct monotime now)
+{
+    struct kernel_breaker *breaker = owner;
+
+    bool removed;
+
+    (void)kernel_nft_consume_loss(breaker->nft, &removed); /* or this would not have been called */
+    if (removed)
+        log_warning(
+            "another program removed the rules of the circuit breaker, they are restored" LOG_ID(
+                "somebody removed the circuit breaker's rules, they are put back"),
+            "");
+    breaker->has_table = false;
+    install_rules(breaker, now);
+    report_status(breaker, now);
+}
+
+static int open_nft(struct kernel_breaker *breaker)
+{
+    const struct kernel_nft_params params = {
+        .family = NFPROTO_INET,
+        .table = KERNEL_BREAKER_RULES_TABLE,
+        .rejection_message = "the circuit breaker's rules were refused, nothing is cut",
+        .owner = breaker,
+        .lost = handle_lost,
+    };
+    struct err err;
+
+    if (breaker->nft != NULL)
+        return 0;
+    const int r = kernel_nft_open(breaker->loop, &params, &breaker->nft, &err);
+    if (r < 0)
+        log_err("the circuit breaker does not work", "reason=\"%s\"", err.text);
+    return r;
+}
+
+void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
+                             struct monotime now)
+{
+    const bool is_new = !are_same_peers(&breaker->goal, goal);
+
+    if (is_new)
+        remap_peers(breaker, goal);
+    breaker->goal = *goal;
+    if (goal->peer_count == 0) {
+        remove_table(breaker, now);
+        report_status(breaker, now);
+        return;
+    }
+    const int r = open_nft(breaker);
+    if (r < 0) {
+        breaker->status.error = -r;
+        breaker->status.supported = false;
+        report_status(breaker, now);
+        return;
+    }
+    if (update_cuts(breaker, now) || !breaker->has_table)
+        install_rules(breaker, now);
+    bool any_newly_cut = false;
+    for (size_t i = 0; i < goal->peer_count; i++)
+        any_newly_cut |= breaker->newly_cut[i];
+    if (is_new)
+        survey(breaker, now);
+    else if (any_newly_cut)
+        survey_newly_cut(breaker, now);
+    schedule_expiry(breaker, now);
+    report_status(breaker, now);
+}
+
+static void handle_expiry(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_breaker *breaker = timer->owner;
+
+    for (size_t i = 0; i < breaker->goal.peer_count; i++)
+        if (breaker->cut_until[i].ns != 0 && monotime_reached(breaker->cut_until[i], now)) {
+            breaker->cut_until[i] = (struct monotime){0};
+            log_cut_ended(&breaker->goal.peers[i]);
+        }
+    schedule_expiry(breaker, now);
+    report_status(breaker, now);
+}
+
+static void handle_survey(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_breaker *breaker = timer->owner;
+
+    survey(breaker, now);
+    report_status(breaker, now);
+}
+
+int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *params,
+                        struct kernel_breaker **ret_breaker, struct err *err)
+{
+    struct kernel_breaker *breaker = calloc(1, sizeof(*breaker));
+
+    if (breaker == NULL)
+        return err_set(err, ENOMEM, "no memory for the circuit breaker");
+    breaker->params = *params;
+    breaker->loop = loop;
+    loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry, breaker);
+    loop_timer_init(&breaker->survey_timer, "breaker sockets", handle_survey, breaker);
+    raw_open(&breaker->raw);
+    breaker->queries = kernel_nft_query_open(err);
+    if (breaker->queries == NULL) {
+        kernel_breaker_close(breaker);
+        return -EIO;
+    }
+    *ret_breaker = breaker;
+    return 0;
+}
+
+void kernel_breaker_close(struct kernel_breaker *breaker)
+{
+    if (breaker == NULL)
+        return;
+    loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
+    loop_timer_cancel(breaker->loop, &breaker->survey_timer);
+    kernel_nft_close(breaker->nft);
+    kernel_netlink_close(breaker->queries);
+    raw_close(&breaker->raw);
+    free(breaker);
+}
+
+void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now)
+{
+    remove_table(breaker, now);
+}
+
+void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *queries,
+                                 struct monotime now)
+{
+    if (breaker->nft != NULL ||
+        kernel_nft_query_table_exists(queries, NFPROTO_INET, KERNEL_BREAKER_RULES_TABLE) != 1)
+        return;
+    log_info("rules that a killed regha-net left of the circuit breaker are removed" LOG_ID(
+                 "rules of the circuit breaker that a former regha-net has left are removed"),
+             "");
+    if (open_nft(breaker) == 0)
+        remove_table(breaker, now);
+}

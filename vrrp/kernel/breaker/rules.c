@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/breaker/rules.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "vrrp/kernel/netlink/text.h"
+
+#define TABLE "inet " KERNEL_BREAKER_RULES_TABLE
+#define REMOVAL                                                                                    \
+    "add table " TABLE "\n"                                                                        \
+    "delete table " TABLE "\n"
+
+/* Connections that peers made through this host while they were cut. */
+#define SINCE_MAX 16384
+
+/* Connections with peers that sent something through this host within two minutes. */
+#define PASSING_MAX   4096
+#define ELEMENT_BYTES 160 /* of one of them as text */
+
+const char *kernel_breaker_rules_removal(void)
+{
+    return REMOVAL;
+}
+
+const char *kernel_breaker_rules_list_peers(uint8_t family)
+{
+    return family == AF_INET6 ? "list set " TABLE " through_6\n" : "list set " TABLE " through_4\n";
+}
+
+const char *kernel_breaker_rules_list_forwarded(uint8_t family)
+{
+    return family == AF_INET6 ? "list set " TABLE " passing_6\n" : "list set " TABLE " passing_4\n";
+}
+
+static bool may_cut_ipv4(const uint8_t bytes[])
+{
+    return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224;
+}
+
+static bool may_cut_ipv6(const struct in6_addr *ipv6)
+{
+    return !IN6_IS_ADDR_UNSPECIFIED(ipv6) && !IN6_IS_ADDR_LOOPBACK(ipv6) &&
+           !IN6_IS_ADDR_MULTICAST(ipv6) && !IN6_IS_ADDR_LINKLOCAL(ipv6) &&
+           !IN6_IS_ADDR_V4MAPPED(ipv6);
+}
+
+bool kernel_breaker_rules_may_cut(const struct kernel_breaker_peer *peer)
+{
+    struct in6_addr ipv6;
+
+    if (peer->port == 0)
+        return false;
+    if (peer->address.family == AF_INET)
+        return may_cut_ipv4(peer->address.bytes);
+    memcpy(&ipv6, peer->address.bytes, sizeof(ipv6));
+    return peer->address.family == AF_INET6 && may_cut_ipv6(&ipv6);
+}
+
+/* "192.0.2.11 . 9000", as nft reads and writes it. */
+static const char *format_peer(const struct kernel_breaker_peer *peer, char text[],
+                               size_t size_bytes)
+{
+    char address[ADDRESS_TEXT_BYTES];
+
+    snprintf(text, size_bytes, "%s . %u", address_format_host(&peer->address, address), peer->port);
+    return text;
+}
+
+static int peer_ip_version(const struct kernel_breaker_peer *peer)
+{
+    return peer->address.family == AF_INET6 ? 6 : 4;
+}
+
+/*
+ * Forwarded packets. Connections that a cut peer made to a server behind this host are reset if they
+ * began before the cut, for their sockets are not here to be destroyed. New ones pass, so that a peer
+ * that was cut wrongly is not left waiting.
+ */
+static void write_forwarding(FILE *file, int ip_version)
+{
+    const char *const ip = ip_version == 6 ? "ip6" : "ip";
+
+    fprintf(file,
+            "add rule " TABLE " forward %s daddr . tcp dport @watched_%d "
+            "update @through_%d { %s daddr . tcp dport } "
+            "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
+            ip, ip_version, ip_version, ip, ip_version, ip, ip);
+    fprintf(file, "add rule " TABLE " forward %s daddr . tcp dport @cut_%d goto cut\n", ip,
+            ip_version);
+    fprintf(
+        file,
+        "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
+        "tcp flags & (syn | ack) == syn update @since_%d { %s saddr . tcp sport . tcp dport }\n",
+        ip, ip_version, ip_version, ip);
+    fprintf(file,
+            "add rule " TABLE " forward %s daddr . tcp sport @cut_%d "
+            "%s daddr . tcp dport . tcp sport != @since_%d goto cut\n",
+            ip, ip_version, ip, ip_version);
+    fprintf(file,
+            "add rule " TABLE " forward %s saddr . tcp dport @cut_%d "
+            "%s saddr . tcp sport . tcp dport != @since_%d goto cut\n",
+            ip, ip_version, ip, ip_version);
+    fprintf(file, "add rule " TABLE " forward %s daddr . tcp sport @cut_%d accept\n", ip,
+            ip_version);
+    fprintf(file,
+            "add rule " TABLE " forward %s daddr . tcp sport @watched_%d "
+            "delete @since_%d { %s daddr . tcp dport . tcp sport } "
+            "update @through_%d { %s daddr . tcp sport } "
+            "update @passing_%d { %s saddr . tcp sport . %s daddr . tcp dport }\n",
+            ip, ip_version, ip_version, ip, ip_version, ip, ip_version, ip, ip);
+}
+
+/*
+ * Packets of this host under the address of a cut peer are challenges. conntrack would take them for
+ * another connection, and drop them. The resets belong to a connection.
+ */
+static void write_untracked(FILE *file, int ip_version)
+{
+    const char *const ip = ip_version == 6 ? "ip6" : "ip";
+
+    fprintf(file,
+            "add rule " TABLE " untracked %s saddr . tcp sport @cut_%d notrack\n"
+            "add rule " TABLE " untracked %s saddr . tcp dport @cut_%d notrack\n",
+            ip, ip_version, ip, ip_version);
+}
+
+/* `local`: what this host sends. An address of its own is reached through the loopback device. */
+static void write_rules(FILE *file, uid_t exempt_user)
+{
+    fputs("add chain " TABLE " cut\n"
+          "add rule " TABLE " cut tcp flags rst accept\n"
+          "add rule " TABLE " cut reject with tcp reset\n"
+          "add chain " TABLE " local\n"
+          "add rule " TABLE " local meta oifname \"lo\" accept\n",
+          file);
+    fprintf(file, "add rule " TABLE " local meta skuid %lu accept\n", (unsigned long)exempt_user);
+    fputs("add rule " TABLE " local goto cut\n"
+          "add chain " TABLE " output { type filter hook output priority 0; policy accept; }\n"
+          "add rule " TABLE " output ip daddr . tcp dport @cut_4 goto local\n"
+          "add rule " TABLE " output ip6 daddr . tcp dport @cut_6 goto local\n"
+          "add chain " TABLE " forward { type filter hook forward priority 0; policy accept; }\n",
+          file);
+    write_forwarding(file, 4);
+    write_forwarding(file, 6);
+    fputs("add chain " TABLE
+          " untracked { type filter hook output priority -300; policy accept; }\n",
+          file);
+    write_untracked(file, 4);
+    write_untracked(file, 6);
+}
+
+/*
+ * Peers that are cut, that are watched, and that others reach through this host; connections that peers
+ * made while they were cut, and all forwarded ones.
+ */
+static void write_sets(FILE *file, int ip_version)
+{
+    fprintf(file, "add set " TABLE " cut_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
+            ip_version, ip_version);
+    fprintf(file, "add set " TABLE " watched_%d { type ipv%d_addr . inet_service; }\n", ip_version,
+            ip_version);
+    fprintf(file,
+            "add set " TABLE " through_%d { type ipv%d_addr . inet_service; size %d; "
+            "flags dynamic,timeout; timeout 10m; }\n",
+            ip_version, ip_version, KERNEL_BREAKER_PEERS);
+    fprintf(file,
+            "add set " TABLE " since_%d { type ipv%d_addr . inet_service . inet_service; size %d; "
+            "flags dynamic,timeout; timeout 10m; }\n",
+            ip_version, ip_version, SINCE_MAX);
+    fprintf(file,
+            "add set " TABLE " passing_%d { type ipv%d_addr . inet_service . ipv%d_addr . "
+            "inet_service; size %d; flags dynamic,timeout; timeout 2m; }\n",
+            ip_version, ip_version, ip_version, PASSING_MAX);
+}
+
+char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t exempt_user)
+{
+    struct kernel_text text;
+    char peer[ADDRESS_TEXT_BYTES + 10];
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    fputs(REMOVAL "add table " TABLE "\n", text.file);
+    write_sets(text.file, 4);
+    write_sets(text.file, 6);
+    write_rules(text.file, exempt_user);
+    for (size_t i = 0; i < goal->peer_count; i++)
+        if (kernel_breaker_rules_may_cut(&goal->peers[i]))
+            fprintf(text.file, "add element " TABLE " watched_%d { %s }\n",
+                    peer_ip_version(&goal->peers[i]),
+                    format_peer(&goal->peers[i], peer, sizeof(peer)));
+    return kernel_text_end(&text);
+}
+
+char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
+                                    const struct monotime *until, struct monotime now)
+{
+    struct kernel_text text;
+    char peer[ADDRESS_TEXT_BYTES + 10];
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    fputs("flush set " TABLE " cut_4\n"
+          "flush set " TABLE " cut_6\n",
+          text.file);
+    for (size_t i = 0; i < goal->peer_count; i++) {
+        const int64_t left_ms = monotime_since(now, until[i]) / NS_PER_MS;
+
+        if (left_ms > 0 && kernel_breaker_rules_may_cut(&goal->peers[i]))
+            fprintf(text.file, "add element " TABLE " cut_%d { %s timeout %lldms }\n",
+                    peer_ip_version(&goal->peers[i]),
+                    format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)left_ms);
+    }
+    return kernel_text_end(&text);
+}
+
+const char *const kernel_breaker_rules_sets[2] = {"cut_4", "cut_6"};
+
+size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
+                                         const struct monotime *until, struct monotime now,
+                                         struct kernel_nft_element *elements)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < goal->peer_count; i++) {
+        const struct kernel_breaker_peer *peer = &goal->peers[i];
+        const int64_t left_ms = monotime_since(now, until[i]) / NS_PER_MS;
+
+        if (left_ms <= 0 || !kernel_breaker_rules_may_cut(peer))
+            continue;
+        elements[count].set = kernel_breaker_rules_sets[peer_ip_version(peer) == 6];
+        elements[count].timeout_ms = left_ms;
+        kernel_nft_elements_set_key(&elements[count++], &peer->address, peer->port);
+    }
+    return count;
+}
+
+bool kernel_breaker_rules_is_listed(const char *list, const struct kernel_breaker_peer *peer)
+{
+    char text[ADDRESS_TEXT_BYTES + 10];
+    const size_t length = strlen(format_peer(peer, text, sizeof(text)));
+
+    for (const char *match = strstr(list, text); match != NULL; match = strstr(match + 1, text))
+        if (match > list && isspace((unsigned char)match[-1]) &&
+            !isdigit((unsigned char)match[length]))
+            return true;
+    return false;
+}
+
+/* "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m", up to the next element. */
+static bool parse_element(const char *text, struct kernel_challenge_path *path)
+{
+    char element[ELEMENT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];
+    const size_t length = strcspn(text, ",}");
+    unsigned target_port, peer_port;
+
+    if (length >= sizeof(element))
+        return false;
+    memcpy(element, text, length);
+    element[length] = '\0';
+    if (sscanf(element, " %49[0-9a-f:.] . %5u . %49[0-9a-f:.] . %5u", target, &target_port, peer,
+               &peer_port) != 4)
+        return false;
+    path->target_port = (uint16_t)target_port;
+    path->peer_port = (uint16_t)peer_port;
+    return target_port <= UINT16_MAX && peer_port <= UINT16_MAX &&
+           address_parse(target, &path->target) == 0 && address_parse(peer, &path->peer) == 0 &&
+           path->target.family == path->peer.family;
+}
+
+static bool involves_peer(const struct kernel_challenge_path *path,
+                          const struct kernel_breaker_peer *peer)
+{
+    return (path->peer_port == peer->port || path->target_port == peer->port) &&
+           address_is_same(&path->peer, &peer->address);
+}
+
+size_t kernel_breaker_rules_parse_forwarded(const char *list,
+                                            const struct kernel_breaker_peer *peer,
+                                            struct kernel_challenge_path ret_paths[], size_t size)
+{
+    size_t count = 0;
+
+    for (const char *cursor = strpbrk(list, "{,"); cursor != NULL && count < size;
+         cursor = strpbrk(cursor + 1, "{,")) {
+        struct kernel_challenge_path path;
+
+        if (parse_element(cursor + 1, &path) && involves_peer(&path, peer))
+            ret_paths[count++] = path;
+    }
+    return count;
+}

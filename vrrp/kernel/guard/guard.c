@@ -1,0 +1,437 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/guard/guard.h"
+
+#include <errno.h>
+#include <linux/netfilter.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "vrrp/kernel/guard/rules.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/nft.h"
+#include "vrrp/kernel/netlink/nft_query.h"
+#include "vrrp/kernel/netlink/text.h"
+
+/* A refusal may be over in a moment; a kernel without the egress hook is asked ever more seldom. */
+#define FIRST_RETRY_NS (20 * NS_PER_MS)
+#define RETRY_NS       NS_PER_S
+#define RETRY_MAX_NS   (64 * NS_PER_S)
+
+/*
+ * If another program removes the table, the kernel no longer knows when the last adverts left. So
+ * an Active gets a grace when its rules are restored: its addresses may speak for another `guard`.
+ * It gets at most this many without a proof in between that it advertises. Else a regha-vrrp that
+ * stands still would hold its addresses for as long as another program flushes the ruleset again
+ * and again.
+ */
+#define GRACES_MAX      3
+#define PROOF_DELAY_NS  (50 * NS_PER_MS)
+#define LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+
+struct kernel_guard {
+    struct kernel_guard_params params;
+    struct loop *loop;
+    struct kernel_nft *nft;
+    struct nl_sock *queries;
+    struct loop_timer refresh_timer;
+    char *table;          /* in force; NULL: none is */
+    uint64_t fingerprint; /* kernel_nft_query_print() of it */
+    bool is_current;      /* for goals and links of these numbers */
+    uint32_t goals_generation, links_generation, links_with_ipv4;
+    bool may_have_table; /* the kernel may have a table to remove */
+    int64_t retry_ns;
+    uint64_t rebuild_count;
+    int grace_count; /* since the last proof */
+    struct monotime last_grace_at;
+    bool was_rejected; /* the next table, once; the former one is in force */
+    struct log_limit unmarked_log, overrun_log;
+};
+
+/* While a new table is written. */
+struct grace {
+    struct kernel_guard *guard;
+    bool lost; /* another program removed the old one, or a part of it */
+    bool used;
+};
+
+/* How long the last advert still counts, and how long ago it was: as kernel_nft_query_left_ms(). */
+static int64_t query_left_ms(const struct kernel_guard *guard, const struct kernel_goal *goal,
+                             uint32_t ifindex, int64_t *ret_age_ms)
+{
+    char name[KERNEL_GUARD_RULES_NAME_BYTES];
+    const struct kernel_nft_query_set set = {KERNEL_GUARD_RULES_TABLE,
+                                             kernel_guard_rules_alive_set(goal, name)};
+
+    return kernel_nft_query_left_ms(guard->queries, &set, ifindex, ret_age_ms);
+}
+
+/*
+ * The last advert counts under the new table as long as the new rules say: where the interval became
+ * longer, the next advert comes later than the old rules would wait for it. Without one the addresses
+ * stay silent.
+ */
+static int64_t grace_left_ms(void *owner, const struct kernel_goal *goal, uint32_t ifindex)
+{
+    struct grace *grace = owner;
+    const int64_t max_ms = kernel_guard_rules_timeout_ms(goal);
+    int64_t age_ms = 0;
+    const int64_t known_ms = query_left_ms(grace->guard, goal, ifindex, &age_ms);
+
+    if (known_ms > 0) /* also if only a part of the table was removed */
+        return age_ms < max_ms ? max_ms - age_ms : 0;
+    if ((known_ms == 0 && !grace->lost) || grace->guard->grace_count >= GRACES_MAX)
+        return 0;
+    grace->used = true;
+    return max_ms;
+}
+
+static bool is_alive(const struct kernel_guard *guard, const struct kernel_goal *goal)
+{
+    const struct kernel_links *links = &guard->params.state->links;
+
+    return goal->hold && kernel_guard_rules_covers(links, goal) &&
+           query_left_ms(guard, goal, kernel_link_find(links, goal->interface)->link.ifindex,
+                         NULL) > 0;
+}
+
+/* The longest grace. */
+static int64_t longest_grace_ns(const struct kernel_guard *guard)
+{
+    const struct kernel_wanted *wanted = &guard->params.state->wanted;
+    int64_t longest_ms = 0;
+
+    for (size_t i = 0; i < wanted->goal_count; i++)
+        if (wanted->goals[i].goal.hold &&
+            longest_ms < kernel_guard_rules_timeout_ms(&wanted->goals[i].goal))
+            longest_ms = kernel_guard_rules_timeout_ms(&wanted->goals[i].goal);
+    return longest_ms * NS_PER_MS;
+}
+
+/*
+ * A virtual router that is alive after its grace has advertised since. One proves it for all: they are of
+ * one process.
+ */
+static void check_advert_proof(struct kernel_guard *guard, struct monotime now)
+{
+    const struct kernel_wanted *wanted = &guard->params.state->wanted;
+
+    if (guard->grace_count == 0 ||
+        monotime_since(guard->last_grace_at, now) <= longest_grace_ns(guard))
+        return;
+    for (size_t i = 0; i < wanted->goal_count; i++)
+        if (is_alive(guard, &wanted->goals[i].goal)) {
+            guard->grace_count = 0;
+            return;
+        }
+}
+
+/* Adverts that have lost their mark count all the same, but a rule that changes marks may do other
+ * harm. */
+static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
+{
+    static const struct kernel_nft_query_set set = {KERNEL_GUARD_RULES_TABLE,
+                                                    KERNEL_GUARD_RULES_UNMARKED};
+    uint64_t suppressed;
+
+    if (kernel_nft_query_left_ms(guard->queries, &set, KERNEL_NFT_QUERY_ANY, NULL) > 0 &&
+        log_limit_pass(&guard->unmarked_log, LOG_INTERVAL_NS, now, &suppressed))
+        log_warning("adverts leave without their mark, a rule of the packet filter takes it away",
+                    "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed);
+}
+
+/* Every 3 s, so without libnftables, which would read all tables of the host each time. */
+static bool refresh_elements(const struct kernel_guard *guard)
+{
+    static const char *const sets[] = {KERNEL_GUARD_RULES_GUARDING};
+    const struct kernel_state *state = guard->params.state;
+    struct kernel_nft_element *elements = calloc(state->links.count + 1, sizeof(*elements));
+
+    if (elements == NULL)
+        return false;
+    const struct kernel_nft_elements change = {
+        .family = NFPROTO_NETDEV,
+        .table = KERNEL_GUARD_RULES_TABLE,
+        .sets = sets,
+        .set_count = 1,
+        .elements = elements,
+        .element_count =
+            kernel_guard_rules_refresh_elements(&state->wanted, &state->links, elements),
+    };
+    const int r = kernel_nft_elements_replace(guard->queries, &change);
+    free(elements);
+    return r == 0;
+}
+
+/* If the kernel refuses the elements, libnftables tries once more, and says why. */
+static int refresh_table(struct kernel_guard *guard, struct monotime now)
+{
+    const struct kernel_state *state = guard->params.state;
+
+    if (refresh_elements(guard))
+        return 0;
+    char *commands = kernel_guard_rules_refresh(&state->wanted, &state->links);
+    const int r = commands == NULL ? -ENOMEM : kernel_nft_run(guard->nft, commands, now);
+
+    free(commands);
+    return r;
+}
+
+/* Table and graces in one transaction: no packet meets the one without the other. */
+static int install_table(struct kernel_guard *guard, const char *table, bool lost,
+                         struct monotime now)
+{
+    const struct kernel_state *state = guard->params.state;
+    struct grace grace = {guard, lost, false};
+    const struct kernel_guard_rules_grace_source source = {&grace, grace_left_ms};
+    char *grace_commands = kernel_guard_rules_grace(&state->wanted, &state->links, &source);
+    char *commands = kernel_text_join(table, grace_commands);
+    int r = commands == NULL ? -ENOMEM : kernel_nft_replace(guard->nft, commands, now);
+
+    guard->may_have_table = true;
+    free(grace_commands);
+    free(commands);
+    if (r == 0 && grace.used) {
+        guard->grace_count++;
+        guard->last_grace_at = now;
+    }
+    return r == 0 ? refresh_table(guard, now) : r;
+}
+
+static void forget_table(struct kernel_guard *guard)
+{
+    free(guard->table);
+    guard->table = NULL;
+}
+
+static void schedule_refresh(struct kernel_guard *guard, int64_t wait_ns, struct monotime now)
+{
+    /* -ENOMEM: the rules end by themselves, and the next change restores them. */
+    (void)loop_timer_set(guard->loop, &guard->refresh_timer, monotime_add(now, wait_ns));
+}
+
+static int64_t next_refresh_ns(const struct kernel_guard *guard)
+{
+    const int64_t proof_ns = longest_grace_ns(guard) + PROOF_DELAY_NS;
+
+    return guard->grace_count > 0 && proof_ns < KERNEL_GUARD_RULES_REFRESH_NS
+               ? proof_ns
+               : KERNEL_GUARD_RULES_REFRESH_NS;
+}
+
+/*
+ * A kernel before 6.16 refuses rules for an interface that has just gone. So the old table stays until
+ * the link event has come. Refused again, it is removed: it may silence virtual routers that it does not
+ * know.
+ */
+static void handle_rejection(struct kernel_guard *guard, bool lost, struct monotime now)
+{
+    if (guard->table != NULL && !lost && !guard->was_rejected) {
+        guard->was_rejected = true;
+        schedule_refresh(guard, FIRST_RETRY_NS, now);
+        return;
+    }
+    forget_table(guard);
+    (void)kernel_nft_run(guard->nft, kernel_guard_rules_removal(), now); /* logged there */
+    schedule_refresh(guard, guard->retry_ns, now);
+    if (guard->retry_ns < RETRY_MAX_NS)
+        guard->retry_ns *= 2;
+}
+
+/* Frees or keeps `table`. `lost`: another program removed the old one. */
+static void apply_table(struct kernel_guard *guard, char *table, bool lost, struct monotime now)
+{
+    const bool was_installed = guard->table != NULL;
+
+    if (table[0] == '\0') {
+        free(table);
+        forget_table(guard);
+        if (guard->may_have_table)
+            guard->may_have_table =
+                kernel_nft_run(guard->nft, kernel_guard_rules_removal(), now) < 0;
+        loop_timer_cancel(guard->loop, &guard->refresh_timer);
+    } else if (install_table(guard, table, lost, now) == 0) {
+        forget_table(guard);
+        guard->table = table;
+        kernel_nft_mark_accepted(guard->nft);
+        if (kernel_nft_query_fingerprint(guard->queries, KERNEL_GUARD_RULES_TABLE,
+                                         &guard->fingerprint) < 0)
+            guard->fingerprint = 0; /* in doubt the table is restored */
+        guard->was_rejected = false;
+        guard->retry_ns = RETRY_NS;
+        schedule_refresh(guard, next_refresh_ns(guard), now);
+    } else {
+        free(table);
+        handle_rejection(guard, lost, now);
+    }
+    if (was_installed != (guard->table != NULL))
+        log_info(guard->table != NULL ? "the guard is in force" : "the guard is not in force", "");
+}
+
+/* A table that a former regha-net left stays until all goals are known. */
+static bool is_installed(const struct kernel_guard *guard, const char *table)
+{
+    if (guard->table != NULL)
+        return strcmp(guard->table, table) == 0;
+    return table[0] == '\0' &&
+           !(guard->may_have_table && guard->params.state->reconcile.goals_known);
+}
+
+/* Replace the table if goals or links need another one. Returns whether it did. */
+static bool update_table(struct kernel_guard *guard, bool lost, struct monotime now)
+{
+    const struct kernel_state *state = guard->params.state;
+
+    if (guard->is_current && guard->goals_generation == state->wanted.generation &&
+        guard->links_generation == state->links.generation)
+        return false;
+    char *table = kernel_guard_rules_table(&state->wanted, &state->links);
+    if (table == NULL) {
+        schedule_refresh(guard, RETRY_NS, now);
+        return false;
+    }
+    guard->goals_generation = state->wanted.generation;
+    guard->links_generation = state->links.generation;
+    guard->links_with_ipv4 = state->links.with_ipv4_count;
+    guard->is_current = state->reconcile.goals_known;
+    if (is_installed(guard, table)) {
+        guard->was_rejected = false;
+        free(table);
+        return false;
+    }
+    apply_table(guard, table, lost, now);
+    return true;
+}
+
+void kernel_guard_update(struct kernel_guard *guard, struct monotime now)
+{
+    (void)update_table(guard, false, now);
+}
+
+static void rebuild_table(struct kernel_guard *guard, struct monotime now)
+{
+    char *table = guard->table;
+
+    log_warning("another program removed the guard's rules, they are restored" LOG_ID(
+                    "somebody removed the guard's rules, they are put back"),
+                "rebuilt=%llu", (unsigned long long)++guard->rebuild_count);
+    guard->table = NULL;
+    apply_table(guard, table, true, now);
+}
+
+/*
+ * Whether the kernel still has the whole table. To put a new one there instead could prolong the grace of
+ * an Active that has just fallen silent: what it has left is read before the transaction, which waits
+ * until the big ruleset is loaded that another program is loading.
+ */
+static bool is_table_intact(const struct kernel_guard *guard)
+{
+    uint64_t fingerprint;
+
+    return kernel_nft_query_fingerprint(guard->queries, KERNEL_GUARD_RULES_TABLE, &fingerprint) ==
+               0 &&
+           fingerprint == guard->fingerprint;
+}
+
+/* Events are lost while another program loads a very big ruleset. */
+static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime now)
+{
+    uint64_t suppressed;
+    const bool intact = is_table_intact(guard);
+
+    if (intact && log_limit_pass(&guard->overrun_log, LOG_INTERVAL_NS, now, &suppressed))
+        log_info("events of the packet filter were lost, the guard's rules are complete" LOG_ID(
+                     "news of the packet filter were lost, the guard's rules are all there"),
+                 "suppressed=%llu", (unsigned long long)suppressed);
+    return intact;
+}
+
+/* Judged at the end of the pass: rules go with their interface, and by then its event has come, too. */
+static void handle_lost(void *owner, struct monotime now)
+{
+    schedule_refresh(owner, 0, now);
+}
+
+static void handle_refresh(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_guard *guard = timer->owner;
+    bool removed;
+    const bool in_doubt = kernel_nft_consume_loss(guard->nft, &removed);
+
+    /* A refused table is tried again now, and not at each event before. */
+    guard->is_current &= guard->table != NULL && !guard->was_rejected;
+    if (!update_table(guard, removed, now) && guard->table != NULL) {
+        check_advert_proof(guard, now);
+        warn_if_unmarked(guard, now);
+        if (removed || (in_doubt && !is_intact_after_overrun(guard, now)) ||
+            (refresh_table(guard, now) < 0 && !is_table_intact(guard)))
+            rebuild_table(guard, now);
+        else
+            schedule_refresh(guard, next_refresh_ns(guard), now);
+    }
+    /* Other interfaces have got addresses; many may at once, so they wait for this timer. */
+    guard->is_current &= guard->links_with_ipv4 == guard->params.state->links.with_ipv4_count;
+    guard->params.changed(guard->params.owner, now);
+}
+
+int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *params,
+                      struct kernel_guard **ret_guard, struct err *err)
+{
+    struct kernel_guard *guard = calloc(1, sizeof(*guard));
+
+    if (guard == NULL)
+        return err_set(err, ENOMEM, "no memory for the guard");
+    guard->params = *params;
+    guard->loop = loop;
+    guard->retry_ns = RETRY_NS;
+    loop_timer_init(&guard->refresh_timer, "guard", handle_refresh, guard);
+    const struct kernel_nft_params nft = {
+        .family = NFPROTO_NETDEV,
+        .table = KERNEL_GUARD_RULES_TABLE,
+        .rejection_message = "the guard's rules were refused, addresses are not guarded",
+        .owner = guard,
+        .lost = handle_lost,
+    };
+    int r = kernel_nft_open(loop, &nft, &guard->nft, err);
+    guard->queries = kernel_nft_query_open(err);
+    if (guard->queries == NULL)
+        r = -EIO;
+    else
+        guard->may_have_table = kernel_nft_query_table_exists(guard->queries, NFPROTO_NETDEV,
+                                                              KERNEL_GUARD_RULES_TABLE) > 0;
+    if (r < 0) {
+        kernel_guard_close(guard);
+        return r;
+    }
+    *ret_guard = guard;
+    return 0;
+}
+
+void kernel_guard_close(struct kernel_guard *guard)
+{
+    if (guard == NULL)
+        return;
+    loop_timer_cancel(guard->loop, &guard->refresh_timer);
+    kernel_nft_close(guard->nft);
+    kernel_netlink_close(guard->queries);
+    forget_table(guard);
+    free(guard);
+}
+
+void kernel_guard_remove(struct kernel_guard *guard)
+{
+    if (guard->may_have_table)
+        (void)kernel_nft_run(guard->nft, kernel_guard_rules_removal(), (struct monotime){0});
+    forget_table(guard);
+    loop_timer_cancel(guard->loop, &guard->refresh_timer);
+}
+
+bool kernel_guard_protects(const struct kernel_guard *guard, const struct kernel_goal *goal)
+{
+    return guard->table != NULL && kernel_guard_rules_covers(&guard->params.state->links, goal);
+}
+
+uint64_t kernel_guard_rebuild_count(const struct kernel_guard *guard)
+{
+    return guard->rebuild_count;
+}

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/guard/rules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "vrrp/kernel/netlink/text.h"
+
+/* The timers of Debian's kernel tick every 4 ms, and end late; the guard must not. */
+#define TICK_MS 4
+/* For how long the kernel remembers that adverts came without their mark. */
+#define UNMARKED_S 10
+
+#define REMOVAL                                                                                    \
+    "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"                                              \
+    "delete table netdev " KERNEL_GUARD_RULES_TABLE "\n"
+
+const char *kernel_guard_rules_removal(void)
+{
+    return REMOVAL;
+}
+
+/* A name that needs no quoting, and cannot end a quotation. */
+static bool is_safe_name(const char *name)
+{
+    static const char safe_chars[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:@-";
+
+    return name[0] != '\0' && name[strspn(name, safe_chars)] == '\0';
+}
+
+bool kernel_guard_rules_covers(const struct kernel_links *links, const struct kernel_goal *goal)
+{
+    return goal->guard_ns > 0 && is_safe_name(goal->interface) &&
+           kernel_link_find(links, goal->interface) != NULL;
+}
+
+static int ip_version(const struct kernel_goal *goal)
+{
+    return goal->family == AF_INET6 ? 6 : 4;
+}
+
+static uint32_t advert_mark(const struct kernel_goal *goal)
+{
+    return KERNEL_GUARD_MARK | (goal->family == AF_INET6 ? KERNEL_GUARD_MARK_IPV6 : 0U) |
+           goal->vrid;
+}
+
+int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal)
+{
+    const int64_t rounded = goal->guard_ns / NS_PER_MS / TICK_MS * TICK_MS;
+
+    return MAX(rounded, TICK_MS);
+}
+
+/* The chains of a virtual router are named "4_51_2", by family, VRID and interface. */
+#define NAME_BYTES 24
+
+static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t ifindex,
+                                       char name[NAME_BYTES])
+{
+    snprintf(name, NAME_BYTES, "%d_%u_%u", ip_version(goal), goal->vrid, ifindex);
+    return name;
+}
+
+static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+{
+    const char *const table = "netdev " KERNEL_GUARD_RULES_TABLE;
+    char alive[KERNEL_GUARD_RULES_NAME_BYTES], router[NAME_BYTES];
+
+    kernel_guard_rules_alive_set(goal, alive);
+    format_chain_suffix(goal, ifindex, router);
+    fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
+            alive);
+    fprintf(file, "add chain %s check_%s\n", table, router);
+    /* "oif and 0 or N" is N, the virtual router's own interface, by whichever interface the packet
+     * leaves: nft cannot look up a plain number in a set. */
+    fprintf(file, "add rule %s check_%s meta oif and 0 or %u @%s accept\n", table, router, ifindex,
+            alive);
+    fprintf(file, "add rule %s check_%s drop\n", table, router);
+    fprintf(file, "add chain %s advert_%s\n", table, router);
+    /* Except adverts of priority 0, which is byte 2 of the message in versions 2 and 3. */
+    fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
+            table, router, alive, (long long)kernel_guard_rules_timeout_ms(goal));
+    fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
+            advert_mark(goal), router);
+    fprintf(file, "add chain %s pulse_%s\n", table, router);
+    fprintf(file, "add rule %s pulse_%s jump advert_%s\n", table, router, router);
+    fprintf(file, "add rule %s pulse_%s drop\n", table, router);
+    fprintf(file, "add element %s adverts { %u . 0x%08x : goto pulse_%s }\n", table, ifindex,
+            advert_mark(goal) | KERNEL_GUARD_MARK_PULSE, router);
+}
+
+/*
+ * Adverts that have lost their mark to a rule of another program are known by their VRID, and come from
+ * an address of this host. Else that rule would silence a healthy Active.
+ */
+static void write_unmarked(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+{
+    char router[NAME_BYTES];
+
+    fprintf(file,
+            "add rule netdev " KERNEL_GUARD_RULES_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
+            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED
+            " { meta oif timeout %ds } goto advert_%s\n",
+            ip_version(goal), ifindex, goal->vrid, UNMARKED_S,
+            format_chain_suffix(goal, ifindex, router));
+}
+
+/* nft 1.0.6 cannot look up the target of an advertisement in a set, only compare it. */
+static void write_target(FILE *file, const struct address *address, uint32_t ifindex,
+                         const char *router)
+{
+    fprintf(file,
+            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            " local_6 meta oif %u icmpv6 type nd-neighbor-advert @th,64,128 0x",
+            ifindex);
+    for (size_t i = 0; i < ADDRESS_IPV6_BYTES; i++)
+        fprintf(file, "%02x", address->bytes[i]);
+    fprintf(file, " goto check_%s\n", router);
+}
+
+/*
+ * The address is checked on the virtual router's own interface. A packet may leave by another one,
+ * as an answer that takes another way back: no host on the virtual router's link learns a wrong
+ * place from it.
+ */
+static void write_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
+                          const struct address *address)
+{
+    char router[NAME_BYTES], text[ADDRESS_TEXT_BYTES];
+
+    format_chain_suffix(goal, ifindex, router);
+    fprintf(file,
+            "add element netdev " KERNEL_GUARD_RULES_TABLE
+            " guarded_%d { %u . %s : goto check_%s }\n",
+            ip_version(goal), ifindex, address_format_host(address, text), router);
+    if (goal->family == AF_INET6)
+        write_target(file, address, ifindex, router);
+}
+
+static void write_hook(FILE *file, const struct kernel_link_entry *link)
+{
+    fprintf(file,
+            "add chain netdev " KERNEL_GUARD_RULES_TABLE
+            " out_%u { type filter hook egress device \"%s\" priority 0; policy accept; }\n",
+            link->link.ifindex, link->link.name);
+}
+
+/* Every packet that leaves passes this chain; one that is not ours leaves it after two lookups. */
+static void write_interface(FILE *file, const struct kernel_link_entry *link)
+{
+    const unsigned ifindex = link->link.ifindex;
+    const char *const rule = "add rule netdev " KERNEL_GUARD_RULES_TABLE;
+
+    write_hook(file, link);
+    fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule, ifindex);
+    fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule, ifindex);
+    fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule, ifindex, KERNEL_SHARE_MARK_REPLY);
+    fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule,
+            ifindex);
+    fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule,
+            ifindex);
+    fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule, ifindex);
+    /* A link-local address on a macvlan is not local on this interface, and is never forwarded. */
+    fprintf(file, "%s out_%u ip6 saddr fe80::/10 goto local_6\n", rule, ifindex);
+    fprintf(file, "%s out_%u meta protocol ip6 fib saddr type local goto local_6\n", rule, ifindex);
+    fprintf(file, "%s out_%u meta protocol arp goto local_arp\n", rule, ifindex);
+    fprintf(file, "%s local_arp meta oif and 0 or %u . arp saddr ip vmap @guarded_4\n", rule,
+            ifindex);
+}
+
+/*
+ * Linux answers ARP for an address on any of its interfaces, and two of them may be on one switch: there
+ * all neighbours would learn that the silent host has it.
+ */
+static void write_other_interface(FILE *file, const struct kernel_link_entry *link)
+{
+    write_hook(file, link);
+    fprintf(file,
+            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            " out_%u meta protocol arp meta oif @guarding goto local_arp\n",
+            link->link.ifindex);
+}
+
+/* Whether a guarded virtual router is on this interface. */
+static bool is_guarded(const struct kernel_wanted *wanted, const struct kernel_link_entry *link)
+{
+    for (size_t i = 0; i < wanted->goal_count; i++)
+        if (wanted->goals[i].goal.guard_ns > 0 &&
+            strcmp(wanted->goals[i].goal.interface, link->link.name) == 0)
+            return is_safe_name(link->link.name);
+    return false;
+}
+
+/*
+ * Whether neighbours may ask on this interface for addresses of others. Those without an IPv4 address of
+ * their own, as of containers, come and go all the time, and are left out.
+ */
+static bool answers_arp(const struct kernel_link_entry *link)
+{
+    return link->had_ipv4 && link->link.arp && is_safe_name(link->link.name);
+}
+
+/*
+ * A Backup discards what is sent to the virtual MAC address, RFC 9568 section 6.4.2. Else packets that a
+ * switch floods would be forwarded twice.
+ */
+static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
+                         const struct kernel_link_entry *device)
+{
+    const unsigned device_ifindex = device->link.ifindex;
+    char router[NAME_BYTES];
+
+    fprintf(file,
+            "add chain netdev " KERNEL_GUARD_RULES_TABLE
+            " in_%u { type filter hook ingress device \"%s\" priority 0; policy accept; }\n",
+            device_ifindex, device->link.name);
+    fprintf(file,
+            "add rule netdev " KERNEL_GUARD_RULES_TABLE
+            " in_%u meta iif and 0 or %u @guarding goto check_%s\n",
+            device_ifindex, ifindex, format_chain_suffix(goal, ifindex, router));
+}
+
+/* An address on an interface. */
+struct guarded_address {
+    uint32_t ifindex;
+    const struct kernel_goal *goal;
+    const struct kernel_wanted_address *want;
+};
+
+static int compare_hosts(const struct guarded_address *one, const struct guarded_address *other)
+{
+    const struct address *address = &one->want->address;
+
+    if (one->ifindex != other->ifindex)
+        return one->ifindex < other->ifindex ? -1 : 1;
+    if (one->goal->family != other->goal->family)
+        return one->goal->family < other->goal->family ? -1 : 1;
+    return memcmp(address->bytes, other->want->address.bytes, address_bytes(address));
+}
+
+/* Places with the same address stay in the order of the goals. */
+static int compare_guarded_addresses(const void *one, const void *other)
+{
+    const struct guarded_address *a = one, *b = other;
+    const int order = compare_hosts(a, b);
+
+    return order != 0 ? order : a->want < b->want ? -1 : 1;
+}
+
+/* Each address once, or nft refuses the whole table. */
+static void write_addresses(FILE *file, struct guarded_address *addresses, size_t count)
+{
+    qsort(addresses, count, sizeof(*addresses), compare_guarded_addresses);
+    for (size_t i = 0; i < count; i++)
+        if (i == 0 || compare_hosts(&addresses[i - 1], &addresses[i]) != 0)
+            write_address(file, addresses[i].goal, addresses[i].ifindex,
+                          &addresses[i].want->address);
+}
+
+/* false: no memory. */
+static bool write_routers(FILE *file, const struct kernel_wanted *wanted,
+                          const struct kernel_links *links)
+{
+    struct guarded_address *addresses = calloc(wanted->want_count + 1, sizeof(*addresses));
+    size_t count = 0;
+
+    if (addresses == NULL)
+        return false;
+    for (size_t i = 0; i < wanted->goal_count; i++) {
+        const struct kernel_wanted_goal *entry = &wanted->goals[i];
+        const struct kernel_goal *goal = &entry->goal;
+
+        if (!kernel_guard_rules_covers(links, goal))
+            continue;
+        const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
+        write_router(file, goal, ifindex);
+        write_unmarked(file, goal, ifindex);
+        const struct kernel_link_entry *device = kernel_link_of_goal(links, goal);
+        if (goal->virtual_mac && device != NULL)
+            write_device(file, goal, ifindex, device);
+        for (size_t j = entry->first_want; j < entry->first_want + goal->address_count; j++)
+            addresses[count++] = (struct guarded_address){ifindex, goal, &wanted->wants[j]};
+    }
+    write_addresses(file, addresses, count);
+    free(addresses);
+    return true;
+}
+
+char *kernel_guard_rules_table(const struct kernel_wanted *wanted, const struct kernel_links *links)
+{
+    static const char head[] = REMOVAL
+        "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"
+        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        " adverts { typeof meta oif . meta mark : verdict; }\n"
+        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        " guarded_4 { typeof meta oif . ip saddr : verdict; }\n"
+        "add map netdev " KERNEL_GUARD_RULES_TABLE
+        " guarded_6 { typeof meta oif . ip6 saddr : verdict; }\n"
+        "add set netdev " KERNEL_GUARD_RULES_TABLE " guarding { typeof meta oif; flags timeout; }\n"
+        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_4\n"
+        "add rule netdev " KERNEL_GUARD_RULES_TABLE " local_4 meta oif . ip saddr vmap @guarded_4\n"
+        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_6\n"
+        "add rule netdev " KERNEL_GUARD_RULES_TABLE
+        " local_6 meta oif . ip6 saddr vmap @guarded_6\n"
+        "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_arp\n"
+        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED
+        " { typeof meta oif; size 1024; flags dynamic,timeout; }\n"
+        "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_4\n"
+        "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_6\n";
+    struct kernel_text text;
+    bool any = false;
+
+    for (size_t i = 0; i < links->count && !any; i++)
+        any = is_guarded(wanted, &links->entries[i]);
+    if (!kernel_text_begin(&text))
+        return NULL;
+    fputs(any ? head : "", text.file);
+    for (size_t i = 0; i < links->count && any; i++) {
+        const struct kernel_link_entry *link = &links->entries[i];
+
+        if (is_guarded(wanted, link))
+            write_interface(text.file, link);
+        else if (answers_arp(link))
+            write_other_interface(text.file, link);
+    }
+    const bool is_complete = !any || write_routers(text.file, wanted, links);
+    char *table = kernel_text_end(&text);
+    if (is_complete)
+        return table;
+    free(table);
+    return NULL;
+}
+
+const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
+                                         char name[KERNEL_GUARD_RULES_NAME_BYTES])
+{
+    snprintf(name, KERNEL_GUARD_RULES_NAME_BYTES, "alive_%d_%u", ip_version(goal), goal->vrid);
+    return name;
+}
+
+char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct kernel_links *links,
+                               const struct kernel_guard_rules_grace_source *source)
+{
+    struct kernel_text text;
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    for (size_t i = 0; i < wanted->goal_count; i++) {
+        const struct kernel_goal *goal = &wanted->goals[i].goal;
+        char name[KERNEL_GUARD_RULES_NAME_BYTES];
+
+        if (!goal->hold || !kernel_guard_rules_covers(links, goal))
+            continue;
+        const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
+        const int64_t left_ms = source->left_ms(source->owner, goal, ifindex);
+        if (left_ms > 0)
+            /* The rule has the same timeout: with what is left it says when the last advert was. */
+            fprintf(text.file,
+                    "add element netdev " KERNEL_GUARD_RULES_TABLE
+                    " %s { %u timeout %lldms expires %lldms }\n",
+                    kernel_guard_rules_alive_set(goal, name), ifindex,
+                    (long long)kernel_guard_rules_timeout_ms(goal), (long long)left_ms);
+    }
+    return kernel_text_end(&text);
+}
+
+static uint32_t valid_s(const struct kernel_wanted *wanted)
+{
+    return KERNEL_GUARD_RULES_VALID_S * kernel_reconcile_lifetime_factor(wanted->want_count);
+}
+
+char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
+                                 const struct kernel_links *links)
+{
+    struct kernel_text text;
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    fputs("flush set netdev " KERNEL_GUARD_RULES_TABLE " guarding\n", text.file);
+    for (size_t i = 0; i < links->count; i++) {
+        const struct kernel_link_entry *link = &links->entries[i];
+
+        if (answers_arp(link) || is_guarded(wanted, link))
+            fprintf(text.file,
+                    "add element netdev " KERNEL_GUARD_RULES_TABLE " guarding { %u timeout %us }\n",
+                    link->link.ifindex, valid_s(wanted));
+    }
+    return kernel_text_end(&text);
+}
+
+/* The key is the index in host byte order. */
+size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
+                                           const struct kernel_links *links,
+                                           struct kernel_nft_element *elements)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < links->count; i++) {
+        const struct kernel_link_entry *link = &links->entries[i];
+        struct kernel_nft_element *element = &elements[count];
+
+        if (!answers_arp(link) && !is_guarded(wanted, link))
+            continue;
+        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_GUARDING,
+                                               .key_bytes = sizeof(link->link.ifindex),
+                                               .timeout_ms = valid_s(wanted) * 1000};
+        memcpy(element->key, &link->link.ifindex, sizeof(link->link.ifindex));
+        count++;
+    }
+    return count;
+}

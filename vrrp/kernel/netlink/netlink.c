@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/netlink/netlink.h"
+
+#include <errno.h>
+#include <linux/netlink.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include <netlink/errno.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+static void set_buffer(const struct nl_sock *socket, int receive_bytes)
+{
+    const int fd = nl_socket_get_fd(socket);
+    const int on = 1;
+
+    /* With less room than this, a burst of events costs another full list. */
+    if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_bytes, sizeof(receive_bytes)) < 0)
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
+    /* Answers without a copy of the request. Older kernels send the copy, which does no harm. */
+    (void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof(on));
+}
+
+struct nl_sock *kernel_netlink_open(int protocol, int receive_bytes, struct err *err)
+{
+    struct nl_sock *socket = nl_socket_alloc();
+
+    if (socket == NULL) {
+        (void)err_set(err, ENOMEM, "no memory for a netlink socket");
+        return NULL;
+    }
+    int r = nl_connect(socket, protocol);
+    if (r == 0)
+        r = nl_socket_set_nonblocking(socket);
+    if (r < 0) {
+        (void)err_set(err, EIO, "cannot open a netlink socket: %s", nl_geterror(r));
+        nl_socket_free(socket);
+        return NULL;
+    }
+    set_buffer(socket, receive_bytes);
+    return socket;
+}
+
+void kernel_netlink_close(struct nl_sock *socket)
+{
+    if (socket != NULL)
+        nl_socket_free(socket);
+}
+
+int kernel_netlink_fd(const struct nl_sock *socket)
+{
+    return nl_socket_get_fd(socket);
+}
+
+int kernel_netlink_receive(struct nl_sock *socket,
+                           void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
+{
+    _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_NETLINK_BYTES];
+    struct sockaddr_nl from = {0};
+    socklen_t from_bytes = sizeof(from);
+    int count = 0;
+    ssize_t length = recvfrom(nl_socket_get_fd(socket), bytes, sizeof(bytes),
+                              MSG_DONTWAIT | MSG_TRUNC, (struct sockaddr *)&from, &from_bytes);
+
+    if (length < 0)
+        return -errno;
+    if (from.nl_pid != 0)
+        return 0; /* another process has written to this socket */
+    if (length > (ssize_t)sizeof(bytes))
+        return -ENOBUFS;
+
+    int left = (int)length;
+    struct nlmsghdr *message = (struct nlmsghdr *)bytes;
+    for (; nlmsg_ok(message, left); message = nlmsg_next(message, &left), count++)
+        handle(owner, message);
+    return count;
+}
+
+struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *header,
+                                          size_t header_bytes)
+{
+    struct nl_msg *message = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_ACK | flags);
+    void *payload = message != NULL ? nlmsg_reserve(message, header_bytes, NLMSG_ALIGNTO) : NULL;
+
+    if (payload == NULL) {
+        nlmsg_free(message);
+        return NULL;
+    }
+    memcpy(payload, header, header_bytes);
+    return message;
+}
+
+static void handle_ack(void *owner, struct nlmsghdr *message)
+{
+    int *result = owner;
+
+    if (message->nlmsg_type == NLMSG_ERROR && nlmsg_datalen(message) >= (int)sizeof(int))
+        *result = ((const struct nlmsgerr *)nlmsg_data(message))->error;
+}
+
+int kernel_netlink_call(struct nl_sock *socket, struct nl_msg *message, bool is_complete)
+{
+    int result = -EAGAIN;
+
+    if (message == NULL || !is_complete) {
+        nlmsg_free(message);
+        return -ENOMEM;
+    }
+    int count = nl_send_auto(socket, message);
+    nlmsg_free(message);
+    if (count < 0)
+        return -EIO;
+    while (count >= 0)
+        count = kernel_netlink_receive(socket, handle_ack, &result);
+    return result;
+}

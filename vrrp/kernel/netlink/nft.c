@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/netlink/nft.h"
+
+#include <errno.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/socket.h>
+#include <nftables/libnftables.h>
+
+#include "base/log.h"
+#include "vrrp/kernel/netlink/netlink.h"
+
+/* A big ruleset comes as one event for each of its elements. */
+#define RECEIVE_BYTES   (1024 * 1024)
+#define LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+
+/* After so long without use the context of libnftables is freed: it caches 1 MB and more. */
+#define IDLE_NS (500 * NS_PER_MS)
+
+#define TASK_NAME_BYTES 16
+
+struct kernel_nft {
+    struct kernel_nft_params params;
+    struct loop *loop;
+    struct nl_sock *events;
+    struct loop_io io;
+    struct loop_timer loss_timer; /* a removal was read outside the loop */
+    struct loop_timer idle_timer; /* the context was not used for a while */
+    struct nft_ctx *context;      /* NULL: freed */
+    bool is_replacing;            /* our own transaction replaces the whole table */
+    bool has_pending_removal;     /* some of it, by a transaction whose end has not been read */
+    bool is_lost;                 /* another program removed some of it */
+    bool is_overrun;              /* events were lost */
+    char task_name[TASK_NAME_BYTES];
+    struct log_limit failure_log;
+    bool rejection_logged; /* that it was refused */
+};
+
+/*
+ * linux/netfilter/nf_tables.h of Linux 6.3; older headers have none of it. `nft destroy` removes
+ * tables, chains, rules and sets as `nft delete` does, and its events have these numbers.
+ */
+#define DESTROY_TABLE 26U
+#define DESTROY_SET   29U
+
+/* The first attribute of each of these events is the name of the table. */
+static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
+{
+    const struct nfgenmsg *header = nlmsg_data(message);
+    struct nlattr *attributes[NFTA_TABLE_NAME + 1];
+
+    if (nlmsg_parse(message, sizeof(*header), attributes, NFTA_TABLE_NAME, NULL) == 0 &&
+        attributes[NFTA_TABLE_NAME] != NULL && header->nfgen_family == nft->params.family &&
+        nla_strcmp(attributes[NFTA_TABLE_NAME], nft->params.table) == 0)
+        nft->has_pending_removal = true;
+}
+
+/*
+ * The end of a transaction names the program that made it. Its pid would not do: it is that of the
+ * outermost pid namespace.
+ */
+static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *message)
+{
+    struct nlattr *attributes[NFTA_GEN_PROC_NAME + 1];
+    const bool is_ours =
+        nlmsg_parse(message, sizeof(struct nfgenmsg), attributes, NFTA_GEN_PROC_NAME, NULL) == 0 &&
+        attributes[NFTA_GEN_PROC_NAME] != NULL &&
+        nla_strcmp(attributes[NFTA_GEN_PROC_NAME], nft->task_name) == 0;
+
+    if (!is_ours)
+        nft->is_lost |= nft->has_pending_removal;
+    else if (nft->is_replacing)
+        nft->is_lost = false;
+    nft->has_pending_removal = false;
+}
+
+static void handle_event(void *owner, struct nlmsghdr *message)
+{
+    const unsigned kind = message->nlmsg_type & 0xffU;
+
+    if (kind == NFT_MSG_NEWGEN)
+        handle_transaction_end(owner, message);
+    if (kind == NFT_MSG_DELTABLE || kind == NFT_MSG_DELCHAIN || kind == NFT_MSG_DELRULE ||
+        kind == NFT_MSG_DELSET || (kind >= DESTROY_TABLE && kind <= DESTROY_SET))
+        handle_removal(owner, message);
+}
+
+/*
+ * Returns whether events were lost, which may have been about our table. Rules that go with their
+ * interface go without a transaction, so removals at the end count, too.
+ */
+static bool read_events(struct kernel_nft *nft)
+{
+    bool overrun = false;
+    int count;
+
+    do {
+        count = kernel_netlink_receive(nft->events, handle_event, nft);
+        overrun |= count == -ENOBUFS;
+    } while (count >= 0 || count == -ENOBUFS || count == -EINTR);
+    nft->is_lost |= nft->has_pending_removal;
+    nft->has_pending_removal = false;
+    return overrun;
+}
+
+static int open_context(struct kernel_nft *nft)
+{
+    if (nft->context == NULL)
+        nft->context = nft_ctx_new(NFT_CTX_DEFAULT);
+    if (nft->context == NULL)
+        return -ENOMEM;
+    (void)nft_ctx_buffer_output(nft->context);
+    (void)nft_ctx_buffer_error(nft->context);
+    return 0;
+}
+
+/*
+ * `refused` says what it means for the table, and the first line of nft's message why. Once: a kernel
+ * that lacks something is asked again and again, and refuses for ever.
+ */
+static void log_rejection(struct kernel_nft *nft, struct monotime now)
+{
+    const char *error_text = nft_ctx_get_error_buffer(nft->context);
+    char first_line[120], quoted[240];
+    uint64_t suppressed;
+
+    snprintf(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"), error_text);
+    if (nft->rejection_logged ||
+        !log_limit_pass(&nft->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        return;
+    nft->rejection_logged = true;
+    log_err(nft->params.rejection_message, "reason=\"%s\" suppressed=%llu",
+            log_quote(first_line, quoted, sizeof(quoted)), (unsigned long long)suppressed);
+}
+
+/*
+ * Events that are lost here are taken for those of our own transaction. A big one loses its end, which
+ * says that its removals are ours; else it would be repeated for ever.
+ */
+static void read_own_events(struct kernel_nft *nft)
+{
+    const bool was_lost = nft->is_lost;
+
+    if (read_events(nft))
+        nft->is_lost = was_lost;
+}
+
+int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now)
+{
+    int r = open_context(nft);
+
+    nft->is_overrun |= read_events(nft);
+    if (r == 0 && nft_run_cmd_from_buffer(nft->context, commands) != 0) {
+        log_rejection(nft, now);
+        r = -EIO;
+    }
+    read_own_events(nft);
+    /* The socket of the context is the owner. -ENOMEM: the context stays. */
+    if (!nft->params.is_owned)
+        (void)loop_timer_set(nft->loop, &nft->idle_timer, monotime_add(now, IDLE_NS));
+    if (nft->is_lost || nft->is_overrun)
+        /* -ENOMEM: with the next event. */
+        (void)loop_timer_set(nft->loop, &nft->loss_timer, now);
+    return r;
+}
+
+int kernel_nft_replace(struct kernel_nft *nft, const char *commands, struct monotime now)
+{
+    nft->is_replacing = true;
+    const int r = kernel_nft_run(nft, commands, now);
+    nft->is_replacing = false;
+    return r;
+}
+
+void kernel_nft_mark_accepted(struct kernel_nft *nft)
+{
+    nft->rejection_logged = false;
+}
+
+const char *kernel_nft_output(const struct kernel_nft *nft)
+{
+    return nft->context != NULL ? nft_ctx_get_output_buffer(nft->context) : "";
+}
+
+bool kernel_nft_consume_loss(struct kernel_nft *nft, bool *ret_certain)
+{
+    const bool any = nft->is_lost || nft->is_overrun;
+
+    *ret_certain = nft->is_lost;
+    nft->is_lost = nft->is_overrun = false;
+    return any;
+}
+
+static void handle_loss(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_nft *nft = timer->owner;
+
+    if (nft->is_lost || nft->is_overrun)
+        nft->params.lost(nft->params.owner, now);
+}
+
+static void free_context(struct kernel_nft *nft)
+{
+    if (nft->context != NULL)
+        nft_ctx_free(nft->context);
+    nft->context = NULL;
+}
+
+static void handle_idle(struct loop_timer *timer, struct monotime now)
+{
+    (void)now;
+    free_context(timer->owner);
+    (void)malloc_trim(0);
+}
+
+static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct kernel_nft *nft = io->owner;
+
+    (void)events;
+    nft->is_overrun |= read_events(nft);
+    handle_loss(&nft->loss_timer, now);
+}
+
+static int subscribe(struct kernel_nft *nft, struct err *err)
+{
+    nft->events = kernel_netlink_open(NETLINK_NETFILTER, RECEIVE_BYTES, err);
+    if (nft->events == NULL)
+        return -EIO;
+    if (nl_socket_add_memberships(nft->events, NFNLGRP_NFTABLES, 0) < 0)
+        return err_set(err, EIO, "cannot subscribe to changes of the packet filter");
+    nft->io = (struct loop_io){
+        .name = "nftables events",
+        .fd = kernel_netlink_fd(nft->events),
+        .handle = handle_readable,
+        .owner = nft,
+    };
+    const int r = loop_io_start(nft->loop, &nft->io, LOOP_READ);
+    if (r < 0)
+        return err_set(err, -r, "cannot watch the packet filter");
+    return 0;
+}
+
+int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,
+                    struct kernel_nft **ret_nft, struct err *err)
+{
+    struct kernel_nft *nft = calloc(1, sizeof(*nft));
+
+    if (nft == NULL)
+        return err_set(err, ENOMEM, "no memory for the packet filter");
+    nft->params = *params;
+    nft->loop = loop;
+    loop_timer_init(&nft->loss_timer, "nftables loss", handle_loss, nft);
+    loop_timer_init(&nft->idle_timer, "nftables rest", handle_idle, nft);
+    (void)prctl(PR_GET_NAME, nft->task_name); /* fails for a bad pointer only */
+    const int r = subscribe(nft, err);
+    if (r < 0) {
+        kernel_nft_close(nft);
+        return r;
+    }
+    *ret_nft = nft;
+    return 0;
+}
+
+void kernel_nft_close(struct kernel_nft *nft)
+{
+    if (nft == NULL)
+        return;
+    loop_timer_cancel(nft->loop, &nft->loss_timer);
+    loop_timer_cancel(nft->loop, &nft->idle_timer);
+    loop_io_stop(nft->loop, &nft->io);
+    kernel_netlink_close(nft->events);
+    free_context(nft);
+    free(nft);
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/netlink/nft_elements.h"
+
+#include <arpa/inet.h> /* before linux/netfilter.h, which has its own of some of it */
+#include <endian.h>
+#include <errno.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/nft_query.h"
+#include "vrrp/kernel/netlink/text.h"
+
+/* Each part of a key is padded to whole words. */
+#define WORD_BYTES 4
+
+void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struct address *address,
+                                 uint16_t port)
+{
+    const size_t bytes = address_bytes(address);
+    const uint16_t port_be = htons(port);
+
+    memset(element->key, 0, sizeof(element->key));
+    memcpy(element->key, address->bytes, bytes);
+    memcpy(element->key + bytes, &port_be, sizeof(port_be));
+    element->key_bytes = bytes + WORD_BYTES;
+}
+
+/* The kernel answers each command, for NLM_F_ACK asks it to. NULL: no memory. */
+static struct nl_msg *new_set_message(const struct kernel_nft_elements *change, int kind, int flags,
+                                      const char *set)
+{
+    struct nl_msg *message =
+        kernel_nft_query_new_message(kind, NLM_F_ACK | flags, change->family, change->table);
+
+    if (message == NULL || nla_put_string(message, NFTA_SET_ELEM_LIST_SET, set) == 0)
+        return message;
+    nlmsg_free(message);
+    return NULL;
+}
+
+static struct nl_msg *new_element_message(const struct kernel_nft_elements *change,
+                                          const struct kernel_nft_element *element)
+{
+    struct nl_msg *message =
+        new_set_message(change, NFT_MSG_NEWSETELEM, NLM_F_CREATE, element->set);
+    const uint64_t timeout = htobe64((uint64_t)element->timeout_ms);
+
+    if (message == NULL)
+        return NULL;
+    struct nlattr *list = nla_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED);
+    struct nlattr *item = list ? nla_nest_start(message, NFTA_LIST_ELEM | NLA_F_NESTED) : NULL;
+    struct nlattr *key = item ? nla_nest_start(message, NFTA_SET_ELEM_KEY | NLA_F_NESTED) : NULL;
+    if (key == NULL ||
+        nla_put(message, NFTA_DATA_VALUE, (int)element->key_bytes, element->key) < 0 ||
+        nla_nest_end(message, key) < 0 ||
+        nla_put(message, NFTA_SET_ELEM_TIMEOUT, sizeof(timeout), &timeout) < 0 ||
+        nla_nest_end(message, item) < 0 || nla_nest_end(message, list) < 0) {
+        nlmsg_free(message);
+        return NULL;
+    }
+    return message;
+}
+
+/* Frees `message`; false: there is none. */
+static bool append_message(FILE *file, struct nl_msg *message, uint32_t sequence)
+{
+    if (message == NULL)
+        return false;
+    struct nlmsghdr *header = nlmsg_hdr(message);
+    header->nlmsg_seq = sequence;
+    fwrite(header, NLMSG_ALIGN(header->nlmsg_len), 1, file); /* a failure shows at the end */
+    nlmsg_free(message);
+    return true;
+}
+
+/* The first and the last message of a transaction. */
+static struct nl_msg *new_batch_message(int kind)
+{
+    struct nl_msg *message = nlmsg_alloc_simple(kind, NLM_F_REQUEST);
+    struct nfgenmsg header = {.res_id = htons(NFNL_SUBSYS_NFTABLES)};
+
+    if (message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0)
+        return message;
+    nlmsg_free(message);
+    return NULL;
+}
+
+uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, uint32_t sequence,
+                                    size_t *ret_length)
+{
+    struct kernel_text text;
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    bool is_complete = append_message(text.file, new_batch_message(NFNL_MSG_BATCH_BEGIN), sequence);
+    for (size_t i = 0; i < change->set_count; i++)
+        is_complete &= append_message(
+            text.file, new_set_message(change, NFT_MSG_DELSETELEM, 0, change->sets[i]), ++sequence);
+    for (size_t i = 0; i < change->element_count; i++)
+        is_complete &= append_message(text.file, new_element_message(change, &change->elements[i]),
+                                      ++sequence);
+    is_complete &= append_message(text.file, new_batch_message(NFNL_MSG_BATCH_END), ++sequence);
+    uint8_t *bytes = (uint8_t *)kernel_text_end(&text);
+    if (bytes != NULL && is_complete) {
+        *ret_length = text.length;
+        return bytes;
+    }
+    free(bytes);
+    return NULL;
+}
+
+/* The answers to one transaction. */
+struct acks {
+    uint32_t first, last; /* the numbers of its commands, which have one each */
+    size_t accepted;
+    int error;
+};
+
+static void handle_ack(void *owner, struct nlmsghdr *message)
+{
+    struct acks *acks = owner;
+
+    if (message->nlmsg_type != NLMSG_ERROR ||
+        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) ||
+        message->nlmsg_seq - acks->first > acks->last - acks->first)
+        return;
+    const int error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
+    acks->accepted += error == 0;
+    if (error != 0 && acks->error == 0)
+        acks->error = error;
+}
+
+int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_elements *change)
+{
+    const size_t commands = change->set_count + change->element_count;
+    const uint32_t sequence = nl_socket_use_seq(socket);
+    struct acks acks = {sequence, sequence + (uint32_t)commands + 1, 0, 0};
+    size_t length;
+    uint8_t *bytes = kernel_nft_elements_encode(change, sequence, &length);
+    int count;
+
+    if (bytes == NULL)
+        return -ENOMEM;
+    for (size_t i = 0; i <= commands; i++)
+        (void)nl_socket_use_seq(socket); /* no query after this one gets such a number */
+    const int sent = nl_sendto(socket, bytes, length);
+    free(bytes);
+    /* The kernel answers within the call: what is not there then does not come. */
+    do
+        count = kernel_netlink_receive(socket, handle_ack, &acks);
+    while (count >= 0);
+    if (sent < 0 || acks.error != 0)
+        return sent < 0 ? -EIO : acks.error;
+    return acks.accepted == commands ? 0 : -EIO;
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/netlink/nft_query.h"
+
+#include <arpa/inet.h> /* before linux/netfilter.h, which has its own of some of it */
+#include <endian.h>
+#include <errno.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <string.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <netlink/socket.h>
+
+#include "base/fnv.h"
+#include "vrrp/kernel/netlink/netlink.h"
+
+struct nl_sock *kernel_nft_query_open(struct err *err)
+{
+    return kernel_netlink_open(NETLINK_NETFILTER, 4 * KERNEL_NETLINK_BYTES, err);
+}
+
+/* The rest of an answer that failed halfway: the kernel begins no other dump before it is read. */
+static void drain_replies(struct nl_sock *socket)
+{
+    struct kernel_nft_query_search ignored = {.done = true};
+    int count;
+
+    do
+        count = kernel_netlink_receive(socket, kernel_nft_query_handle_message, &ignored);
+    while (count >= 0 || count == -ENOBUFS);
+}
+
+struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family, const char *table)
+{
+    struct nl_msg *message =
+        nlmsg_alloc_simple(NFNL_SUBSYS_NFTABLES << 8 | kind, NLM_F_REQUEST | flags);
+    struct nfgenmsg header = {.nfgen_family = family};
+
+    /* NFTA_SET_ELEM_LIST_TABLE and NFTA_TABLE_NAME are the same number. */
+    if (message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
+        nla_put_string(message, NFTA_TABLE_NAME, table) == 0)
+        return message;
+    nlmsg_free(message);
+    return NULL;
+}
+
+/* Frees `message`; NULL: there was no memory for it. */
+static int run_query(struct nl_sock *socket, struct nl_msg *message,
+                     struct kernel_nft_query_search *search)
+{
+    if (message == NULL)
+        return -ENOMEM;
+    drain_replies(socket);
+    int r = nl_send_auto(socket, message) < 0 ? -EIO : 0;
+    search->sequence = nlmsg_hdr(message)->nlmsg_seq;
+    nlmsg_free(message);
+    while (r >= 0 && !search->done)
+        r = kernel_netlink_receive(socket, kernel_nft_query_handle_message, search);
+    return r < 0 ? r : search->error;
+}
+
+static uint64_t read_be64(struct nlattr *attribute)
+{
+    uint64_t value = 0;
+
+    if (attribute != NULL && nla_len(attribute) >= (int)sizeof(value))
+        memcpy(&value, nla_data(attribute), sizeof(value));
+    return be64toh(value);
+}
+
+/* The key is the index of an interface in host byte order; times are in network byte order. */
+static void read_element(struct nlattr *element, struct kernel_nft_query_search *search)
+{
+    struct nlattr *attrs[NFTA_SET_ELEM_EXPIRATION + 1], *key[NFTA_DATA_VALUE + 1];
+    uint32_t ifindex;
+
+    if (nla_parse_nested(attrs, NFTA_SET_ELEM_EXPIRATION, element, NULL) < 0 ||
+        attrs[NFTA_SET_ELEM_KEY] == NULL || attrs[NFTA_SET_ELEM_EXPIRATION] == NULL ||
+        nla_parse_nested(key, NFTA_DATA_VALUE, attrs[NFTA_SET_ELEM_KEY], NULL) < 0 ||
+        key[NFTA_DATA_VALUE] == NULL || nla_len(key[NFTA_DATA_VALUE]) < (int)sizeof(ifindex))
+        return;
+    if (search->handle != NULL)
+        search->handle(search->owner, nla_data(key[NFTA_DATA_VALUE]),
+                       (size_t)nla_len(key[NFTA_DATA_VALUE]));
+    memcpy(&ifindex, nla_data(key[NFTA_DATA_VALUE]), sizeof(ifindex));
+    if (search->key != KERNEL_NFT_QUERY_ANY && search->key != ifindex)
+        return;
+    search->left_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_EXPIRATION]);
+    search->timeout_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_TIMEOUT]);
+}
+
+/* The handles of rules are unique in their table, those of tables in the network namespace. */
+static void hash_handle(struct kernel_nft_query_search *search, struct nlmsghdr *message, int type)
+{
+    struct nlattr *attrs[NFTA_TABLE_HANDLE + 1];
+
+    _Static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
+    if (nlmsg_parse(message, sizeof(struct nfgenmsg), attrs, NFTA_TABLE_HANDLE, NULL) == 0)
+        search->fingerprint = fnv64_round(search->fingerprint, read_be64(attrs[type]));
+}
+
+static void parse_counter(struct kernel_nft_query_search *search, struct nlmsghdr *message)
+{
+    struct nlattr *data = nlmsg_find_attr(message, sizeof(struct nfgenmsg), NFTA_OBJ_DATA);
+    struct nlattr *attrs[NFTA_COUNTER_PACKETS + 1];
+
+    if (data == NULL || nla_parse_nested(attrs, NFTA_COUNTER_PACKETS, data, NULL) < 0)
+        return;
+    search->counter.packets = read_be64(attrs[NFTA_COUNTER_PACKETS]);
+    search->counter.bytes = read_be64(attrs[NFTA_COUNTER_BYTES]);
+}
+
+void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message)
+{
+    struct nlattr *attrs[NFTA_SET_ELEM_LIST_ELEMENTS + 1];
+    struct kernel_nft_query_search *search = owner;
+    struct nlattr *element;
+    int left;
+
+    if (search->done || message->nlmsg_seq != search->sequence)
+        return;
+    if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR) {
+        search->done = true;
+        if (message->nlmsg_type == NLMSG_ERROR &&
+            nlmsg_datalen(message) >= (int)sizeof(struct nlmsgerr))
+            search->error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
+        return;
+    }
+    if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWTABLE))
+        hash_handle(search, message, NFTA_TABLE_HANDLE);
+    if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWRULE))
+        hash_handle(search, message, NFTA_RULE_HANDLE);
+    if (message->nlmsg_type == (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWOBJ))
+        parse_counter(search, message);
+    if (message->nlmsg_type != (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWSETELEM) ||
+        nlmsg_parse(message, sizeof(struct nfgenmsg), attrs, NFTA_SET_ELEM_LIST_ELEMENTS, NULL) <
+            0 ||
+        attrs[NFTA_SET_ELEM_LIST_ELEMENTS] == NULL)
+        return;
+    left = nla_len(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]);
+    for (element = nla_data(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]); nla_ok(element, left);
+         element = nla_next(element, &left))
+        read_element(element, search);
+}
+
+static int dump_set(struct nl_sock *socket, const struct kernel_nft_query_object *set,
+                    struct kernel_nft_query_search *search)
+{
+    struct nl_msg *message =
+        kernel_nft_query_new_message(NFT_MSG_GETSETELEM, NLM_F_DUMP, set->family, set->table);
+
+    if (message != NULL && nla_put_string(message, NFTA_SET_ELEM_LIST_SET, set->name) < 0) {
+        nlmsg_free(message);
+        message = NULL;
+    }
+    return run_query(socket, message, search);
+}
+
+int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
+                          kernel_nft_query_handle *handle, void *owner)
+{
+    struct kernel_nft_query_search search = {.handle = handle, .owner = owner};
+
+    return dump_set(socket, set, &search);
+}
+
+int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
+                             struct kernel_nft_query_counter *ret_counter)
+{
+    struct kernel_nft_query_search search = {0};
+    struct nl_msg *message =
+        kernel_nft_query_new_message(NFT_MSG_GETOBJ, NLM_F_ACK, counter->family, counter->table);
+
+    if (message != NULL && (nla_put_string(message, NFTA_OBJ_NAME, counter->name) < 0 ||
+                            nla_put_u32(message, NFTA_OBJ_TYPE, htonl(NFT_OBJECT_COUNTER)) < 0)) {
+        nlmsg_free(message);
+        message = NULL;
+    }
+    const int r = run_query(socket, message, &search);
+    *ret_counter = search.counter;
+    return r;
+}
+
+int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
+                                 uint32_t key, int64_t *ret_age_ms)
+{
+    const struct kernel_nft_query_object object = {NFPROTO_NETDEV, set->table, set->name};
+    struct kernel_nft_query_search search = {.key = key};
+    const int r = dump_set(socket, &object, &search);
+
+    if (r < 0)
+        return r;
+    if (ret_age_ms != NULL)
+        *ret_age_ms = search.timeout_ms > search.left_ms ? search.timeout_ms - search.left_ms : 0;
+    return search.left_ms;
+}
+
+int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table)
+{
+    struct kernel_nft_query_search search = {0};
+    const int r = run_query(
+        socket, kernel_nft_query_new_message(NFT_MSG_GETTABLE, NLM_F_ACK, family, table), &search);
+
+    return r == -ENOENT ? 0 : r < 0 ? r : 1;
+}
+
+int kernel_nft_query_fingerprint(struct nl_sock *socket, const char *table,
+                                 uint64_t *ret_fingerprint)
+{
+    struct kernel_nft_query_search search = {.fingerprint = FNV64_INIT};
+    int r = run_query(
+        socket, kernel_nft_query_new_message(NFT_MSG_GETTABLE, NLM_F_ACK, NFPROTO_NETDEV, table),
+        &search);
+
+    search.done = false;
+    if (r == 0)
+        r = run_query(
+            socket,
+            kernel_nft_query_new_message(NFT_MSG_GETRULE, NLM_F_DUMP, NFPROTO_NETDEV, table),
+            &search);
+    *ret_fingerprint = search.fingerprint;
+    return r;
+}

@@ -1,0 +1,655 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/share/rules.h"
+
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "base/macro.h"
+#include "vrrp/kernel/netlink/text.h"
+
+/*
+ * lets the rules of a shared port be written once, for both families.
+ */
+
+#define LINE_BYTES 768
+
+static void write_address(FILE *file, const struct address *address)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    fputs(address_format_host(address, text), file);
+}
+
+static void write_virtual(FILE *file, const struct kernel_share_binding *binding)
+{
+    for (size_t i = 0; i < binding->goal.address_count; i++) {
+        fputs(i == 0 ? "{ " : ", ", file);
+        write_address(file, &binding->goal.addresses[i]);
+    }
+    fputs(" }", file);
+}
+
+static const char *lookup_variable(const char *name, uint8_t family)
+{
+    static const struct {
+        const char *name, *ipv4, *ipv6; /* NULL: the same */
+    } variables[] = {
+        {"ip", "ip", "ip6"},
+        {"ttl", "ip ttl", "ip6 hoplimit"},
+        {"type", "ipv4_addr", "ipv6_addr"},
+        {"lo", "127.0.0.1", "::1"},
+        {"test", KERNEL_SHARE_TEST_IPV4, KERNEL_SHARE_TEST_IPV6},
+        {"macvlans", "rg4-*", "rg6-*"},
+        {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
+        {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* no fragment */
+        {"syn", "tcp flags & (syn | ack | rst) == syn", NULL},
+        {"socket", "socket transparent <= 1", NULL}, /* there is one, in whichever state */
+        {"flow", "ip saddr . tcp sport . ip daddr . tcp dport",
+         "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(variables); i++)
+        if (strcmp(variables[i].name, name) == 0)
+            return family == AF_INET6 && variables[i].ipv6 ? variables[i].ipv6 : variables[i].ipv4;
+    abort(); /* a mistake in our own rules */
+}
+
+static void write_variable(FILE *file, const struct kernel_share_binding *binding, const char *name)
+{
+    if (strcmp(name, "id") == 0)
+        fprintf(file, "%08x", binding->goal.id);
+    else if (strcmp(name, "port") == 0)
+        fprintf(file, "%u", binding->goal.port);
+    else if (strcmp(name, "link") == 0)
+        fprintf(file, "%u", binding->ifindex);
+    else if (strcmp(name, "mac") == 0)
+        for (size_t i = 0; i < KERNEL_MAC_BYTES; i++)
+            fprintf(file, "%s%02x", i > 0 ? ":" : "", binding->mac[i]);
+    else if (strcmp(name, "own") == 0)
+        write_address(file, &binding->own_address);
+    else if (strcmp(name, "virtual") == 0)
+        write_virtual(file, binding);
+    else
+        fputs(lookup_variable(name, binding->own_address.family), file);
+}
+
+/*
+ * As fprintf(), and each $word is replaced: $id, $port, $virtual (the addresses as a set), $link, $mac and
+ * $own by those of the place, all others by a table.
+ */
+__attribute__((format(printf, 3, 4))) static void
+kernel_share_template_printf(FILE *file, const struct kernel_share_binding *binding,
+                             const char *format, ...)
+{
+    char line[LINE_BYTES], name[16];
+    va_list arguments;
+    int length;
+
+    va_start(arguments, format);
+    length = vsnprintf(line, sizeof(line), format, arguments);
+    va_end(arguments);
+    assert(length < LINE_BYTES);
+    for (const char *cursor = line; *cursor != '\0'; cursor += length) {
+        length = (int)strcspn(cursor, "$");
+        if (length > 0)
+            fwrite(cursor, 1, (size_t)length, file);
+        else if (sscanf(cursor, "$%15[a-z]%n", name, &length) == 1)
+            write_variable(file, binding, name);
+        assert(length > 0);
+    }
+}
+
+/*
+ * the chains that choose the node for a client's packet; a part of share_rules.
+ */
+
+#define TTL_KEPT 140 /* it is delivered here */
+#define TTL_LAST 150 /* the last node of the ring has it; and one more for each node still to ask */
+#define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
+#define TTL_COPY 190 /* only to be noted */
+
+/* Tries among all nodes before the one among those that serve. */
+#define ROUNDS 4
+
+static unsigned sum_weights(const struct kernel_share_goal *goal, bool include_all)
+{
+    unsigned sum = 0;
+
+    for (size_t i = 0; i < goal->node_count; i++)
+        sum += include_all || goal->nodes[i].serves ? goal->nodes[i].weight : 0U;
+    return sum;
+}
+
+static void write_round(FILE *file, const struct kernel_share_binding *binding, unsigned round)
+{
+    const struct kernel_share_goal *goal = &binding->goal;
+    const bool include_all = round < ROUNDS;
+    unsigned first = 0;
+
+    /* Twice the weights: the kernel refuses a hash modulo 1. */
+    kernel_share_template_printf(file, binding,
+                                 " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
+                                 2 * sum_weights(goal, include_all), round + 1);
+    for (size_t i = 0; i < goal->node_count; i++) {
+        const unsigned width = 2U * goal->nodes[i].weight;
+
+        if (goal->nodes[i].serves)
+            kernel_share_template_printf(file, binding, " %u-%u : goto to_$id_%zu,", first,
+                                         first + width - 1, i);
+        first += include_all || goal->nodes[i].serves ? width : 0;
+    }
+    kernel_share_template_printf(file, binding, " }\n");
+}
+
+/* They begin at spread_$id. `is_netdev`: for a table of that family. */
+/*
+ * Each node has a range as wide as its weight. A hash that falls on a node that does not serve is drawn
+ * again, so the shares are exact, and a node that comes or goes moves only its own. While no node serves,
+ * the holder takes all, as it does without sharing.
+ */
+static void kernel_share_spread_write(FILE *file, const struct kernel_share_binding *binding,
+                                      bool is_netdev)
+{
+    const struct kernel_share_goal *goal = &binding->goal;
+    const unsigned serving = sum_weights(goal, false);
+    const unsigned rounds = serving == sum_weights(goal, true) ? 1 : ROUNDS + 1;
+    char text[ADDRESS_TEXT_BYTES];
+
+    for (size_t i = 0; i < goal->node_count; i++) {
+        if (!goal->nodes[i].serves)
+            continue;
+        kernel_share_template_printf(file, binding, "chain to_$id_%zu {\n", i);
+        if (i == goal->self)
+            kernel_share_template_printf(file, binding, " accept\n}\n");
+        else
+            kernel_share_template_printf(file, binding,
+                                         is_netdev ? " fwd $ip to %s device $link\n}\n"
+                                                   : " dup to %s device $link drop\n}\n",
+                                         address_format_host(&goal->nodes[i].address, text));
+    }
+    kernel_share_template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
+                                 TTL_LAST + goal->node_count);
+    if (serving == 0)
+        kernel_share_template_printf(file, binding, " $syn $ttl set %d\n", TTL_KEPT);
+    for (unsigned round = 0; serving > 0 && round < rounds; round++)
+        write_round(file, binding, round);
+    kernel_share_template_printf(file, binding, "}\n");
+}
+
+/* The table and its other chains. */
+
+/* A packet of this length is a part of an upload. */
+#define UPLOAD_PACKET_BYTES 1000
+
+struct writer {
+    FILE *file;
+    const struct kernel_share_rules *rules;
+    const struct kernel_share_binding *binding; /* whose rules are written */
+};
+
+#define put(writer, ...)                                                                           \
+    kernel_share_template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
+
+const char *kernel_share_rules_name(const struct kernel_share_rules *rules)
+{
+    if (rules->kind == KERNEL_SHARE_RULES_FAST)
+        return rules->family == AF_INET6 ? "regha_forward6" : "regha_forward";
+    return rules->kind == KERNEL_SHARE_RULES_OWNED ? "regha_share_owned" : "regha_share";
+}
+
+/* Nodes. */
+
+static void write_dup(const struct writer *writer, const struct kernel_share_node *node)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    put(writer, " dup to %s device $link", address_format_host(&node->address, text));
+}
+
+/* The first node after this one that is in the ring, or that serves. NULL: there is no other. */
+static const struct kernel_share_node *find_next(const struct kernel_share_goal *goal, bool serving)
+{
+    for (size_t step = 1; step < goal->node_count; step++) {
+        const struct kernel_share_node *node = &goal->nodes[(goal->self + step) % goal->node_count];
+
+        if (serving ? node->serves : node->in_ring)
+            return node;
+    }
+    return NULL;
+}
+
+static bool serves_here(const struct writer *writer)
+{
+    return writer->binding->goal.nodes[writer->binding->goal.self].serves;
+}
+
+/* The chains of one port. */
+
+/* The kernel answers test packets, so a node whose regha has crashed stays in the ring. */
+static void write_test(const struct writer *writer)
+{
+    const struct kernel_share_goal *goal = &writer->binding->goal;
+
+    put(writer,
+        "chain test_$id {\n"
+        " tcp sport %d goto hear\n"
+        " tcp ackseq != %u drop\n"
+        " tcp sport set %d\n",
+        KERNEL_SHARE_TEST_REPLY, goal->nodes[goal->self].id, KERNEL_SHARE_TEST_REPLY);
+    for (size_t i = 0; i < goal->node_count; i++) {
+        if (goal->nodes[i].address.family == 0)
+            continue;
+        put(writer, " tcp sequence %u", goal->nodes[i].id);
+        write_dup(writer, &goal->nodes[i]);
+        put(writer, "\n");
+    }
+    put(writer, " drop\n}\n");
+}
+
+/* "Packet too big" comes to the holder, and is meant for the node that sends. */
+static void write_error(const struct writer *writer)
+{
+    const struct kernel_share_goal *goal = &writer->binding->goal;
+
+    put(writer,
+        "chain error_$id {\n"
+        " $ttl %d-%d $ttl set %d accept\n"
+        " limit rate over 1000/second burst 1000 packets accept\n"
+        " $ttl set %d\n",
+        TTL_KEPT, TTL_COPY, TTL_KEPT, TTL_COPY);
+    for (size_t i = 0; i < goal->node_count; i++) {
+        if (i == goal->self || !goal->nodes[i].in_ring)
+            continue;
+        write_dup(writer, &goal->nodes[i]);
+        put(writer, "\n");
+    }
+    put(writer, " $ttl set %d\n}\n", TTL_KEPT);
+}
+
+static void write_arrive(const struct writer *writer)
+{
+    put(writer,
+        "chain arrive_$id {\n"
+        " $ip saddr $test goto test_$id\n"
+        " $ttl %d-%d accept\n"
+        " $ttl %d-%d goto note\n"
+        " iif $link goto spread_$id\n"
+        " iifname \"$macvlans\" goto spread_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_RING, TTL_RING + 1, TTL_COPY);
+}
+
+/* A SYN that no node takes is dropped: the client sends it again, and a refusal would end its pull. */
+static void write_next(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+
+    put(writer, "chain next_$id {\n");
+    if (next != NULL) {
+        put(writer, " $ttl > %d", TTL_LAST);
+        write_dup(writer, next);
+        put(writer, " drop\n");
+    }
+    put(writer,
+        " tcp flags & (syn | ack | rst) == ack limit rate 5000/second burst 200 packets goto hear\n"
+        " drop\n}\n");
+}
+
+static void write_keep(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+
+    put(writer, "chain copy_$id {\n");
+    if (next != NULL) {
+        put(writer, " $ttl set %d", TTL_COPY);
+        write_dup(writer, next);
+    }
+    put(writer,
+        " $ttl set %d\n"
+        "}\n"
+        "chain keep_$id {\n"
+        " counter name received_$id $ttl set %d\n"
+        " tcp flags & (fin | rst) != 0 goto copy_$id\n"
+        " $flow != @copied add @copied { $flow } goto copy_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT);
+}
+
+/*
+ * Connections that come by another interface, as from containers, are served here or left to the routes.
+ * On the holder one that is not known may have begun on the former holder. One that is known and has no
+ * socket began here while another node held the address: it goes on with the source that it left with.
+ */
+static void write_inner(const struct writer *writer)
+{
+    put(writer,
+        "chain stray_$id {\n"
+        " tcp flags & syn != 0 accept\n"
+        " fib daddr type != local accept\n"
+        " ct state established ct status dnat accept\n"
+        " ct state established $ip saddr set ct reply $ip daddr tcp sport set ct reply proto-dst\n"
+        " $ttl set %d goto next_$id\n"
+        "}\n"
+        "chain inner_$id {\n"
+        " iiftype loopback $syn accept\n"
+        " iiftype loopback $ip saddr $virtual accept\n",
+        TTL_LAST + writer->binding->goal.node_count);
+    if (serves_here(writer))
+        put(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n", TTL_LAST);
+    put(writer,
+        " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
+        " socket wildcard 1 goto stray_$id\n"
+        " $socket $ttl set %d accept\n"
+        " goto stray_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT);
+}
+
+/*
+ * Port mappings of containers apply to local addresses only, which a virtual one is not on a Backup. So a
+ * SYN bears the node's own address while it passes NAT, and gets the virtual one back if no rule took it;
+ * connection tracking has seen the virtual one before.
+ *
+ * Any other packet is this node's if it is tracked, as behind a port mapping or with a SYN cookie, or has
+ * a socket that is no listener. A former connection from the same port is tracked for two more minutes,
+ * and may have a socket in TIME-WAIT; for that one the packet is invalid.
+ */
+static void write_own(const struct writer *writer)
+{
+    put(writer,
+        "chain offer_$id {\n"
+        " update @offered { $ip saddr } counter name offered_$id\n"
+        "}\n"
+        "chain listen_$id {\n"
+        " iif $link $socket jump offer_$id\n"
+        " $socket $ttl set %d accept\n"
+        " goto next_$id\n"
+        "}\n",
+        TTL_KEPT);
+    put(writer, "chain begin_$id {\n%s}\n",
+        serves_here(writer) ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
+                            : " goto next_$id\n");
+    put(writer,
+        "chain own_$id {\n"
+        " $ttl %d accept\n"
+        " $ttl != %d-%d goto inner_$id\n"
+        " fib saddr type local goto next_$id\n"
+        " $syn goto begin_$id\n"
+        " ct state established ct expiration > 2m1s goto keep_$id\n"
+        " ct state established ct status dnat goto keep_$id\n"
+        " socket wildcard 0 goto keep_$id\n"
+        " socket wildcard 1 goto next_$id\n"
+        " ct state != invalid $socket goto keep_$id\n"
+        " goto next_$id\n"
+        "}\n",
+        TTL_KEPT, TTL_KEPT, TTL_RING);
+}
+
+static void write_port(const struct writer *writer)
+{
+    put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
+                "counter offered_$id { }\ncounter answered_$id { }\n");
+    kernel_share_spread_write(writer->file, writer->binding, false);
+    write_test(writer);
+    write_error(writer);
+    write_arrive(writer);
+    write_next(writer);
+    write_keep(writer);
+    write_inner(writer);
+    write_own(writer);
+}
+
+/* The rules of one port in each base chain. */
+
+/* With br_netfilter a bridge shows these hooks the frames that it floods or passes for other hosts. */
+static void write_bridged_bypass(const struct writer *writer)
+{
+    put(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
+                " ether daddr != 00:00:5e:00:01:00-00:00:5e:00:02:ff accept\n");
+}
+
+static void hook_arrive(const struct writer *writer)
+{
+    write_bridged_bypass(writer);
+    put(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
+                " $ip daddr $virtual $error goto error_$id\n");
+}
+
+static void hook_own(const struct writer *writer)
+{
+    write_bridged_bypass(writer);
+    put(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
+}
+
+static void hook_unmapped(const struct writer *writer)
+{
+    put(writer,
+        " $ip daddr $own tcp dport $port ct status & dnat == 0 ct original $ip daddr $virtual"
+        " $ip daddr set ct original $ip daddr goto listen_$id\n"
+        " $syn iif $link ct status dnat ct original $ip daddr $virtual ct original proto-dst $port"
+        " jump offer_$id\n");
+}
+
+/* The prober asks the holder, unless that could only hand it back here. */
+static void hook_local_client(const struct writer *writer)
+{
+    if (!serves_here(writer))
+        return;
+    if (find_next(&writer->binding->goal, true) != NULL ||
+        find_next(&writer->binding->goal, false) == NULL)
+        put(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
+            (unsigned)writer->rules->prober_user);
+    put(writer, " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
+}
+
+/* A holder that does not serve cannot take answers from the virtual address, which is its own. */
+static void hook_detour(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->binding->goal, true);
+    char text[ADDRESS_TEXT_BYTES];
+
+    if (!serves_here(writer) && next != NULL)
+        put(writer,
+            " $ip daddr $virtual $ip daddr @addresses tcp dport $port $syn fib daddr type local"
+            " dnat to %s\n",
+            address_format_host(&next->address, text));
+}
+
+static void hook_local_client_nat(const struct writer *writer)
+{
+    put(writer, " $ip daddr $own tcp dport $port ct original $ip daddr $virtual dnat to $own\n");
+    hook_detour(writer);
+}
+
+static void hook_detour_source(const struct writer *writer)
+{
+    if (!serves_here(writer))
+        put(writer, " oif $link tcp dport $port ct status dnat ct original $ip daddr $virtual"
+                    " snat to $own\n");
+}
+
+/* A program that connected on the holder has the virtual address as its source, also after a move. */
+static void hook_reply(const struct writer *writer)
+{
+    put(writer,
+        " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
+        " meta mark set 0x%x\n",
+        KERNEL_SHARE_MARK_LOCAL);
+}
+
+static void hook_deliver(const struct writer *writer)
+{
+    put(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n", TTL_KEPT,
+        KERNEL_SHARE_MARK_LOCAL);
+    hook_reply(writer);
+}
+
+/* Another node's answer on a connection that left this node for the virtual address. */
+#define MATCH_REMOTE_REPLY                                                                         \
+    " tcp sport $port iif $link ct direction reply ct status & dnat == 0"                          \
+    " ct original $ip daddr $virtual"
+
+/*
+ * IPv4 routes no packet whose source is a local address, as the virtual one is once it has moved here. So
+ * such an answer bears a neighbour's address while it is routed.
+ */
+static void hook_rewrite_source(const struct writer *writer)
+{
+    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+    char text[ADDRESS_TEXT_BYTES];
+
+    if (writer->rules->family != AF_INET || next == NULL)
+        return;
+    write_bridged_bypass(writer);
+    put(writer, MATCH_REMOTE_REPLY " fib saddr type local ip saddr set %s\n",
+        address_format_host(&next->address, text));
+}
+
+static void hook_restore_source(const struct writer *writer)
+{
+    if (writer->rules->family == AF_INET)
+        put(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
+}
+
+/* An answer may leave by another interface; behind a port mapping a refusal is an answer, too. */
+static void hook_outgoing_reply(const struct writer *writer)
+{
+    put(writer,
+        " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link meta mark set 0x%x\n"
+        " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
+        " counter name connections_$id $ip daddr @offered counter name answered_$id\n"
+        " $ip saddr $virtual tcp sport $port tcp flags == rst | ack ct status dnat oif $link"
+        " counter name answered_$id\n",
+        KERNEL_SHARE_MARK_REPLY);
+}
+
+#define STRINGIFY(number)       #number
+#define STRINGIFY_VALUE(number) STRINGIFY(number)
+#define ONLY_SHARED             " $ip daddr != @addresses accept\n"
+
+/* Fragments are joined at priority -400, connections are tracked at -200, NAT is at -100 and 100. */
+static const struct hook {
+    const char *name, *kind;
+    int priority;
+    const char *head;
+    void (*write)(const struct writer *writer);
+} hooks[] = {
+    {"arrive", "filter hook prerouting", -310,
+     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_CAPTURED) " drop\n" ONLY_SHARED, hook_arrive},
+    {"own", "filter hook prerouting", -110, ONLY_SHARED, hook_own},
+    {"detour", "nat hook prerouting", -110, "", hook_detour},
+    {"unmapped", "filter hook prerouting", -98, "", hook_unmapped},
+    {"deliver", "filter hook prerouting", 300, ONLY_SHARED, hook_deliver},
+    {"disguise", "filter hook prerouting", 310, "", hook_rewrite_source},
+    {"unmark", "filter hook input", -310,
+     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n",
+     hook_restore_source},
+    {"reveal", "filter hook forward", -310, "", hook_restore_source},
+    {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
+    {"ask", "filter hook output", -110, ONLY_SHARED, hook_local_client},
+    {"ask_nat", "nat hook output", -90, "", hook_local_client_nat},
+    {"reply_here", "route hook output", 300, ONLY_SHARED, hook_reply},
+    {"detour_source", "nat hook postrouting", 90, "", hook_detour_source},
+    {"answer", "filter hook postrouting", 300, " $ip saddr != @addresses accept\n",
+     hook_outgoing_reply},
+};
+
+/* The table. */
+
+/* Afterwards `place` is the last one of the family, if there is any. */
+static size_t write_each(struct writer *writer, void (*write)(const struct writer *writer))
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < writer->rules->binding_count; i++) {
+        if (writer->rules->bindings[i].own_address.family != writer->rules->family)
+            continue;
+        writer->binding = &writer->rules->bindings[i];
+        count++;
+        if (write != NULL)
+            write(writer);
+    }
+    return count;
+}
+
+static void write_flow_set(const struct writer *writer, const char *name, int timeout_s)
+{
+    put(writer,
+        "set %s { type $type . inet_service . $type . inet_service;"
+        " size 16384; flags dynamic,timeout; timeout %ds; }\n",
+        name, timeout_s);
+}
+
+static void write_head(const struct writer *writer)
+{
+    put(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules));
+    if (writer->rules->kind == KERNEL_SHARE_RULES_OWNED)
+        put(writer, "flags owner\nset addresses { type $type; }\n");
+    else
+        put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
+    put(writer, "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
+    write_flow_set(writer, "begun", 5); /* a SYN cookie leaves no socket */
+    write_flow_set(writer, "copied", 1);
+    write_flow_set(writer, KERNEL_SHARE_RULES_SENDERS, 2);
+    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* idle ones send keepalives */
+    put(writer,
+        "chain hear {\n"
+        " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
+        "}\n"
+        "chain note {\n"
+        " tcp flags & (fin | rst) != 0 delete @clients { $flow } drop\n"
+        " meta length >= %d update @senders { $flow }\n"
+        " update @clients { $flow }\n"
+        " drop\n"
+        "}\n",
+        KERNEL_SHARE_MARK_CAPTURED, UPLOAD_PACKET_BYTES);
+}
+
+static void write_elements(const struct writer *writer)
+{
+    put(writer, "add element $ip %s addresses $virtual\n", kernel_share_rules_name(writer->rules));
+}
+
+/* All that it leaves, such as fragments and frames for a virtual MAC address, is spread by `arrive`. */
+static void write_fast(const struct writer *writer)
+{
+    if (strpbrk(writer->binding->goal.interface, "\"$") != NULL)
+        return;
+    kernel_share_spread_write(writer->file, writer->binding, true);
+    put(writer,
+        "chain arrive_$id_$link {\n"
+        " type filter hook ingress device \"%s\" priority 100\n"
+        " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
+        " meta pkttype host $ip saddr != $test goto spread_$id\n"
+        "}\n",
+        writer->binding->goal.interface, TTL_KEPT, TTL_COPY);
+}
+
+char *kernel_share_rules_table(const struct kernel_share_rules *rules)
+{
+    struct kernel_text text;
+
+    if (!kernel_text_begin(&text))
+        return NULL;
+    struct writer writer = {text.file, rules, NULL};
+    if (write_each(&writer, NULL) == 0)
+        return kernel_text_end(&text);
+    if (rules->kind == KERNEL_SHARE_RULES_FAST) {
+        put(&writer, "table netdev %s {\nflags owner\n", kernel_share_rules_name(rules));
+        write_each(&writer, write_fast);
+        put(&writer, "}\n");
+        return kernel_text_end(&text);
+    }
+    write_head(&writer);
+    write_each(&writer, write_port);
+    for (size_t i = 0; i < ARRAY_SIZE(hooks); i++) {
+        put(&writer, "chain %s {\n type %s priority %d\n%s", hooks[i].name, hooks[i].kind,
+            hooks[i].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN), hooks[i].head);
+        write_each(&writer, hooks[i].write);
+        put(&writer, "}\n");
+    }
+    put(&writer, "}\n");
+    write_each(&writer, write_elements);
+    return kernel_text_end(&text);
+}

@@ -1,0 +1,673 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/share/share.h"
+
+#include <errno.h>
+#include <linux/fib_rules.h>
+#include <linux/rtnetlink.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+
+#include "base/log.h"
+#include "base/net/address.h"
+#include "base/net/raw.h"
+#include "vrrp/kernel/address/route.h"
+#include "vrrp/kernel/clients/challenge.h"
+#include "vrrp/kernel/message.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/netlink/sockets.h"
+#include "vrrp/kernel/share/table.h"
+
+/*
+ * lets a node take packets for a virtual address, and answer, without holding it.
+ *
+ * A rule leads packets with KERNEL_SHARE_MARK_LOCAL to a routing table of ours, where the address is
+ * local. For all else it is not: the node answers no ARP or Neighbor Solicitation for it, asks none in its
+ * name, and reaches its other ports at the holder. So no sysctl is changed, and without the marks that
+ * share_rules sets neither rule nor route does anything.
+ *
+ * IPv4 sends only from addresses that some interface has. So the address is on lo as well, with scope host
+ * and a lifetime, and the route that the kernel adds for it to table `local` is removed.
+ *
+ * The kernel answers within the call. Source: rtnetlink(7), ip-rule(8); net/ipv4/route.c in Linux.
+ */
+
+struct nl_sock; /* of NETLINK_ROUTE */
+
+#define TABLE            KERNEL_ADDRESS_PRIORITY /* no other program uses this number */
+#define RULE_PRIORITY    1
+#define LOOPBACK_IFINDEX 1 /* its index in every network namespace */
+
+/* systemd-networkd removes rules and routes that it did not make, except those of this protocol. */
+#define PROTOCOL RTPROT_KERNEL
+
+static int request_rule(struct nl_sock *socket, int type, uint8_t family)
+{
+    struct fib_rule_hdr header = {.family = family, .action = FR_ACT_TO_TBL};
+    struct nl_msg *message = kernel_netlink_new_request(
+        type, type == RTM_NEWRULE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
+    const bool is_complete = message != NULL &&
+                             nla_put_u32(message, FRA_PRIORITY, RULE_PRIORITY) == 0 &&
+                             nla_put_u32(message, FRA_FWMARK, KERNEL_SHARE_MARK_LOCAL) == 0 &&
+                             nla_put_u32(message, FRA_TABLE, TABLE) == 0 &&
+                             nla_put_u8(message, FRA_PROTOCOL, PROTOCOL) == 0;
+
+    return kernel_netlink_call(socket, message, is_complete);
+}
+
+static int request_route(struct nl_sock *socket, int type, const struct address *address,
+                         uint32_t table)
+{
+    const size_t length = address_bytes(address);
+    struct rtmsg header = {.rtm_family = address->family,
+                           .rtm_dst_len = (uint8_t)(8 * length),
+                           .rtm_protocol = PROTOCOL,
+                           .rtm_scope = RT_SCOPE_HOST,
+                           .rtm_type = RTN_LOCAL};
+    struct nl_msg *message = kernel_netlink_new_request(
+        type, type == RTM_NEWROUTE ? NLM_F_CREATE | NLM_F_EXCL : 0, &header, sizeof(header));
+    const bool is_complete = message != NULL &&
+                             nla_put(message, RTA_DST, (int)length, address->bytes) == 0 &&
+                             nla_put_u32(message, RTA_OIF, LOOPBACK_IFINDEX) == 0 &&
+                             nla_put_u32(message, RTA_TABLE, table) == 0;
+
+    return kernel_netlink_call(socket, message, is_complete);
+}
+
+/* It has none of our marks, or reconcile would remove it. The label tells people whose it is. */
+static int request_address(struct nl_sock *socket, int type, const struct address *address,
+                           uint32_t valid_s)
+{
+    const struct ifa_cacheinfo lifetime = {.ifa_prefered = valid_s, .ifa_valid = valid_s};
+    struct ifaddrmsg header = {.ifa_family = AF_INET,
+                               .ifa_prefixlen = 32,
+                               .ifa_scope = RT_SCOPE_HOST,
+                               .ifa_index = LOOPBACK_IFINDEX};
+    struct nl_msg *message = kernel_netlink_new_request(
+        type, type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0, &header, sizeof(header));
+    const bool is_complete = message != NULL &&
+                             nla_put(message, IFA_LOCAL, ADDRESS_IPV4_BYTES, address->bytes) == 0 &&
+                             nla_put_string(message, IFA_LABEL, "lo:regha") == 0 &&
+                             nla_put(message, IFA_CACHEINFO, sizeof(lifetime), &lifetime) == 0;
+
+    return kernel_netlink_call(socket, message, is_complete);
+}
+
+static int ignore_errno(int r, int harmless)
+{
+    return r == -harmless ? 0 : r;
+}
+
+/* Add what is missing, and renew the lifetime. Returns 0 or a negative errno. */
+/* The rule comes first: without any, the kernel refuses packets from an address that lo has. */
+static int kernel_share_routes_install(struct nl_sock *socket, const struct address *address,
+                                       uint32_t valid_s)
+{
+    int r = ignore_errno(request_rule(socket, RTM_NEWRULE, address->family), EEXIST);
+
+    if (r == 0)
+        r = ignore_errno(request_route(socket, RTM_NEWROUTE, address, TABLE), EEXIST);
+    if (r < 0 || address->family != AF_INET)
+        return r;
+    r = request_address(socket, RTM_NEWADDR, address, valid_s);
+    return r < 0
+               ? r
+               : ignore_errno(request_route(socket, RTM_DELROUTE, address, RT_TABLE_LOCAL), ESRCH);
+}
+
+/* While the table is listed. */
+struct sweep {
+    struct nl_sock *socket;
+    bool (*is_wanted)(void *owner, const struct address *address);
+    void *owner;
+    size_t kept, removed;
+};
+
+/* After a failure the address ends with its lifetime, and the route is not used. */
+static void sweep_route(void *owner, struct nlmsghdr *message)
+{
+    struct sweep *sweep = owner;
+    const struct rtmsg *route = nlmsg_data(message);
+    const struct nlattr *to = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
+    struct address address = {.family = route->rtm_family};
+
+    if (to == NULL || nla_len(to) != (int)address_bytes(&address))
+        return;
+    address = address_from_bytes(address.family, nla_data(to));
+    if (sweep->is_wanted(sweep->owner, &address)) {
+        sweep->kept++;
+        return;
+    }
+    if (request_route(sweep->socket, RTM_DELROUTE, &address, TABLE) < 0)
+        return;
+    sweep->removed++;
+    if (address.family == AF_INET)
+        (void)request_address(sweep->socket, RTM_DELADDR, &address, 0);
+}
+
+/*
+ * Remove the addresses of a family that are not wanted, also those of a former regha-net, and the rule
+ * with the last one.
+ */
+static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
+                                      bool (*is_wanted)(void *owner, const struct address *address),
+                                      void *owner)
+{
+    const struct kernel_route_filter ours = {family, PROTOCOL, TABLE};
+    struct sweep sweep = {socket, is_wanted, owner, 0, 0};
+
+    if (kernel_route_visit(&ours, sweep_route, &sweep) == 0 && sweep.kept == 0 && sweep.removed > 0)
+        (void)request_rule(socket, RTM_DELRULE, family);
+}
+
+/*
+ * challenges the clients of a node that has left the ring.
+ *
+ * A client that waits for data sends nothing, so no node could end its connection before its keepalive.
+ * The rules have noted the connections of the node before this one (share_rules). The answer to a
+ * challenge goes round the ring: a connection that some node has goes on, any other is ended by
+ * regha-vrrp. So it does no harm to ask too many. Clients that were sending are asked last, for they
+ * repeat their data by themselves, and are better off with the reset that they get for it.
+ */
+
+#define PATHS_MAX  4096 /* clients beyond it have their keepalive */
+#define PORT_BYTES 4    /* in a key: each part fills whole registers */
+
+struct paths {
+    const struct kernel_share_goal *goal;
+    size_t count;
+    struct kernel_challenge_path all[PATHS_MAX];
+};
+
+_Static_assert(sizeof(struct kernel_challenge_path) == 2 * (sizeof(struct address) + 2),
+               "no padding: paths are compared as bytes");
+
+static int compare_paths(const void *one, const void *other)
+{
+    return memcmp(one, other, sizeof(struct kernel_challenge_path));
+}
+
+/* The key is address and port of the client, then those that it connected to. */
+static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
+{
+    struct paths *paths = owner;
+    const uint8_t family = paths->goal->addresses[0].family;
+    const size_t length = address_bytes(&paths->goal->addresses[0]);
+
+    if (key_bytes != 2 * (length + PORT_BYTES) || paths->count == PATHS_MAX)
+        return;
+    const uint8_t *peer = key + length + PORT_BYTES;
+    const struct kernel_challenge_path path = {
+        .target = address_from_bytes(family, key),
+        .peer = address_from_bytes(family, peer),
+        .target_port = (uint16_t)(key[length] << 8 | key[length + 1]),
+        .peer_port = (uint16_t)(peer[length] << 8 | peer[length + 1]),
+    };
+    if (kernel_share_goal_matches(paths->goal, &path.peer, path.peer_port))
+        paths->all[paths->count++] = path;
+}
+
+/* NULL: no memory. A list that breaks off is better than none. */
+static struct paths *list_connections(const struct kernel_share_table *table,
+                                      const struct kernel_share_goal *goal, const char *name)
+{
+    const struct kernel_nft_query_object set = kernel_share_table_object(table, name);
+    struct paths *paths = calloc(1, sizeof(*paths));
+
+    if (paths == NULL)
+        return NULL;
+    paths->goal = goal;
+    (void)kernel_nft_query_keys(table->queries, &set, parse_key, paths);
+    qsort(paths->all, paths->count, sizeof(paths->all[0]), compare_paths);
+    return paths;
+}
+
+/* Those that this table knows of the port. Returns how many were challenged. */
+static size_t kernel_share_clients_challenge(const struct kernel_share_table *table,
+                                             const struct kernel_share_goal *goal,
+                                             const struct raw *raw)
+{
+    struct paths *clients = list_connections(table, goal, KERNEL_SHARE_RULES_CLIENTS);
+    struct paths *senders = list_connections(table, goal, KERNEL_SHARE_RULES_SENDERS);
+    size_t count = 0;
+    int error;
+
+    for (size_t i = 0; clients != NULL && senders != NULL && i < clients->count; i++)
+        if (!bsearch(&clients->all[i], senders->all, senders->count, sizeof(senders->all[0]),
+                     compare_paths))
+            count += kernel_challenge_send(raw, &clients->all[i], 1, &error);
+    free(clients);
+    free(senders);
+    return count;
+}
+
+/* Goals and states of shared ports. */
+
+#define TICK_NS  NS_PER_S
+#define RENEW_NS (3 * NS_PER_S)
+#define FAMILIES 2
+/* The other nodes close their rings within a test packet's interval. */
+#define CHALLENGE_FIRST_NS (100 * NS_PER_MS)
+/* Linux sends at most two challenge ACKs a second; and the next holder may take seconds to come. */
+#define CHALLENGE_AGAIN_NS (600 * NS_PER_MS)
+#define CHALLENGE_ROUNDS   10
+/* A client that has not answered so often, for six seconds at least, is not waited for. */
+#define RETRANSMITS_MAX 5
+
+static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
+
+/* A goal's state, which it keeps from one set to the next. */
+struct port {
+    struct kernel_share_status status;
+    struct kernel_share_counters last_read; /* the kernel's, the last time */
+    uint64_t last_offered, last_answered;   /* the same */
+    int routes_error;
+    unsigned challenge_rounds; /* rounds still to come */
+};
+
+struct kernel_share {
+    struct kernel_share_params params;
+    struct loop *loop;
+    struct nl_sock *queries, *routes;
+    struct raw raw;
+    size_t count;
+    struct kernel_share_binding bindings[KERNEL_SHARES];
+    struct port ports[KERNEL_SHARES]; /* of the place with the same index */
+    struct kernel_share_table tables[FAMILIES][KERNEL_SHARE_RULES_KINDS];
+    struct monotime renew_at;
+    struct monotime next_challenge_at; /* before it a client would not answer another challenge */
+    struct loop_timer tick, challenge_timer;
+};
+
+/* Places. */
+
+/* An address with a prefix brings the route to its network, which only the holder has then. */
+static bool reaches_clients(const struct address *own, const struct kernel_share_goal *goal)
+{
+    for (size_t i = 0; i < goal->address_count; i++) {
+        const struct address *address = &goal->addresses[i];
+
+        if (address->prefix_bits < 8 * address_bytes(address) &&
+            !address_network_contains(own, address))
+            return false;
+    }
+    return true;
+}
+
+/* The oldest one: it changes least. */
+static struct address find_own_address(const struct kernel_state *state, uint32_t ifindex,
+                                       const struct kernel_share_goal *goal)
+{
+    const struct kernel_observed_entry *best = NULL;
+
+    for (size_t i = 0; i < state->observed.size && ifindex != 0; i++) {
+        const struct kernel_observed_entry *entry = &state->observed.entries[i];
+
+        if (entry->ifindex == ifindex && entry->address.family == goal->addresses[0].family &&
+            entry->usable && entry->scope < RT_SCOPE_LINK &&
+            !kernel_reconcile_is_ours(&state->reconcile, entry) &&
+            reaches_clients(&entry->address, goal) && (best == NULL || entry->order < best->order))
+            best = entry;
+    }
+    return best != NULL ? address_from_bytes(best->address.family, best->address.bytes)
+                        : (struct address){0};
+}
+
+static void resolve_binding(const struct kernel_state *state, struct kernel_share_binding *binding)
+{
+    const struct kernel_link_entry *link = kernel_link_find(&state->links, binding->goal.interface);
+
+    binding->ifindex = link != NULL ? link->link.ifindex : 0;
+    if (link != NULL)
+        memcpy(binding->mac, link->link.mac, sizeof(binding->mac));
+    binding->own_address = find_own_address(state, binding->ifindex, &binding->goal);
+}
+
+/* The copy that sees packets first; NULL: none is in force. */
+static const struct kernel_share_table *find_table(const struct kernel_share *share,
+                                                   const struct kernel_share_binding *binding)
+{
+    const struct kernel_share_table *tables =
+        share->tables[binding->own_address.family == AF_INET6];
+
+    for (int kind = KERNEL_SHARE_RULES_OWNED; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+        if (binding->own_address.family != 0 && tables[kind].text != NULL)
+            return &tables[kind];
+    return NULL;
+}
+
+/* Changes. */
+
+static void install_routes(struct kernel_share *share, const struct kernel_share_goal *goal,
+                           struct port *port)
+{
+    int r = 0;
+
+    for (size_t i = 0; i < goal->address_count && r == 0; i++)
+        r = kernel_share_routes_install(share->routes, &goal->addresses[i],
+                                        KERNEL_SHARE_RULES_VALID_S);
+    if (r < 0 && port->routes_error != -r)
+        log_err("the routes for a shared port were refused", "port=%u error=\"%s\"", goal->port,
+                strerror(-r));
+    port->routes_error = -r;
+}
+
+/* One copy is whole while the other one changes. */
+static void install_tables(struct kernel_share *share, bool is_provisional, struct monotime now)
+{
+    const bool is_renewal_due = monotime_reached(share->renew_at, now);
+
+    for (size_t i = 0; i < FAMILIES; i++) {
+        struct kernel_share_table *tables = share->tables[i];
+        struct kernel_share_table *owned = &tables[KERNEL_SHARE_RULES_OWNED];
+        struct kernel_share_table *plain = &tables[KERNEL_SHARE_RULES_PLAIN];
+
+        owned->rules.binding_count = plain->rules.binding_count = share->count;
+        if (!is_provisional) {
+            kernel_share_table_update(owned, now);
+            /* It must not hand packets on for a node that cannot take part. */
+            tables[KERNEL_SHARE_RULES_FAST].rules.binding_count = owned->text ? share->count : 0;
+            kernel_share_table_update(&tables[KERNEL_SHARE_RULES_FAST], now);
+            kernel_share_table_update(plain, now);
+        }
+        if (is_renewal_due)
+            kernel_share_table_renew(plain);
+    }
+    if (is_renewal_due)
+        share->renew_at = monotime_add(now, RENEW_NS);
+}
+
+/* Reports. */
+
+/* A counter that is less than before belongs to a new table. */
+static void accumulate(uint64_t value, uint64_t *last_value, uint64_t *sum)
+{
+    *sum += value >= *last_value ? value - *last_value : value;
+    *last_value = value;
+}
+
+static bool read_counter(const struct kernel_share_table *table, const char *kind, uint32_t id,
+                         struct kernel_nft_query_counter *ret_counter)
+{
+    char name[32];
+
+    snprintf(name, sizeof(name), "%s_%08x", kind, id);
+    const struct kernel_nft_query_object object = kernel_share_table_object(table, name);
+    return kernel_nft_query_counter(table->queries, &object, ret_counter) == 0;
+}
+
+static void read_counters(const struct kernel_share_table *table, struct port *port)
+{
+    struct kernel_share_counters *sum = &port->status.counters;
+    struct kernel_nft_query_counter counter;
+
+    if (read_counter(table, "connections", port->status.id, &counter))
+        accumulate(counter.packets, &port->last_read.connections, &sum->connections);
+    if (read_counter(table, "sent", port->status.id, &counter))
+        accumulate(counter.bytes, &port->last_read.sent_bytes, &sum->sent_bytes);
+    if (read_counter(table, "received", port->status.id, &counter))
+        accumulate(counter.bytes, &port->last_read.received_bytes, &sum->received_bytes);
+    if (read_counter(table, "offered", port->status.id, &counter))
+        accumulate(counter.packets, &port->last_offered, &port->status.unanswered_syns);
+    if (read_counter(table, "answered", port->status.id, &counter) &&
+        counter.packets != port->last_answered) {
+        port->last_answered = counter.packets;
+        port->status.unanswered_syns = 0;
+    }
+}
+
+static void handle_socket(void *owner, const struct kernel_socket *socket)
+{
+    struct kernel_share *share = owner;
+
+    if (socket->unsent_bytes == 0 || socket->retransmits >= RETRANSMITS_MAX)
+        return;
+    for (size_t i = 0; i < share->count; i++) {
+        const struct kernel_share_binding *binding = &share->bindings[i];
+
+        /* Programs of this node are served at its own address. */
+        share->ports[i].status.unsent +=
+            kernel_share_goal_matches(&binding->goal, &socket->local, socket->local_port) ||
+            (socket->local_port == binding->goal.port &&
+             address_is_same(&socket->local, &binding->own_address));
+    }
+}
+
+static void count_unsent(struct kernel_share *share)
+{
+    bool is_leaving = false;
+
+    for (size_t i = 0; i < share->count; i++) {
+        share->ports[i].status.unsent = 0;
+        is_leaving |= share->bindings[i].goal.is_leaving;
+    }
+    if (is_leaving) /* after a failure the counters still show what flows */
+        (void)kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, share);
+}
+
+static void report_status(struct kernel_share *share, size_t port_index, bool is_provisional)
+{
+    const struct kernel_share_binding *binding = &share->bindings[port_index];
+    const struct kernel_share_table *table = find_table(share, binding);
+    struct kernel_share_goals *shared = &share->params.state->shared;
+    struct port *port = &share->ports[port_index];
+
+    port->status.address = binding->own_address;
+    port->status.state = port->routes_error != 0            ? KERNEL_SHARE_NO_ROUTES
+                         : binding->own_address.family == 0 ? KERNEL_SHARE_NO_ADDRESS
+                         : table != NULL                    ? KERNEL_SHARE_INSTALLED
+                         : is_provisional                   ? KERNEL_SHARE_WAITING
+                                                            : KERNEL_SHARE_NO_RULES;
+    if (table != NULL) {
+        shared->all[shared->count++] = &binding->goal;
+        read_counters(table, port);
+    }
+    share->params.report(share->params.owner, &port->status);
+}
+
+static void run_pass(struct kernel_share *share, struct monotime now)
+{
+    bool is_provisional = false;
+
+    for (size_t i = 0; i < share->count; i++) {
+        struct kernel_share_binding *binding = &share->bindings[i];
+
+        resolve_binding(share->params.state, binding);
+        install_routes(share, &binding->goal, &share->ports[i]);
+        if (share->ports[i].routes_error != 0)
+            binding->own_address = (struct address){0};
+        is_provisional |= binding->goal.is_provisional;
+    }
+    install_tables(share, is_provisional, now);
+    count_unsent(share);
+    share->params.state->shared.count = 0;
+    for (size_t i = 0; i < share->count; i++)
+        report_status(share, i, is_provisional);
+    if (share->count > 0) /* -ENOMEM: the rules end, unless a goal comes */
+        (void)loop_timer_set(share->loop, &share->tick, monotime_add(now, TICK_NS));
+}
+
+static void handle_tick(struct loop_timer *timer, struct monotime now)
+{
+    run_pass(timer->owner, now);
+}
+
+static void handle_lost(void *owner, struct monotime now)
+{
+    struct kernel_share *share = owner;
+
+    (void)loop_timer_set(share->loop, &share->tick, now); /* -ENOMEM: at the next tick */
+}
+
+/* Clients of a node that has left. */
+
+static bool has_serving_node(const struct kernel_share_goal *goal)
+{
+    for (size_t i = 0; i < goal->node_count; i++)
+        if (goal->nodes[i].serves)
+            return true;
+    return false;
+}
+
+/* containerd connects again once, and at once: so its connection is not ended before a node serves. */
+static void challenge_clients(struct kernel_share *share,
+                              const struct kernel_share_binding *binding, struct port *port,
+                              struct monotime now)
+{
+    const struct kernel_share_table *table = find_table(share, binding);
+
+    if (port->challenge_rounds == 0 || table == NULL || !has_serving_node(&binding->goal))
+        return;
+    const size_t challenged = kernel_share_clients_challenge(table, &binding->goal, &share->raw);
+    if (challenged > 0)
+        share->next_challenge_at = monotime_add(now, CHALLENGE_AGAIN_NS);
+    if (port->challenge_rounds-- == CHALLENGE_ROUNDS && challenged > 0)
+        log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
+                 binding->goal.port, challenged);
+}
+
+static void handle_challenge(struct loop_timer *timer, struct monotime now)
+{
+    struct kernel_share *share = timer->owner;
+
+    for (size_t i = 0; i < share->count; i++) {
+        challenge_clients(share, &share->bindings[i], &share->ports[i], now);
+        if (share->ports[i].challenge_rounds > 0) /* -ENOMEM: they have their keepalive */
+            (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_AGAIN_NS));
+    }
+}
+
+static bool is_in_ring(const struct kernel_share_goal *goal, uint32_t id)
+{
+    for (size_t i = 0; i < goal->node_count; i++)
+        if (goal->nodes[i].id == id)
+            return goal->nodes[i].in_ring;
+    return false;
+}
+
+/* Whether the node before this one, whose connections are noted here, has left the ring. */
+static bool has_lost_predecessor(const struct kernel_share_goal *previous,
+                                 const struct kernel_share_goal *goal)
+{
+    for (size_t step = previous->node_count - 1U; step > 0 && !goal->is_provisional; step--) {
+        const struct kernel_share_node *node =
+            &previous->nodes[(previous->self + step) % previous->node_count];
+
+        if (node->in_ring)
+            return !is_in_ring(goal, node->id);
+    }
+    return false;
+}
+
+/* Goals. */
+
+/*
+ * After a failover all clients are challenged once: their acknowledgements went to the former holder,
+ * and the nodes that send to them would wait for ever longer retransmission timeouts.
+ */
+static struct port carry_over_port(struct kernel_share *share, const struct kernel_share_goal *goal,
+                                   struct monotime now)
+{
+    for (size_t i = 0; i < share->count; i++) {
+        const struct kernel_share_goal *previous = &share->bindings[i].goal;
+        struct port port = share->ports[i];
+
+        if (previous->id != goal->id)
+            continue;
+        if (has_lost_predecessor(previous, goal))
+            port.challenge_rounds = CHALLENGE_ROUNDS;
+        else if (previous->failovers != goal->failovers && port.challenge_rounds < CHALLENGE_ROUNDS)
+            port.challenge_rounds++;
+        else
+            return port;
+        (void)loop_timer_set(
+            share->loop, &share->challenge_timer,
+            monotime_later(monotime_add(now, CHALLENGE_FIRST_NS), share->next_challenge_at));
+        return port;
+    }
+    return (struct port){.status.id = goal->id};
+}
+
+static bool is_wanted(void *owner, const struct address *address)
+{
+    const struct kernel_share *share = owner;
+
+    for (size_t i = 0; i < share->count; i++)
+        if (kernel_share_goal_matches(&share->bindings[i].goal, address,
+                                      share->bindings[i].goal.port))
+            return true;
+    return false;
+}
+
+void kernel_share_set_goals(struct kernel_share *share, const struct kernel_share_goals *goals,
+                            struct monotime now)
+{
+    struct port ports[KERNEL_SHARES];
+
+    for (size_t i = 0; i < goals->count; i++)
+        ports[i] = carry_over_port(share, goals->all[i], now);
+    for (size_t i = 0; i < goals->count; i++) {
+        share->bindings[i].goal = *goals->all[i];
+        share->ports[i] = ports[i];
+    }
+    share->count = goals->count;
+    run_pass(share, now);
+    for (size_t i = 0; i < FAMILIES; i++)
+        kernel_share_routes_sweep(share->routes, families[i], is_wanted, share);
+}
+
+static void init_tables(struct kernel_share *share)
+{
+    for (size_t i = 0; i < FAMILIES; i++) {
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+            share->tables[i][kind] = (struct kernel_share_table){
+                .rules = {families[i], kind, share->params.prober_user, share->bindings, 0},
+                .loop = share->loop,
+                .queries = share->queries,
+                .lost = handle_lost,
+                .owner = share,
+            };
+    }
+}
+
+int kernel_share_open(struct loop *loop, const struct kernel_share_params *params,
+                      struct kernel_share **ret_share, struct err *err)
+{
+    struct kernel_share *share = calloc(1, sizeof(*share));
+
+    if (share == NULL)
+        return err_set(err, ENOMEM, "no memory for shared ports");
+    share->params = *params;
+    share->loop = loop;
+    loop_timer_init(&share->tick, "shared ports", handle_tick, share);
+    loop_timer_init(&share->challenge_timer, "clients of a lost node", handle_challenge, share);
+    raw_open(&share->raw);
+    share->queries = kernel_nft_query_open(err);
+    share->routes = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_BYTES, err);
+    if (share->queries == NULL || share->routes == NULL) {
+        kernel_share_close(share);
+        return -EIO;
+    }
+    init_tables(share);
+    *ret_share = share;
+    return 0;
+}
+
+void kernel_share_close(struct kernel_share *share)
+{
+    if (share == NULL)
+        return;
+    share->params.state->shared.count = 0;
+    loop_timer_cancel(share->loop, &share->tick);
+    loop_timer_cancel(share->loop, &share->challenge_timer);
+    for (size_t i = 0; i < FAMILIES; i++) {
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+            kernel_share_table_close(&share->tables[i][kind]);
+    }
+    raw_close(&share->raw);
+    kernel_netlink_close(share->queries);
+    kernel_netlink_close(share->routes);
+    free(share);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/vmac/device.h"
+
+#include <linux/if_link.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+
+bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent, char name[IFNAMSIZ])
+{
+    const int length =
+        snprintf(name, IFNAMSIZ, KERNEL_DEVICE_NAME, family == AF_INET6 ? 6U : 4U, vrid, parent);
+
+    return length > 0 && length < IFNAMSIZ;
+}
+
+bool kernel_device_is_ours(const struct kernel_observe_link *link)
+{
+    const uint8_t family = link->mac[4] == 0x02 ? AF_INET6 : AF_INET;
+    uint8_t mac[KERNEL_MAC_BYTES];
+    char name[IFNAMSIZ];
+
+    kernel_message_virtual_mac(family, link->mac[5], mac);
+    return link->macvlan_mode == MACVLAN_MODE_VEPA && memcmp(mac, link->mac, sizeof(mac)) == 0 &&
+           kernel_device_name(family, link->mac[5], link->parent, name) &&
+           strcmp(name, link->name) == 0;
+}
+
+enum kernel_device_state kernel_device_state(const struct kernel_observe_link *link)
+{
+    if (!link->enabled)
+        return KERNEL_DEVICE_DOWN;
+    if (link->sysctls.arp_ignore != KERNEL_DEVICE_ARP_IGNORE ||
+        link->sysctls.rp_filter != KERNEL_DEVICE_RP_FILTER)
+        return KERNEL_DEVICE_MISCONFIGURED;
+    return KERNEL_DEVICE_READY;
+}

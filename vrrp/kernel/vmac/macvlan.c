@@ -1,0 +1,638 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/vmac/macvlan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/if_link.h>
+#include <linux/ip.h>
+#include <linux/rtnetlink.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "vrrp/kernel/address/observe.h"
+#include "vrrp/kernel/netlink/netlink.h"
+#include "vrrp/kernel/vmac/device.h"
+#include "vrrp/kernel/vmac/sysctl_keep.h"
+
+/*
+ * requests to the kernel that make, change and remove macvlans.
+ *
+ * The kernel answers within the call. Each function returns 0 or a negative errno. Source: rtnetlink(7),
+ * linux/if_link.h, linux/ip.h.
+ */
+
+struct kernel_link_request;
+
+struct kernel_link_request_device {
+    uint32_t parent;
+    char name[IFNAMSIZ];
+    uint8_t mac[KERNEL_MAC_BYTES];
+};
+
+#define RECEIVE_BYTES (64 * 1024)
+#define ROUTE_METRIC  1024 /* the kernel gives its own 256 */
+
+struct kernel_link_request {
+    struct nl_sock *socket;
+};
+
+static int kernel_link_request_open(struct kernel_link_request **ret_requester, struct err *err)
+{
+    struct kernel_link_request *requester = calloc(1, sizeof(*requester));
+
+    if (requester == NULL)
+        return err_set(err, ENOMEM, "no memory for requests to the kernel");
+    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    if (requester->socket == NULL) {
+        free(requester);
+        return -EIO;
+    }
+    *ret_requester = requester;
+    return 0;
+}
+
+/* NULL is fine */
+static void kernel_link_request_close(struct kernel_link_request *requester)
+{
+    if (requester == NULL)
+        return;
+    kernel_netlink_close(requester->socket);
+    free(requester);
+}
+
+static struct nl_msg *new_link_message(int type, int flags, const struct ifinfomsg *header)
+{
+    return kernel_netlink_new_request(type, flags, header, sizeof(*header));
+}
+
+static bool put_kind(struct nl_msg *message)
+{
+    struct nlattr *info = nla_nest_start(message, IFLA_LINKINFO);
+
+    if (info == NULL || nla_put_string(message, IFLA_INFO_KIND, "macvlan") < 0)
+        return false;
+    struct nlattr *data = nla_nest_start(message, IFLA_INFO_DATA);
+    if (data == NULL || nla_put_u32(message, IFLA_MACVLAN_MODE, MACVLAN_MODE_VEPA) < 0)
+        return false;
+    nla_nest_end(message, data);
+    nla_nest_end(message, info);
+    return true;
+}
+
+/* Make a macvlan of mode vepa, which is down. */
+static int kernel_link_request_create(struct kernel_link_request *requester,
+                                      const struct kernel_link_request_device *device)
+{
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC};
+    struct nl_msg *message = new_link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &header);
+    const bool is_complete =
+        message != NULL && nla_put_string(message, IFLA_IFNAME, device->name) == 0 &&
+        nla_put_u32(message, IFLA_LINK, device->parent) == 0 &&
+        nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 && put_kind(message);
+
+    return kernel_netlink_call(requester->socket, message, is_complete);
+}
+
+static int kernel_link_request_up(struct kernel_link_request *requester, uint32_t ifindex)
+{
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC,
+                                     .ifi_index = (int)ifindex,
+                                     .ifi_flags = IFF_UP,
+                                     .ifi_change = IFF_UP};
+
+    return kernel_netlink_call(requester->socket, new_link_message(RTM_SETLINK, 0, &header), true);
+}
+
+static int kernel_link_request_remove(struct kernel_link_request *requester, uint32_t ifindex)
+{
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
+
+    return kernel_netlink_call(requester->socket, new_link_message(RTM_DELLINK, 0, &header), true);
+}
+
+/* Begin a change of settings of one address family. */
+static struct nl_msg *begin_family(uint32_t ifindex, int family, struct nlattr *nests[2])
+{
+    const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
+    struct nl_msg *message = new_link_message(RTM_SETLINK, 0, &header);
+
+    if (message == NULL)
+        return NULL;
+    nests[0] = nla_nest_start(message, IFLA_AF_SPEC);
+    nests[1] = nests[0] != NULL ? nla_nest_start(message, family) : NULL;
+    if (nests[1] != NULL)
+        return message;
+    nlmsg_free(message);
+    return NULL;
+}
+
+static void end_family(struct nl_msg *message, struct nlattr *nests[2])
+{
+    nla_nest_end(message, nests[1]);
+    nla_nest_end(message, nests[0]);
+}
+
+static bool put_sysctls(struct nl_msg *message, const struct kernel_observe_sysctls *sysctls)
+{
+    struct nlattr *values = nla_nest_start(message, IFLA_INET_CONF);
+
+    if (values == NULL || nla_put_u32(message, IPV4_DEVCONF_ARP_IGNORE, sysctls->arp_ignore) < 0 ||
+        nla_put_u32(message, IPV4_DEVCONF_ARP_ANNOUNCE, sysctls->arp_announce) < 0)
+        return false;
+    if (sysctls->rp_filter != 0 &&
+        nla_put_u32(message, IPV4_DEVCONF_RP_FILTER, sysctls->rp_filter) < 0)
+        return false;
+    nla_nest_end(message, values);
+    return true;
+}
+
+/* Set all of them; rp_filter only if it is not 0. */
+static int kernel_link_request_sysctls(struct kernel_link_request *requester, uint32_t ifindex,
+                                       const struct kernel_observe_sysctls *sysctls)
+{
+    struct nlattr *nests[2];
+    struct nl_msg *message = begin_family(ifindex, AF_INET, nests);
+    const bool is_complete = message != NULL && put_sysctls(message, sysctls);
+
+    if (is_complete)
+        end_family(message, nests);
+    return kernel_netlink_call(requester->socket, message, is_complete);
+}
+
+/* No IPv6 address by itself; with it the kernel leaves out the route to neighbours, too. */
+static int kernel_link_request_disable_addr_gen(struct kernel_link_request *requester,
+                                                uint32_t ifindex)
+{
+    struct nlattr *nests[2];
+    struct nl_msg *message = begin_family(ifindex, AF_INET6, nests);
+    const bool is_complete = message != NULL && nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE,
+                                                           IN6_ADDR_GEN_MODE_NONE) == 0;
+
+    if (is_complete)
+        end_family(message, nests);
+    return kernel_netlink_call(requester->socket, message, is_complete);
+}
+
+/* Add the route to link-local neighbours (RFC 4291 section 2.5.6), if there is none. */
+/*
+ * Without this route the device could not answer neighbours by their link-local addresses. The kernel
+ * removes it with the device, and when that goes down. Its metric is above that of the interface's own
+ * route. Only NLM_F_CREATE: NLM_F_REPLACE would take the route of another device.
+ */
+static int kernel_link_request_route(struct kernel_link_request *requester, uint32_t ifindex)
+{
+    static const uint8_t link_local[16] = {0xfe, 0x80};
+    struct rtmsg header = {.rtm_family = AF_INET6,
+                           .rtm_dst_len = 64,
+                           .rtm_table = RT_TABLE_MAIN,
+                           .rtm_protocol = RTPROT_KERNEL,
+                           .rtm_scope = RT_SCOPE_UNIVERSE,
+                           .rtm_type = RTN_UNICAST};
+    struct nl_msg *message =
+        nlmsg_alloc_simple(RTM_NEWROUTE, NLM_F_REQUEST | NLM_F_ACK | NLM_F_CREATE);
+    const bool is_complete = message != NULL &&
+                             nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
+                             nla_put(message, RTA_DST, sizeof(link_local), link_local) == 0 &&
+                             nla_put_u32(message, RTA_OIF, ifindex) == 0 &&
+                             nla_put_u32(message, RTA_PRIORITY, ROUTE_METRIC) == 0;
+    const int r = kernel_netlink_call(requester->socket, message, is_complete);
+
+    return r == -EEXIST ? 0 : r;
+}
+
+/* Life cycle and sysctls of the devices. */
+
+#define RETRY_NS      NS_PER_S
+#define ROUNDS_MAX    8 /* in one call */
+#define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
+#define BOOT_ID_BYTES 64
+
+struct kernel_macvlan {
+    struct kernel_macvlan_params params;
+    struct kernel_link_request *requester;
+    bool outdated;       /* goals or links have changed */
+    bool made_changes;   /* something was changed in this step */
+    struct monotime now; /* of this call */
+    char boot_id[BOOT_ID_BYTES];
+    struct kernel_sysctl_keep saved_sysctls;
+    char text[KERNEL_SYSCTL_KEEP_BYTES];
+    struct monotime retry_at;         /* when to try again what failed */
+    struct monotime clean_not_before; /* after a failure */
+    struct log_limit failure_log, sysctl_failure_log;
+};
+
+/* The file with the former values of sysctls. */
+
+/* Written before any sysctl is changed. The folder is a tmpfs: like sysctls, it ends with this boot. */
+static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
+{
+    const struct file_target target = {.path = macvlan->params.path, .mode = 0600};
+    const size_t length =
+        kernel_sysctl_keep_write(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
+
+    if (macvlan->saved_sysctls.count == 0) {
+        if (unlink(macvlan->params.path) < 0 && errno != ENOENT)
+            return err_errno(err, "cannot remove %s", macvlan->params.path);
+        return 0;
+    }
+    const int r = file_replace(AT_FDCWD, &target, macvlan->text, length);
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", target.path, strerror(-r)) : 0;
+}
+
+static void load_sysctls(struct kernel_macvlan *macvlan)
+{
+    struct file file;
+    struct err err;
+
+    if (file_read(macvlan->params.path, KERNEL_SYSCTL_KEEP_BYTES, &file, &err) < 0)
+        return;
+    if (!kernel_sysctl_keep_read(&macvlan->saved_sysctls, macvlan->boot_id, file.bytes))
+        log_info("former values of sysctls are of another boot, and ignored" LOG_ID(
+                     "what sysctls were is of another boot, and is forgotten"),
+                 "file=%s", macvlan->params.path);
+    file_free(&file);
+}
+
+static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
+{
+    CLEANUP(cleanup_close) int fd = open(BOOT_ID_PATH, O_RDONLY | O_CLOEXEC);
+
+    memset(boot_id, 0, BOOT_ID_BYTES);
+    if (fd < 0 || read(fd, boot_id, BOOT_ID_BYTES - 1) <= 0)
+        return err_errno(err, "cannot read %s", BOOT_ID_PATH);
+    boot_id[strcspn(boot_id, "\n")] = '\0';
+    return 0;
+}
+
+int kernel_macvlan_open(const struct kernel_macvlan_params *params,
+                        struct kernel_macvlan **ret_macvlan, struct err *err)
+{
+    struct kernel_macvlan *macvlan = calloc(1, sizeof(*macvlan));
+
+    if (macvlan == NULL)
+        return err_set(err, ENOMEM, "no memory for virtual MAC addresses");
+    macvlan->params = *params;
+    macvlan->retry_at = MONOTIME_NEVER;
+    int r = read_boot_id(macvlan->boot_id, err);
+    if (r == 0)
+        r = kernel_link_request_open(&macvlan->requester, err);
+    if (r < 0) {
+        kernel_macvlan_close(macvlan);
+        return r;
+    }
+    load_sysctls(macvlan);
+    *ret_macvlan = macvlan;
+    return 0;
+}
+
+void kernel_macvlan_close(struct kernel_macvlan *macvlan)
+{
+    if (macvlan == NULL)
+        return;
+    kernel_link_request_close(macvlan->requester);
+    free(macvlan);
+}
+
+/* Sysctls of the interface itself. */
+
+static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
+                          struct err *err)
+{
+    const struct kernel_observe_sysctls required = kernel_sysctl_keep_required(&link->sysctls);
+
+    if (kernel_sysctl_keep_is_same(&required, &link->sysctls))
+        return 0;
+    if (kernel_sysctl_keep_find(&macvlan->saved_sysctls, link->ifindex) == NULL) {
+        if (!kernel_sysctl_keep_save(&macvlan->saved_sysctls, link))
+            return err_set(err, ENOSPC, "too many interfaces with virtual MAC addresses");
+        const int r = save_sysctls(macvlan, err);
+        if (r < 0) {
+            kernel_sysctl_keep_forget(&macvlan->saved_sysctls, macvlan->saved_sysctls.count - 1);
+            return r;
+        }
+    }
+    const int r = kernel_link_request_sysctls(macvlan->requester, link->ifindex, &required);
+    if (r < 0)
+        return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
+                       strerror(-r));
+    log_info("an interface is prepared for virtual MAC addresses",
+             "interface=%s arp_ignore=%u arp_announce=%u before=%u,%u", link->name,
+             required.arp_ignore, required.arp_announce, link->sysctls.arp_ignore,
+             link->sysctls.arp_announce);
+    macvlan->made_changes = true;
+    return 0;
+}
+
+/* An interface that is gone has no sysctls to restore. */
+static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel_state *state,
+                             size_t position, struct err *err)
+{
+    const struct kernel_sysctl_kept *kept = &macvlan->saved_sysctls.entries[position];
+    const struct kernel_link_entry *entry = kernel_link_by_index(&state->links, kept->ifindex);
+
+    if (entry != NULL) {
+        const struct kernel_observe_sysctls restored =
+            kernel_sysctl_keep_undo(&kept->before, &entry->link.sysctls);
+        const int r = kernel_link_request_sysctls(macvlan->requester, kept->ifindex, &restored);
+        if (r < 0 && r != -ENODEV)
+            return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
+                           strerror(-r));
+        log_info("the sysctls of an interface are restored" LOG_ID(
+                     "the sysctls of an interface are as they were"),
+                 "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
+                 restored.arp_ignore, restored.arp_announce);
+    }
+    kernel_sysctl_keep_forget(&macvlan->saved_sysctls, position);
+    return save_sysctls(macvlan, err);
+}
+
+/* Devices. */
+
+static void warn_sysctl(struct kernel_macvlan *macvlan, const char *path)
+{
+    uint64_t suppressed;
+
+    if (log_limit_pass(&macvlan->sysctl_failure_log, NS_PER_S, macvlan->now, &suppressed))
+        log_warning("a sysctl of the virtual MAC address's device cannot be set",
+                    "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
+                    (unsigned long long)suppressed);
+}
+
+static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, const char *name,
+                         const char *value)
+{
+    char path[128];
+
+    snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/%s", device, name);
+    CLEANUP(cleanup_close) int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return false; /* a kernel without IPv6 */
+    if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
+        return true;
+    warn_sysctl(macvlan, path);
+    return false;
+}
+
+/* The device is a router to its neighbours (RFC 4861 section 7.2.4) if its interface is one. */
+static bool sync_forwarding(struct kernel_macvlan *macvlan,
+                            const struct kernel_observe_link *device,
+                            const struct kernel_observe_link *parent)
+{
+    return write_sysctl(macvlan, device->name, "forwarding", parent->is_router ? "1" : "0");
+}
+
+/* No address by itself: neither from the MAC address, which two hosts have, nor from an advertisement. */
+static void set_ipv6(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
+                     const struct kernel_observe_link *device,
+                     const struct kernel_observe_link *parent)
+{
+    if (goal->family != AF_INET6) {
+        (void)write_sysctl(macvlan, device->name, "disable_ipv6",
+                           "1"); /* a failure is logged there */
+        return;
+    }
+    (void)write_sysctl(macvlan, device->name, "accept_ra", "0");
+    (void)write_sysctl(macvlan, device->name, "autoconf", "0");
+    (void)sync_forwarding(macvlan, device, parent);
+}
+
+/* Settings that the device may lose while it is up. A sysctl that cannot be set is not tried again. */
+static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entry *device,
+                         const struct kernel_observe_link *parent)
+{
+    if (device->link.is_router != parent->is_router)
+        macvlan->made_changes |= sync_forwarding(macvlan, &device->link, parent);
+    if (device->has_link_local_route)
+        return 0;
+    const int r = kernel_link_request_route(macvlan->requester, device->link.ifindex);
+    if (r == 0)
+        device->has_link_local_route = true;
+    return r;
+}
+
+static int configure_device(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
+                            const struct kernel_observe_link *device,
+                            const struct kernel_observe_link *parent)
+{
+    const struct kernel_observe_sysctls sysctls = {.arp_ignore = KERNEL_DEVICE_ARP_IGNORE,
+                                                   .rp_filter = KERNEL_DEVICE_RP_FILTER};
+    const bool down = kernel_device_state(device) == KERNEL_DEVICE_DOWN;
+    int r = kernel_link_request_sysctls(macvlan->requester, device->ifindex, &sysctls);
+
+    if (r == 0 && down) {
+        set_ipv6(macvlan, goal, device, parent);
+        r = kernel_link_request_disable_addr_gen(macvlan->requester, device->ifindex);
+        if (r < 0 && goal->family != AF_INET6)
+            r = 0; /* a kernel without IPv6 */
+    }
+    if (r == 0 && down)
+        r = kernel_link_request_up(macvlan->requester, device->ifindex);
+    return r;
+}
+
+static int create_device(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
+                         const struct kernel_observe_link *parent, struct err *err)
+{
+    struct kernel_link_request_device device = {.parent = parent->ifindex};
+
+    if (!kernel_device_name(goal->family, goal->vrid, parent->ifindex, device.name))
+        return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
+    kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
+    const int r = kernel_link_request_create(macvlan->requester, &device);
+    if (r < 0)
+        return err_set(err, -r, "cannot make %s on %s: %s", device.name, parent->name,
+                       strerror(-r));
+    log_info("a device for a virtual MAC address is made",
+             "device=%s interface=%s vrouter=%s vrid=%u", device.name, parent->name, goal->name,
+             goal->vrid);
+    return 0;
+}
+
+static int reconcile_device(struct kernel_macvlan *macvlan, const struct kernel_state *state,
+                            const struct kernel_goal *goal, struct err *err)
+{
+    const struct kernel_link_entry *parent = kernel_link_find(&state->links, goal->interface);
+    struct kernel_link_entry *device = kernel_link_of_goal(&state->links, goal);
+
+    if (parent == NULL)
+        return 0;
+    int r = prepare_parent(macvlan, &parent->link, err);
+    if (r < 0)
+        return r;
+    if (device == NULL) {
+        macvlan->made_changes = true;
+        return create_device(macvlan, goal, &parent->link, err);
+    }
+    if (kernel_device_state(&device->link) != KERNEL_DEVICE_READY) {
+        macvlan->made_changes = true;
+        r = configure_device(macvlan, goal, &device->link, &parent->link);
+    } else if (goal->family == AF_INET6) {
+        r = maintain_ipv6(macvlan, device, &parent->link);
+    }
+    if (r == -ENODEV || r == -ENETDOWN)
+        return 0; /* it is being removed: the next event says so */
+    if (r < 0)
+        return err_set(err, -r, "cannot prepare %s: %s", device->link.name,
+                       r == -EADDRINUSE ? "another device of the interface has that MAC address"
+                                        : strerror(-r));
+    return 0;
+}
+
+static bool is_device_wanted(const struct kernel_state *state, const struct kernel_link_entry *link)
+{
+    for (size_t i = 0; i < state->wanted.goal_count; i++) {
+        const struct kernel_goal *goal = &state->wanted.goals[i].goal;
+        if (goal->virtual_mac && kernel_link_of_goal(&state->links, goal) == link)
+            return true;
+    }
+    return false;
+}
+
+static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
+                         struct err *err)
+{
+    const int r = kernel_link_request_remove(macvlan->requester, link->ifindex);
+
+    if (r < 0 && r != -ENODEV)
+        return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
+    log_info("the device of a virtual MAC address is removed", "device=%s", link->name);
+    return 0;
+}
+
+/* Goes on after a failure. Returns the last one. */
+static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_state *state,
+                            bool all, struct err *err)
+{
+    int r = 0;
+
+    for (size_t i = 0; i < state->links.count; i++) {
+        const struct kernel_link_entry *entry = &state->links.entries[i];
+
+        if (!kernel_device_is_ours(&entry->link) || (!all && is_device_wanted(state, entry)))
+            continue;
+        macvlan->made_changes = true;
+        const int error = remove_device(macvlan, &entry->link, err);
+        if (error < 0)
+            r = error;
+    }
+    return r;
+}
+
+static bool is_needed(const struct kernel_state *state, uint32_t ifindex)
+{
+    const struct kernel_link_entry *entry = kernel_link_by_index(&state->links, ifindex);
+
+    for (size_t i = 0; entry != NULL && i < state->wanted.goal_count; i++) {
+        const struct kernel_goal *goal = &state->wanted.goals[i].goal;
+        if (goal->virtual_mac && strcmp(goal->interface, entry->link.name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The devices first, or for a moment the interface would answer for what is on them. */
+static int restore_unneeded(struct kernel_macvlan *macvlan, const struct kernel_state *state,
+                            bool all, struct err *err)
+{
+    for (size_t i = 0; i < macvlan->saved_sysctls.count;) {
+        if (!all && is_needed(state, macvlan->saved_sysctls.entries[i].ifindex)) {
+            i++;
+            continue;
+        }
+        macvlan->made_changes = true;
+        const int r = restore_interface(macvlan, state, i, err);
+        if (r < 0)
+            return r;
+    }
+    return 0;
+}
+
+void kernel_macvlan_mark_outdated(struct kernel_macvlan *macvlan)
+{
+    macvlan->outdated = true;
+}
+
+static void report_failure(struct kernel_macvlan *macvlan, const struct err *err)
+{
+    uint64_t suppressed;
+
+    if (log_limit_pass(&macvlan->failure_log, NS_PER_S, macvlan->now, &suppressed))
+        log_err("a virtual MAC address is not as wanted, trying again",
+                "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed);
+}
+
+static struct monotime try_later(struct kernel_macvlan *macvlan, const struct err *err)
+{
+    report_failure(macvlan, err);
+    return monotime_add(macvlan->now, RETRY_NS);
+}
+
+/* A device that fails waits for its next try; others do not wait for it. */
+static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kernel_state *state)
+{
+    struct err err;
+
+    for (size_t i = 0; i < state->wanted.goal_count; i++) {
+        struct kernel_wanted_goal *wanted = &state->wanted.goals[i];
+
+        if (!wanted->goal.virtual_mac)
+            continue;
+        if (monotime_reached(wanted->device_not_before, macvlan->now) &&
+            reconcile_device(macvlan, state, &wanted->goal, &err) < 0)
+            wanted->device_not_before = try_later(macvlan, &err);
+        if (!monotime_reached(wanted->device_not_before, macvlan->now))
+            macvlan->retry_at = monotime_earlier(macvlan->retry_at, wanted->device_not_before);
+    }
+}
+
+static void clean_up(struct kernel_macvlan *macvlan, const struct kernel_state *state)
+{
+    struct err err;
+
+    if (monotime_reached(macvlan->clean_not_before, macvlan->now) &&
+        (remove_leftovers(macvlan, state, false, &err) < 0 ||
+         restore_unneeded(macvlan, state, false, &err) < 0))
+        macvlan->clean_not_before = try_later(macvlan, &err);
+    if (!monotime_reached(macvlan->clean_not_before, macvlan->now))
+        macvlan->retry_at = monotime_earlier(macvlan->retry_at, macvlan->clean_not_before);
+}
+
+struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct monotime now)
+{
+    const struct kernel_state *state = macvlan->params.state;
+
+    macvlan->now = now;
+    macvlan->outdated |= monotime_reached(macvlan->retry_at, now);
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+        if (!macvlan->outdated)
+            return macvlan->retry_at;
+        macvlan->outdated = macvlan->made_changes = false;
+        macvlan->retry_at = MONOTIME_NEVER;
+        reconcile_devices(macvlan, state);
+        if (state->reconcile.goals_known)
+            clean_up(macvlan, state);
+        if (macvlan->made_changes)
+            macvlan->params.read_events(macvlan->params.owner);
+    }
+    return now;
+}
+
+void kernel_macvlan_release(struct kernel_macvlan *macvlan)
+{
+    struct err err;
+
+    if (remove_leftovers(macvlan, macvlan->params.state, true, &err) < 0 ||
+        restore_unneeded(macvlan, macvlan->params.state, true, &err) < 0)
+        log_err("devices or sysctls of virtual MAC addresses are left behind" LOG_ID(
+                    "what virtual MAC addresses need is left behind"),
+                "reason=\"%s\"", err.text);
+}
