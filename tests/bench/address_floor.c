@@ -19,14 +19,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#define BATCH         32
-#define REQUEST_BYTES 128
-#define VALID_S       60  /* removing them may take long beside other work */
-#define PER_BYTE      250 /* addresses that differ in their last byte alone */
+#define BATCH_SIZE           32
+#define REQUEST_BYTES        128
+#define VALID_LIFETIME_S     60  /* removing them may take long beside other work */
+#define ADDRESSES_PER_SUBNET 250 /* addresses that differ in their last byte alone */
 
-struct floor {
+struct netlink {
     int fd;
-    unsigned index; /* of the interface */
+    unsigned ifindex; /* of the interface */
 };
 
 static double now_ms(void)
@@ -37,7 +37,8 @@ static double now_ms(void)
     return 1e3 * (double)now.tv_sec + 1e-6 * (double)now.tv_nsec;
 }
 
-static void put(struct nlmsghdr *header, unsigned short type, const void *value, size_t bytes)
+static void put_attribute(struct nlmsghdr *header, unsigned short type, const void *value,
+                          size_t bytes)
 {
     struct rtattr attribute = {(unsigned short)RTA_LENGTH(bytes), type};
     char *end = (char *)header + NLMSG_ALIGN(header->nlmsg_len);
@@ -47,13 +48,15 @@ static void put(struct nlmsghdr *header, unsigned short type, const void *value,
     header->nlmsg_len = NLMSG_ALIGN(header->nlmsg_len) + (unsigned)RTA_ALIGN(attribute.rta_len);
 }
 
-static size_t write_request(const struct floor *floor, unsigned short type, unsigned at,
+static size_t write_request(const struct netlink *netlink, unsigned short type, unsigned i,
                             void *bytes)
 {
-    const struct ifaddrmsg address = {AF_INET, 32, 0, RT_SCOPE_UNIVERSE, floor->index};
-    const struct ifa_cacheinfo life = {.ifa_prefered = VALID_S, .ifa_valid = VALID_S};
+    const struct ifaddrmsg address = {AF_INET, 32, 0, RT_SCOPE_UNIVERSE, netlink->ifindex};
+    const struct ifa_cacheinfo lifetime = {.ifa_prefered = VALID_LIFETIME_S,
+                                           .ifa_valid = VALID_LIFETIME_S};
     const unsigned flags = IFA_F_NOPREFIXROUTE;
-    const uint32_t host = htonl(0x0a0a0001U + (at / PER_BYTE << 8) + at % PER_BYTE);
+    const uint32_t host =
+        htonl(0x0a0a0001U + (i / ADDRESSES_PER_SUBNET << 8) + i % ADDRESSES_PER_SUBNET);
     struct nlmsghdr *header = bytes;
 
     *header = (struct nlmsghdr){
@@ -63,64 +66,65 @@ static size_t write_request(const struct floor *floor, unsigned short type, unsi
             NLM_F_REQUEST | NLM_F_ACK | (type == RTM_NEWADDR ? NLM_F_CREATE | NLM_F_REPLACE : 0),
     };
     memcpy(NLMSG_DATA(header), &address, sizeof(address));
-    put(header, IFA_LOCAL, &host, sizeof(host));
-    put(header, IFA_ADDRESS, &host, sizeof(host));
-    put(header, IFA_FLAGS, &flags, sizeof(flags));
-    put(header, IFA_CACHEINFO, &life, sizeof(life));
+    put_attribute(header, IFA_LOCAL, &host, sizeof(host));
+    put_attribute(header, IFA_ADDRESS, &host, sizeof(host));
+    put_attribute(header, IFA_FLAGS, &flags, sizeof(flags));
+    put_attribute(header, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
     return NLMSG_ALIGN(header->nlmsg_len);
 }
 
 /* The kernel has answered all of a batch when the call returns. */
-static int ask(const struct floor *floor, unsigned short type, unsigned first, unsigned count)
+static int send_batch(const struct netlink *netlink, unsigned short type, unsigned first,
+                      unsigned count)
 {
-    _Alignas(struct nlmsghdr) char bytes[BATCH * REQUEST_BYTES] = {0};
+    _Alignas(struct nlmsghdr) char bytes[BATCH_SIZE * REQUEST_BYTES] = {0};
     struct {
         struct nlmsghdr header;
         struct nlmsgerr error;
-    } answer;
+    } reply;
     size_t used = 0;
 
-    for (unsigned at = 0; at < count; at++)
-        used += write_request(floor, type, first + at, bytes + used);
-    if (send(floor->fd, bytes, used, 0) < 0)
+    for (unsigned i = 0; i < count; i++)
+        used += write_request(netlink, type, first + i, bytes + used);
+    if (send(netlink->fd, bytes, used, 0) < 0)
         return -1;
-    for (unsigned at = 0; at < count; at++)
-        if (recv(floor->fd, &answer, sizeof(answer), MSG_TRUNC) < (ssize_t)sizeof(answer) ||
-            answer.error.error != 0)
+    for (unsigned i = 0; i < count; i++)
+        if (recv(netlink->fd, &reply, sizeof(reply), MSG_TRUNC) < (ssize_t)sizeof(reply) ||
+            reply.error.error != 0)
             return -1;
     return 0;
 }
 
 /* Returns the milliseconds, or -1. */
-static double ask_all(const struct floor *floor, unsigned short type, unsigned count)
+static double send_all_batches(const struct netlink *netlink, unsigned short type, unsigned count)
 {
-    double first = 0;
+    double first_reply_ms = 0;
 
-    for (unsigned at = 0; at < count; at += BATCH) {
-        if (ask(floor, type, at, count - at < BATCH ? count - at : BATCH) < 0)
+    for (unsigned i = 0; i < count; i += BATCH_SIZE) {
+        if (send_batch(netlink, type, i, count - i < BATCH_SIZE ? count - i : BATCH_SIZE) < 0)
             return -1;
-        if (at == 0)
-            first = now_ms();
+        if (i == 0)
+            first_reply_ms = now_ms();
     }
-    return now_ms() - first;
+    return now_ms() - first_reply_ms;
 }
 
 int main(int argc, char **argv)
 {
-    struct floor floor = {.fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)};
+    struct netlink netlink = {.fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)};
     const unsigned count = argc == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
 
-    floor.index = argc == 3 ? if_nametoindex(argv[1]) : 0;
-    if (floor.fd < 0 || floor.index == 0 || count == 0) {
+    netlink.ifindex = argc == 3 ? if_nametoindex(argv[1]) : 0;
+    if (netlink.fd < 0 || netlink.ifindex == 0 || count == 0) {
         fputs("usage: address_floor INTERFACE COUNT\n", stderr);
         return EXIT_FAILURE;
     }
-    const double took = ask_all(&floor, RTM_NEWADDR, count);
-    if (took < 0 || ask_all(&floor, RTM_DELADDR, count) < 0) {
+    const double elapsed_ms = send_all_batches(&netlink, RTM_NEWADDR, count);
+    if (elapsed_ms < 0 || send_all_batches(&netlink, RTM_DELADDR, count) < 0) {
         perror("address_floor");
         return EXIT_FAILURE;
     }
-    printf("%.3f\n", took);
-    close(floor.fd);
+    printf("%.3f\n", elapsed_ms);
+    close(netlink.fd);
     return EXIT_SUCCESS;
 }

@@ -18,11 +18,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define EVENTS        256
+#define MAX_EVENTS    256
 #define REQUEST_BYTES 4096
 
-static const char keep[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
-static const char last[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+static const char keep_alive_response[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+static const char close_response[] =
+    "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
 static int listen_everywhere(int port)
 {
@@ -37,7 +38,7 @@ static int listen_everywhere(int port)
     return fd;
 }
 
-static void watch(int epoll, int fd)
+static void watch_fd(int epoll, int fd)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.fd = fd};
 
@@ -45,18 +46,18 @@ static void watch(int epoll, int fd)
         close(fd);
 }
 
-static void take_connections(int epoll, int listener)
+static void accept_connections(int epoll, int listener)
 {
     const int one = 1;
     int fd;
 
     while ((fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-        watch(epoll, fd);
+        watch_fd(epoll, fd);
     }
 }
 
-static void answer(int fd)
+static void serve_request(int fd)
 {
     char request[REQUEST_BYTES];
     const ssize_t bytes = recv(fd, request, sizeof(request) - 1, 0);
@@ -68,27 +69,27 @@ static void answer(int fd)
     request[bytes] = '\0';
     const int is_last = strstr(request, " HTTP/1.0\r\n") != NULL ||
                         strcasestr(request, "\r\nConnection: close\r\n") != NULL;
-    const char *const text = is_last ? last : keep;
+    const char *const text = is_last ? close_response : keep_alive_response;
     if (send(fd, text, strlen(text), MSG_NOSIGNAL) < 0 || is_last)
         close(fd);
 }
 
 int main(int argc, char **argv)
 {
-    struct epoll_event events[EVENTS];
+    struct epoll_event events[MAX_EVENTS];
     const int epoll = epoll_create1(EPOLL_CLOEXEC);
     const int listener = argc == 2 ? listen_everywhere(atoi(argv[1])) : -1;
 
     if (epoll < 0 || listener < 0)
         return 1;
-    watch(epoll, listener);
+    watch_fd(epoll, listener);
     for (;;) {
-        const int count = epoll_wait(epoll, events, EVENTS, -1);
-        for (int at = 0; at < count; at++) {
-            if (events[at].data.fd == listener)
-                take_connections(epoll, listener);
+        const int count = epoll_wait(epoll, events, MAX_EVENTS, -1);
+        for (int i = 0; i < count; i++) {
+            if (events[i].data.fd == listener)
+                accept_connections(epoll, listener);
             else
-                answer(events[at].data.fd);
+                serve_request(events[i].data.fd);
         }
     }
 }

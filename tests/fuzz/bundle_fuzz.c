@@ -19,10 +19,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(bundle.count == 0);
         return 0;
     }
-    uint8_t *again = malloc(size);
-    assert(again != NULL);
-    assert(bundle_encode(&bundle, again, size) == (int64_t)size);
-    assert(memcmp(again, bytes, size) == 0);
-    free(again);
+    uint8_t *reencoded = malloc(size);
+    assert(reencoded != NULL);
+    assert(bundle_encode(&bundle, reencoded, size) == (int64_t)size);
+    assert(memcmp(reencoded, bytes, size) == 0);
+    free(reencoded);
     return 0;
 }

@@ -11,12 +11,12 @@
 
 #include "base/ipc/wire.h"
 
-static inline void grown_check(const uint8_t *again, int again_bytes, const uint8_t *bytes,
-                               size_t length_bytes)
+static inline void check_reencoded(const uint8_t *reencoded, int reencoded_bytes,
+                                   const uint8_t *bytes, size_t length_bytes)
 {
-    assert(again_bytes >= WIRE_HEADER_BYTES && length_bytes >= WIRE_HEADER_BYTES);
-    for (size_t at = WIRE_HEADER_BYTES; at < (size_t)again_bytes; at++)
-        assert(again[at] == (at < length_bytes ? bytes[at] : 0));
+    assert(reencoded_bytes >= WIRE_HEADER_BYTES && length_bytes >= WIRE_HEADER_BYTES);
+    for (size_t i = WIRE_HEADER_BYTES; i < (size_t)reencoded_bytes; i++)
+        assert(reencoded[i] == (i < length_bytes ? bytes[i] : 0));
 }
 
 #endif

@@ -15,10 +15,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 #define PARTS 4
 
 static struct world_fixture fixture;
-static bool filled;
+static bool is_initialized;
 
 /* Cuts at line breaks; parts that are missing are NULL. */
-static void cut(char *text, const char *parts[PARTS])
+static void split_lines(char *text, const char *parts[PARTS])
 {
     for (int i = 0; i < PARTS && text; i++) {
         parts[i] = text;
@@ -33,14 +33,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const char *parts[PARTS] = {NULL};
     char *text = calloc(1, size + 1);
     struct http_page_request request;
-    struct http_page_answer answer;
+    struct http_page_answer response;
 
     assert(text);
     memcpy(text, bytes, size);
-    cut(text, parts);
-    if (!filled)
+    split_lines(text, parts);
+    if (!is_initialized)
         world_fixture_init(&fixture);
-    filled = true;
+    is_initialized = true;
     request = (struct http_page_request){
         .method = parts[0],
         .path = parts[1] ? parts[1] : "/",
@@ -48,12 +48,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .vrouter = parts[3],
         .has_body = size % 7 == 6,
     };
-    answer = http_page_answer(&fixture.world, &request, fixture.now, NS_PER_S);
-    assert(answer.body && answer.body_bytes == strlen(answer.body));
-    assert(answer.status == 200 || answer.status == 404 || answer.status == 405 ||
-           answer.status == 413 || answer.status == 503);
-    assert(answer.status != 405 || answer.allow);
-    free(answer.body);
+    response = http_page_answer(&fixture.world, &request, fixture.now, NS_PER_S);
+    assert(response.body && response.body_bytes == strlen(response.body));
+    assert(response.status == 200 || response.status == 404 || response.status == 405 ||
+           response.status == 413 || response.status == 503);
+    assert(response.status != 405 || response.allow);
+    free(response.body);
     free(text);
     return 0;
 }

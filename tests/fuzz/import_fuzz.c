@@ -43,11 +43,11 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
 }
 
 /* The file may include itself. */
-static int find_files(void *owner, const char *pattern, void (*take)(void *taker, const char *path),
-                      void *taker)
+static int find_files(void *owner, const char *pattern,
+                      void (*on_match)(void *match_owner, const char *path), void *match_owner)
 {
     (void)owner;
-    take(taker, pattern);
+    on_match(match_owner, pattern);
     return 0;
 }
 
@@ -68,12 +68,12 @@ static int find_address(void *owner, const char *interface, struct address *ret_
 /* Values may be refused, but no syntax error may be among the mistakes. */
 static void check_syntax(const char *text)
 {
-    struct host_fixture owner = {.folder = "."};
+    struct host_fixture owner = {.dir = "."};
     const struct settings_host host = host_fixture_settings(&owner);
     struct settings *settings = NULL;
-    char *mistakes = NULL;
-    size_t mistakes_bytes = 0;
-    FILE *const out = open_memstream(&mistakes, &mistakes_bytes);
+    char *errors = NULL;
+    size_t errors_bytes = 0;
+    FILE *const out = open_memstream(&errors, &errors_bytes);
     const int fd = memfd_create("import", MFD_CLOEXEC);
     char path[64];
 
@@ -82,11 +82,11 @@ static void check_syntax(const char *text)
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     (void)settings_read(path, &host, out, NULL, &settings); /* either way it has been parsed */
     assert(fclose(out) == 0);
-    if (strstr(mistakes, "syntax error") != NULL)
-        fprintf(stderr, "%s\n%s", text, mistakes);
-    assert(strstr(mistakes, "syntax error") == NULL);
+    if (strstr(errors, "syntax error") != NULL)
+        fprintf(stderr, "%s\n%s", text, errors);
+    assert(strstr(errors, "syntax error") == NULL);
     settings_free(settings);
-    free(mistakes);
+    free(errors);
     close(fd);
 }
 
@@ -100,19 +100,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                      .find_program = find_program,
                                      .find_address = find_address};
     static const char *const requests[] = {"/etc/keepalived.conf", "n2=/etc/keepalived.conf"};
-    char *texts[2] = {NULL, NULL};
-    size_t texts_bytes[2];
-    FILE *streams[2] = {open_memstream(&texts[0], &texts_bytes[0]),
-                        open_memstream(&texts[1], &texts_bytes[1])};
+    char *outputs[2] = {NULL, NULL};
+    size_t outputs_bytes[2];
+    FILE *streams[2] = {open_memstream(&outputs[0], &outputs_bytes[0]),
+                        open_memstream(&outputs[1], &outputs_bytes[1])};
 
     assert(streams[0] != NULL && streams[1] != NULL);
     const int status = import_run(&host, requests, 2, streams);
     assert(fclose(streams[0]) == 0 && fclose(streams[1]) == 0);
     assert(status == IMPORT_DONE || status == IMPORT_INCOMPLETE);
-    for (const char *at = texts[1]; *at != '\0'; at++)
-        assert(*at == '\n' || ((unsigned char)*at >= ' ' && *at != '\x7f'));
-    check_syntax(texts[0]);
-    free(texts[0]);
-    free(texts[1]);
+    for (const char *cursor = outputs[1]; *cursor != '\0'; cursor++)
+        assert(*cursor == '\n' || ((unsigned char)*cursor >= ' ' && *cursor != '\x7f'));
+    check_syntax(outputs[0]);
+    free(outputs[0]);
+    free(outputs[1]);
     return 0;
 }

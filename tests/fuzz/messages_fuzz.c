@@ -18,7 +18,7 @@
 
 #define HEAD_BYTES 2
 /* More than the longest member of an array: one more of them is completed, too. */
-#define COMPLETION_BYTES 32
+#define MAX_PADDING_BYTES 32
 
 static const struct wire_layout *const layouts[] = {
     &process_state_layout,          &vrrp_message_goal,
@@ -40,7 +40,7 @@ static const struct wire_layout *const layouts[] = {
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void *filled(size_t size)
+static void *alloc_poisoned(size_t size)
 {
     void *const memory = malloc(size != 0 ? size : 1);
 
@@ -57,35 +57,37 @@ static void check_texts(const struct wire_layout *layout, const char *value)
             assert(memchr(value + field->offset, '\0', field->size) != NULL);
 }
 
-static bool decode(const struct wire_layout *layout, const uint8_t *message, size_t length)
+static bool check_round_trip(const struct wire_layout *layout, const uint8_t *message,
+                             size_t length)
 {
     uint8_t encoded[WIRE_MESSAGE_BYTES];
-    char *const value = filled(layout->struct_bytes);
-    char *const again = filled(layout->struct_bytes);
-    const bool good = wire_decode(layout, message, length, value, layout->struct_bytes) == 0;
+    char *const value = alloc_poisoned(layout->struct_bytes);
+    char *const decoded_again = alloc_poisoned(layout->struct_bytes);
+    const bool is_valid = wire_decode(layout, message, length, value, layout->struct_bytes) == 0;
 
-    if (good) {
+    if (is_valid) {
         const int written = wire_encode(layout, value, encoded, sizeof(encoded));
 
         check_texts(layout, value);
         assert(written > 0);
-        assert(wire_decode(layout, encoded, (size_t)written, again, layout->struct_bytes) == 0);
-        assert(memcmp(value, again, layout->struct_bytes) == 0);
+        assert(wire_decode(layout, encoded, (size_t)written, decoded_again, layout->struct_bytes) ==
+               0);
+        assert(memcmp(value, decoded_again, layout->struct_bytes) == 0);
     }
     free(value);
-    free(again);
-    return good;
+    free(decoded_again);
+    return is_valid;
 }
 
 /* In memory of exactly this size, so that reading beyond it is seen. */
-static bool deliver(const struct wire_layout *layout, bool headed, const uint8_t *body,
+static bool deliver(const struct wire_layout *layout, bool with_header, const uint8_t *body,
                     size_t bytes, size_t zeros)
 {
-    const size_t header_bytes = headed ? WIRE_HEADER_BYTES : 0;
+    const size_t header_bytes = with_header ? WIRE_HEADER_BYTES : 0;
     const size_t length = header_bytes + bytes + zeros;
-    uint8_t *const message = filled(length);
+    uint8_t *const message = alloc_poisoned(length);
 
-    if (headed) {
+    if (with_header) {
         message[0] = layout->type;
         message[1] = layout->version;
         message[2] = (uint8_t)(bytes + zeros);
@@ -93,22 +95,22 @@ static bool deliver(const struct wire_layout *layout, bool headed, const uint8_t
     }
     memcpy(message + header_bytes, body, bytes);
     memset(message + header_bytes + bytes, 0, zeros);
-    const bool good = decode(layout, message, length);
+    const bool is_valid = check_round_trip(layout, message, length);
     free(message);
-    return good;
+    return is_valid;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    if (size < HEAD_BYTES || size > WIRE_MESSAGE_BYTES - COMPLETION_BYTES)
+    if (size < HEAD_BYTES || size > WIRE_MESSAGE_BYTES - MAX_PADDING_BYTES)
         return 0;
 
     const struct wire_layout *const layout = layouts[bytes[0] % ARRAY_SIZE(layouts)];
-    const bool headed = bytes[1] & 1;
-    const size_t most = bytes[1] & 2 ? COMPLETION_BYTES : 0;
+    const bool with_header = bytes[1] & 1;
+    const size_t max_padding = bytes[1] & 2 ? MAX_PADDING_BYTES : 0;
 
-    for (size_t zeros = 0; zeros <= most; zeros++)
-        if (deliver(layout, headed, bytes + HEAD_BYTES, size - HEAD_BYTES, zeros))
+    for (size_t zeros = 0; zeros <= max_padding; zeros++)
+        if (deliver(layout, with_header, bytes + HEAD_BYTES, size - HEAD_BYTES, zeros))
             break;
     return 0;
 }

@@ -9,19 +9,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct peer_status news, again;
-    uint8_t told[8192];
+    struct peer_status status, decoded_again;
+    uint8_t encoded[8192];
 
-    if (!peer_status_decode(bytes, size, &news))
+    if (!peer_status_decode(bytes, size, &status))
         return 0;
-    assert(news.registry_count <= PEER_STATUS_REGISTRIES && news.probe_count <= PEER_STATUS_PROBES);
-    assert(memchr(news.version, '\0', sizeof(news.version)));
-    for (size_t at = 0; at < news.registry_count; at++)
-        assert(memchr(news.registries[at].digest, '\0', sizeof(news.registries[at].digest)));
-    for (size_t at = 0; at < news.probe_count; at++)
-        assert(news.probes[at].success_age_ns >= PEER_STATUS_NEVER);
-    const size_t length = peer_status_encode(&news, told, sizeof(told));
-    assert(peer_status_decode(told, length, &again));
-    assert(memcmp(&news, &again, sizeof(news)) == 0);
+    assert(status.registry_count <= PEER_STATUS_REGISTRIES &&
+           status.probe_count <= PEER_STATUS_PROBES);
+    assert(memchr(status.version, '\0', sizeof(status.version)));
+    for (size_t i = 0; i < status.registry_count; i++)
+        assert(memchr(status.registries[i].digest, '\0', sizeof(status.registries[i].digest)));
+    for (size_t i = 0; i < status.probe_count; i++)
+        assert(status.probes[i].success_age_ns >= PEER_STATUS_NEVER);
+    const size_t length = peer_status_encode(&status, encoded, sizeof(encoded));
+    assert(peer_status_decode(encoded, length, &decoded_again));
+    assert(memcmp(&status, &decoded_again, sizeof(status)) == 0);
     return 0;
 }

@@ -11,19 +11,20 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void check(const struct probe_challenge *challenge, const char *asked)
+static void check_token_url(const struct probe_challenge *challenge, const char *registry_url)
 {
     struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .read = "a/b:c"};
     char url[PROBE_REQUEST_BYTES];
 
-    memcpy(params.url, asked, strlen(asked) + 1);
-    if (probe_challenge_validate_realm(challenge, asked) != NULL)
+    memcpy(params.url, registry_url, strlen(registry_url) + 1);
+    if (probe_challenge_validate_realm(challenge, registry_url) != NULL)
         return;
-    assert(strncmp(challenge->realm, asked, 5) == 0 || strncmp(asked, "https", 5) != 0);
+    assert(strncmp(challenge->realm, registry_url, 5) == 0 ||
+           strncmp(registry_url, "https", 5) != 0);
     assert(probe_request_token_url(&params, challenge, url));
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "scope=repository%3Aa%2Fb%3Apull"));
-    for (const char *at = url; *at != '\0'; at++)
-        assert(*at > ' ' && *at <= '~');
+    for (const char *cursor = url; *cursor != '\0'; cursor++)
+        assert(*cursor > ' ' && *cursor <= '~');
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
@@ -38,8 +39,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(memchr(challenge.realm, '\0', sizeof(challenge.realm)) != NULL);
     assert(memchr(challenge.service, '\0', sizeof(challenge.service)) != NULL);
     assert(challenge.scheme <= PROBE_SCHEME_BEARER);
-    check(&challenge, "http://h:5000");
-    check(&challenge, "https://h:5000");
+    check_token_url(&challenge, "http://h:5000");
+    check_token_url(&challenge, "https://h:5000");
     free(text);
     return 0;
 }

@@ -15,34 +15,35 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static enum probe_redis_progress take(struct probe_redis_reply *reply, const char *answer,
-                                      size_t size, size_t piece)
+static enum probe_redis_progress feed_in_chunks(struct probe_redis_reply *reply, const char *input,
+                                                size_t size, size_t chunk_bytes)
 {
     enum probe_redis_progress progress = PROBE_REDIS_NEED_MORE;
 
-    for (size_t from = 0; from < size && progress == PROBE_REDIS_NEED_MORE; from += piece)
-        progress = probe_redis_reply_feed(reply, answer + from, MIN(size - from, piece));
+    for (size_t from = 0; from < size && progress == PROBE_REDIS_NEED_MORE; from += chunk_bytes)
+        progress = probe_redis_reply_feed(reply, input + from, MIN(size - from, chunk_bytes));
     return progress;
 }
 
-static void check_redis(bool with_login, const char *answer, size_t size, size_t piece)
+static void check_redis(bool with_login, const char *input, size_t size, size_t chunk_bytes)
 {
-    struct probe_redis_reply whole, pieces;
+    struct probe_redis_reply whole, chunked;
 
     probe_redis_reply_clear(&whole, with_login);
-    probe_redis_reply_clear(&pieces, with_login);
-    assert(take(&whole, answer, size, size + 1) == take(&pieces, answer, size, piece));
-    assert(strcmp(whole.text, pieces.text) == 0);
+    probe_redis_reply_clear(&chunked, with_login);
+    assert(feed_in_chunks(&whole, input, size, size + 1) ==
+           feed_in_chunks(&chunked, input, size, chunk_bytes));
+    assert(strcmp(whole.text, chunked.text) == 0);
     assert(strlen(whole.text) == whole.text_bytes && whole.text_bytes < sizeof(whole.text));
 }
 
 /* Only who has the token can answer: an input that is taken for an answer holds it. */
-static void check_echo(bool is_ipv6, const uint8_t *answer, size_t size)
+static void check_echo(bool is_ipv6, const uint8_t *input, size_t size)
 {
     const struct probe_echo echo = {is_ipv6, 7, UINT64_C(0x4142434445464748)};
 
-    if (probe_echo_is_reply(&echo, answer, size))
-        assert(size >= 16 && memcmp(answer + 8, "ABCDEFGH", 8) == 0);
+    if (probe_echo_is_reply(&echo, input, size))
+        assert(size >= 16 && memcmp(input + 8, "ABCDEFGH", 8) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)

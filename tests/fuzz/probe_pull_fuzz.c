@@ -11,13 +11,13 @@
 #include "probes/http/redirect.h"
 #include "probes/json.h"
 
-#define OWN "https://h:5000"
+#define REGISTRY_ORIGIN "https://h:5000"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .url = OWN};
+    static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .url = REGISTRY_ORIGIN};
     static const uint8_t address[] = {192, 0, 2, 9};
     const char *const input = (const char *)bytes;
     char digest[PROBE_JSON_DIGEST_BYTES];
@@ -25,7 +25,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     assert(url != NULL);
     if (probe_redirect_classify(&params, url).kind == PROBE_REDIRECT_SAME_ORIGIN)
-        assert(strncmp(url, OWN, strlen(OWN)) == 0 && strchr("/?#", url[strlen(OWN)]));
+        assert(strncmp(url, REGISTRY_ORIGIN, strlen(REGISTRY_ORIGIN)) == 0 &&
+               strchr("/?#", url[strlen(REGISTRY_ORIGIN)]));
     free(url);
     (void)probe_json_manifest(input, size, digest);
     assert(digest[strspn(digest, "sh:0123456789abcdef")] == '\0');

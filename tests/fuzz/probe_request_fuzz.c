@@ -16,10 +16,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void fill(char *text, size_t room, const uint8_t *bytes, size_t size)
+static void copy_truncated(char *text, size_t capacity, const uint8_t *bytes, size_t size)
 {
-    if (size > room - 1)
-        size = room - 1;
+    if (size > capacity - 1)
+        size = capacity - 1;
     memcpy(text, bytes, size);
     text[size] = '\0';
 }
@@ -41,9 +41,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (size < HEAD_BYTES)
         return 0;
 
-    const uint8_t *const divide = memchr(bytes + HEAD_BYTES, '\0', size - HEAD_BYTES);
+    const uint8_t *const separator = memchr(bytes + HEAD_BYTES, '\0', size - HEAD_BYTES);
     const size_t url_bytes =
-        divide != NULL ? (size_t)(divide - bytes) - HEAD_BYTES : size - HEAD_BYTES;
+        separator != NULL ? (size_t)(separator - bytes) - HEAD_BYTES : size - HEAD_BYTES;
     static const uint8_t types[] = {PROBE_TYPE_HARBOR,   PROBE_TYPE_HTTP, PROBE_TYPE_MINIO,
                                     PROBE_TYPE_REGISTRY, PROBE_TYPE_S3,   PROBE_TYPE_TCP};
     struct probe_params params = {
@@ -59,9 +59,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     };
     char url[PROBE_REQUEST_BYTES], connect_to[PROBE_REQUEST_BYTES];
 
-    fill(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
-    if (divide != NULL)
-        fill(params.read, sizeof(params.read), divide + 1, size - HEAD_BYTES - url_bytes - 1);
+    copy_truncated(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
+    if (separator != NULL)
+        copy_truncated(params.read, sizeof(params.read), separator + 1,
+                       size - HEAD_BYTES - url_bytes - 1);
     if (probe_request_validate(&params) != NULL)
         return 0;
     if (params.type == PROBE_TYPE_FILE || params.type == PROBE_TYPE_PING) {
@@ -76,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     probe_request_url(&params, bytes[2] % PROBE_REQUEST_STEPS, url);
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "://") != NULL);
     assert(strlen(url) < sizeof(url) - 1); /* not cut */
-    for (const char *at = url; *at != '\0'; at++)
-        assert(*at > ' ' && *at <= '~');
+    for (const char *cursor = url; *cursor != '\0'; cursor++)
+        assert(*cursor > ' ' && *cursor <= '~');
     return 0;
 }

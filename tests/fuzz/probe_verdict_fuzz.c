@@ -31,7 +31,7 @@ static char *copy_of(const uint8_t *bytes, size_t size)
     return copy;
 }
 
-static void receive(struct probe_reply *reply, const uint8_t *bytes, size_t size)
+static void feed_response(struct probe_reply *reply, const uint8_t *bytes, size_t size)
 {
     bool more = true;
 
@@ -48,22 +48,22 @@ static void receive(struct probe_reply *reply, const uint8_t *bytes, size_t size
     }
     while (more && size > 0) {
         const size_t length = MIN(size, 100);
-        char *const piece = copy_of(bytes, length);
+        char *const chunk = copy_of(bytes, length);
 
-        more = probe_reply_add_body(reply, piece, length);
-        free(piece);
+        more = probe_reply_add_body(reply, chunk, length);
+        free(chunk);
         bytes += length;
         size -= length;
     }
 }
 
-static void check(const struct probe_facts *facts, const struct probe_verdict *verdict)
+static void check_verdict(const struct probe_facts *facts, const struct probe_verdict *verdict)
 {
     const size_t length = strnlen(verdict->text, sizeof(verdict->text));
 
     assert(length > 0 && length < sizeof(verdict->text));
-    for (size_t at = 0; at < length; at++)
-        assert(verdict->text[at] >= ' ' && verdict->text[at] <= '~');
+    for (size_t i = 0; i < length; i++)
+        assert(verdict->text[i] >= ' ' && verdict->text[i] <= '~');
     assert(verdict->outcome == PROBE_OUTCOME_SUCCESS || verdict->reason != PROBE_REASON_NONE);
     /* A registry answers, whatever its token server does; a write is one, whatever becomes of it. */
     assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->shallow ||
@@ -131,10 +131,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     probe_redis_reply_clear(&redis, bytes[1] & 1);
     (void)probe_redis_reply_feed(&redis, (const char *)bytes + HEAD_BYTES, size - HEAD_BYTES);
-    receive(&reply, bytes + HEAD_BYTES, size - HEAD_BYTES);
+    feed_response(&reply, bytes + HEAD_BYTES, size - HEAD_BYTES);
     probe_challenge_decode(reply.challenge, &web.challenge);
     if (probe_verdict_evaluate(&facts, &verdict)) {
-        check(&facts, &verdict);
+        check_verdict(&facts, &verdict);
         probe_health_reset(&state, true, (struct monotime){1});
         (void)probe_health_record(&state, &verdict, (struct monotime){1}, (struct monotime){2});
         if (verdict.outcome == PROBE_OUTCOME_UNKNOWN)

@@ -25,10 +25,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert((result == REGISTRY_ENVIRONMENT_OK) == (line == 0));
     assert(environment.count <= REGISTRY_GOAL_STRINGS_MAX);
     assert(environment.variables[environment.count] == NULL);
-    for (size_t at = 0; at < environment.count; at++) {
-        assert(environment.variables[at] >= text && environment.variables[at] < text + size);
-        assert(strncmp(environment.variables[at], "LD_", 3) != 0);
-        assert(strchr(environment.variables[at], '=') > environment.variables[at]);
+    for (size_t i = 0; i < environment.count; i++) {
+        assert(environment.variables[i] >= text && environment.variables[i] < text + size);
+        assert(strncmp(environment.variables[i], "LD_", 3) != 0);
+        assert(strchr(environment.variables[i], '=') > environment.variables[i]);
     }
     free(text);
     return 0;

@@ -13,26 +13,26 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void check_plain(const char *text, size_t size_bytes)
+static void check_plain_chars(const char *text, size_t size_bytes)
 {
     const size_t length = strnlen(text, size_bytes);
 
     assert(length > 0 && length < size_bytes);
-    for (size_t at = 0; at < length; at++)
-        assert(text[at] > ' ' && text[at] < 0x7f && text[at] != '#');
+    for (size_t i = 0; i < length; i++)
+        assert(text[i] > ' ' && text[i] < 0x7f && text[i] != '#');
 }
 
 static void check_policy(const char *text, size_t size)
 {
-    const struct registry_allowlist_query asked = {"registry", NULL};
+    const struct registry_allowlist_query query = {"registry", NULL};
     struct registry_allowlist_entry policy;
     size_t line = SIZE_MAX;
     const enum registry_allowlist_result result =
-        registry_allowlist_parse_find(text, size, &asked, &policy, &line);
+        registry_allowlist_parse_find(text, size, &query, &policy, &line);
 
     if (result == REGISTRY_ALLOWLIST_FOUND) {
-        check_plain(policy.user, sizeof(policy.user));
-        check_plain(policy.binary, sizeof(policy.binary));
+        check_plain_chars(policy.user, sizeof(policy.user));
+        check_plain_chars(policy.binary, sizeof(policy.binary));
         assert(policy.binary[0] == '/');
         assert(memmem(text, size, "registry", strlen("registry")) != NULL);
     } else if (result != REGISTRY_ALLOWLIST_NO_SUCH_NAME && result != REGISTRY_ALLOWLIST_TOO_LONG) {

@@ -12,23 +12,25 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-#define VARIABLES_MAX  128
-#define IS_TEXT(field) (memchr((field), '\0', sizeof(field)) != NULL)
+#define VARIABLES_MAX        128
+#define IS_TERMINATED(field) (memchr((field), '\0', sizeof(field)) != NULL)
 
 static void check_accepted(const struct registry_facts *facts)
 {
-    assert(IS_TEXT(facts->addr) && IS_TEXT(facts->host) && IS_TEXT(facts->auth));
-    assert(IS_TEXT(facts->storage) && IS_TEXT(facts->s3_url) && IS_TEXT(facts->bucket));
+    assert(IS_TERMINATED(facts->addr) && IS_TERMINATED(facts->host) && IS_TERMINATED(facts->auth));
+    assert(IS_TERMINATED(facts->storage) && IS_TERMINATED(facts->s3_url) &&
+           IS_TERMINATED(facts->bucket));
     assert(facts->port != 0 && facts->storage[0] != '\0' && facts->drain_ns >= 0);
-    assert(IS_TEXT(facts->prefix) && IS_TEXT(facts->debug) && IS_TEXT(facts->reject_reason));
+    assert(IS_TERMINATED(facts->prefix) && IS_TERMINATED(facts->debug) &&
+           IS_TERMINATED(facts->reject_reason));
     assert(facts->endpoint_count <= REGISTRY_YAML_ENDPOINTS_MAX);
-    for (size_t at = 0; at < facts->endpoint_count; at++)
-        assert(IS_TEXT(facts->endpoints[at].host) &&
-               facts->endpoints[at].kind < REGISTRY_ENDPOINT_KIND_COUNT);
+    for (size_t i = 0; i < facts->endpoint_count; i++)
+        assert(IS_TERMINATED(facts->endpoints[i].host) &&
+               facts->endpoints[i].kind < REGISTRY_ENDPOINT_KIND_COUNT);
     assert(facts->warnings_bytes == 0 || facts->warnings[facts->warnings_bytes - 1] == '\0');
     assert(facts->files_bytes <= sizeof(facts->files));
-    for (size_t at = 0; at < facts->files_bytes; at += strlen(facts->files + at) + 1)
-        assert(facts->files[at] == '/');
+    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1)
+        assert(facts->files[i] == '/');
     assert(facts->files_bytes == 0 || facts->files[facts->files_bytes - 1] == '\0');
 }
 
@@ -36,8 +38,9 @@ static void check_storage(const struct registry_storage *storage)
 {
     const struct s3_config *s3 = &storage->s3;
 
-    assert(IS_TEXT(storage->directory) && IS_TEXT(storage->inaccessible));
-    assert(IS_TEXT(s3->bucket) && IS_TEXT(s3->root_directory) && IS_TEXT(s3->session_token));
+    assert(IS_TERMINATED(storage->directory) && IS_TERMINATED(storage->inaccessible));
+    assert(IS_TERMINATED(s3->bucket) && IS_TERMINATED(s3->root_directory) &&
+           IS_TERMINATED(s3->session_token));
     if (storage->inaccessible[0] != '\0')
         return;
     if (storage->driver == REGISTRY_STORAGE_S3)

@@ -11,39 +11,39 @@
 
 #include "supervisord/cluster/request_link.h"
 
-#define BODY_MOST 1000
+#define MAX_BODY_BYTES 1000
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void judge_head(const uint8_t *bytes, size_t size)
+static void check_header_round_trip(const uint8_t *bytes, size_t size)
 {
-    uint8_t again[REQUEST_FRAME_HEADER_BYTES], third[REQUEST_FRAME_HEADER_BYTES];
+    uint8_t encoded[REQUEST_FRAME_HEADER_BYTES], reencoded[REQUEST_FRAME_HEADER_BYTES];
     struct request_frame_header head;
 
-    if (request_frame_parse_header(bytes, size, BODY_MOST, &head) != REQUEST_FRAME_ACCEPTED)
+    if (request_frame_parse_header(bytes, size, MAX_BODY_BYTES, &head) != REQUEST_FRAME_ACCEPTED)
         return;
-    assert(head.body_bytes <= BODY_MOST);
-    request_frame_put_header(&head, again);
-    assert(request_frame_parse_header(again, sizeof(again), BODY_MOST, &head) ==
+    assert(head.body_bytes <= MAX_BODY_BYTES);
+    request_frame_put_header(&head, encoded);
+    assert(request_frame_parse_header(encoded, sizeof(encoded), MAX_BODY_BYTES, &head) ==
            REQUEST_FRAME_ACCEPTED);
-    request_frame_put_header(&head, third);
-    assert(memcmp(again, third, sizeof(again)) == 0);
+    request_frame_put_header(&head, reencoded);
+    assert(memcmp(encoded, reencoded, sizeof(encoded)) == 0);
 }
 
 /* Nothing that is not sealed gets further than to the seal. */
-static void receive(const uint8_t *bytes, size_t size, bool is_asker)
+static void check_stream_rejected(const uint8_t *bytes, size_t size, bool is_client)
 {
     static const struct request_link_keys keys = {1, {{{1, 2, 3}}}};
-    static const struct request_crypto_endpoints ends = {.client = {AF_INET, 32, {10, 0, 0, 1}},
-                                                         .server = {AF_INET, 32, {10, 0, 0, 2}}};
+    static const struct request_crypto_endpoints endpoints = {
+        .client = {AF_INET, 32, {10, 0, 0, 1}}, .server = {AF_INET, 32, {10, 0, 0, 2}}};
     static struct request_link link;
     enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;
     int fds[2];
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) < 0)
         return;
-    request_link_init(&link, fds[0], is_asker, &keys, &ends);
-    link.body_max = BODY_MOST;
+    request_link_init(&link, fds[0], is_client, &keys, &endpoints);
+    link.body_max = MAX_BODY_BYTES;
     (void)send(fds[1], bytes, size, MSG_NOSIGNAL);
     for (int step = 0; step < 8 && event == REQUEST_LINK_WOULD_BLOCK; step++)
         event = request_link_run(&link);
@@ -57,8 +57,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     if (request_crypto_init() < 0)
         return 0;
-    judge_head(bytes, size);
-    receive(bytes, size, false);
-    receive(bytes, size, true);
+    check_header_round_trip(bytes, size);
+    check_stream_rejected(bytes, size, false);
+    check_stream_rejected(bytes, size, true);
     return 0;
 }

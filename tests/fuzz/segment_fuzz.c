@@ -12,16 +12,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct vrrp_orphans orphans = {0};
-    struct segment segment, answer, back;
+    struct segment segment, reply, parsed_reply;
     uint8_t written[SEGMENT_BYTES];
 
     if (!segment_read(bytes, size, &segment) ||
-        vrrp_orphan_build_reply(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE)
+        vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE)
         return 0;
-    const size_t length = segment_write(&answer, written);
-    const bool is_read = segment_read(written, length, &back);
-    assert(is_read && length <= size && back.data_bytes == 0 && back.flags == answer.flags);
-    assert(address_is_same(&back.to, &segment.from) && back.to_port == segment.from_port);
-    assert(back.sequence == segment.acknowledged && back.acknowledged == answer.acknowledged);
+    const size_t length = segment_write(&reply, written);
+    const bool is_parsed = segment_read(written, length, &parsed_reply);
+    assert(is_parsed && length <= size && parsed_reply.data_bytes == 0 &&
+           parsed_reply.flags == reply.flags);
+    assert(address_is_same(&parsed_reply.to, &segment.from) &&
+           parsed_reply.to_port == segment.from_port);
+    assert(parsed_reply.sequence == segment.acknowledged &&
+           parsed_reply.acknowledged == reply.acknowledged);
     return 0;
 }

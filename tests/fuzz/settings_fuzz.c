@@ -21,7 +21,7 @@ const char *__lsan_default_suppressions(void)
     return "leak:strbuf_append\n";
 }
 
-static const struct registry_facts known = {
+static const struct registry_facts known_facts = {
     .addr = ":5000",
     .port = 5000,
     .storage = "s3",
@@ -38,31 +38,31 @@ static int find_facts(void *owner, const struct registry_params *params,
     (void)owner;
     if (params->config[strlen(params->config) - 1] == 'x')
         return -EAGAIN;
-    *ret_facts = &known;
+    *ret_facts = &known_facts;
     return 0;
 }
 
-struct saying {
+struct capture {
     char *text;
     size_t length_bytes;
     FILE *out;
 };
 
-static void begin(struct saying *saying)
+static void capture_begin(struct capture *capture)
 {
-    *saying = (struct saying){.text = NULL};
-    saying->out = open_memstream(&saying->text, &saying->length_bytes);
-    assert(saying->out != NULL);
+    *capture = (struct capture){.text = NULL};
+    capture->out = open_memstream(&capture->text, &capture->length_bytes);
+    assert(capture->out != NULL);
 }
 
-static void end(struct saying *saying)
+static void capture_end(struct capture *capture)
 {
-    assert(fclose(saying->out) == 0);
+    assert(fclose(capture->out) == 0);
 }
 
-static struct settings *read_bytes(const void *bytes, size_t size, struct saying *mistakes)
+static struct settings *load_settings(const void *bytes, size_t size, struct capture *errors)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     struct settings_host host = host_fixture_settings(&fixture);
     struct settings *settings = NULL;
     char path[64];
@@ -73,7 +73,7 @@ static struct settings *read_bytes(const void *bytes, size_t size, struct saying
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     host.find_facts = find_facts;
     host.facts_error = NULL;
-    const int result = settings_read(path, &host, mistakes->out, NULL, &settings);
+    const int result = settings_read(path, &host, errors->out, NULL, &settings);
     assert((result == 0) == (settings != NULL));
     close(fd);
     return settings;
@@ -102,51 +102,51 @@ static void strip_origins(char *text)
     *to = '\0';
 }
 
-static bool is_whole(const struct settings *settings)
+static bool has_all_facts(const struct settings *settings)
 {
-    for (size_t at = 0; at < settings->registry_count; at++)
-        if (!settings->registries[at].facts_known)
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (!settings->registries[i].facts_known)
             return false;
     return true;
 }
 
 static void check_dump(const struct settings *settings)
 {
-    struct saying dump, mistakes, dump_again;
+    struct capture dump, errors, dump_again;
 
-    begin(&dump);
+    capture_begin(&dump);
     settings_dump(settings, dump.out);
-    end(&dump);
-    begin(&mistakes);
-    struct settings *again = read_bytes(dump.text, dump.length_bytes, &mistakes);
-    end(&mistakes);
-    if (!again)
-        fprintf(stderr, "%s\n%s", dump.text, mistakes.text);
-    assert(again != NULL);
-    begin(&dump_again);
-    settings_dump(again, dump_again.out);
-    end(&dump_again);
+    capture_end(&dump);
+    capture_begin(&errors);
+    struct settings *reloaded = load_settings(dump.text, dump.length_bytes, &errors);
+    capture_end(&errors);
+    if (!reloaded)
+        fprintf(stderr, "%s\n%s", dump.text, errors.text);
+    assert(reloaded != NULL);
+    capture_begin(&dump_again);
+    settings_dump(reloaded, dump_again.out);
+    capture_end(&dump_again);
     strip_origins(dump.text);
     strip_origins(dump_again.text);
-    assert(!is_whole(settings) || strcmp(dump.text, dump_again.text) == 0);
-    settings_free(again);
+    assert(!has_all_facts(settings) || strcmp(dump.text, dump_again.text) == 0);
+    settings_free(reloaded);
     free(dump.text);
     free(dump_again.text);
-    free(mistakes.text);
+    free(errors.text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct saying mistakes;
+    struct capture errors;
 
-    begin(&mistakes);
-    struct settings *settings = read_bytes(bytes, size, &mistakes);
-    end(&mistakes);
-    assert((settings == NULL) == (mistakes.length_bytes > 0));
-    check_printable(mistakes.text);
+    capture_begin(&errors);
+    struct settings *settings = load_settings(bytes, size, &errors);
+    capture_end(&errors);
+    assert((settings == NULL) == (errors.length_bytes > 0));
+    check_printable(errors.text);
     if (settings)
         check_dump(settings);
     settings_free(settings);
-    free(mistakes.text);
+    free(errors.text);
     return 0;
 }

@@ -10,21 +10,22 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 /* Made anew of what was understood, the message must pass again and mean the same. */
-static void check_again(const struct vrrp_packet_input *input)
+static void check_round_trip(const struct vrrp_packet_input *input)
 {
     const struct vrrp_advert *packet = &input->packet;
     struct vrrp_params sender = input->params;
-    struct vrrp_datagram again = input->datagram;
-    struct vrrp_advert second;
+    struct vrrp_datagram reencoded = input->datagram;
+    struct vrrp_advert decoded_again;
     uint8_t bytes[VRRP_PACKET_BYTES];
 
     sender.source = input->datagram.source;
     sender.advert_interval_ns = packet->advert_interval_ns;
-    again.bytes = bytes;
-    again.length_bytes = vrrp_packet_encode(&sender, packet, &again.destination, bytes);
-    assert(vrrp_packet_decode(&again, &input->params, &second) == VRRP_ACCEPTED);
-    assert(second.priority == packet->priority && second.checksum == packet->checksum);
-    assert(second.advert_interval_ns == packet->advert_interval_ns);
+    reencoded.bytes = bytes;
+    reencoded.length_bytes = vrrp_packet_encode(&sender, packet, &reencoded.destination, bytes);
+    assert(vrrp_packet_decode(&reencoded, &input->params, &decoded_again) == VRRP_ACCEPTED);
+    assert(decoded_again.priority == packet->priority &&
+           decoded_again.checksum == packet->checksum);
+    assert(decoded_again.advert_interval_ns == packet->advert_interval_ns);
 }
 
 static void check_accepted(const struct vrrp_packet_input *input)
@@ -35,14 +36,14 @@ static void check_accepted(const struct vrrp_packet_input *input)
     assert(interval_ns >= VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS);
     assert(interval_ns <= VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
     assert(params->version == 3 || interval_ns == params->advert_interval_ns);
-    check_again(input);
+    check_round_trip(input);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct vrrp_packet_input input;
 
-    if (vrrp_packet_input_judge(bytes, size, &input) == VRRP_ACCEPTED)
+    if (vrrp_packet_input_validate(bytes, size, &input) == VRRP_ACCEPTED)
         check_accepted(&input);
     free(input.bytes);
     return 0;

@@ -13,18 +13,18 @@
 
 #include "vrrp/protocol/packet.h"
 
-#define INPUT_UNICAST   0x01
-#define INPUT_ANYBODY   0x02 /* no peers are known */
-#define INPUT_RIGHT_SUM 0x04 /* which no mutation would find */
-#define INPUT_KIND      0x18
-#define INPUT_V3        0x00 /* over IPv4 */
-#define INPUT_V2        0x08
-#define INPUT_PASSWORD  0x10 /* version 2 */
-#define INPUT_V6        0x18
+#define INPUT_UNICAST      0x01
+#define INPUT_NO_PEERS     0x02 /* no peers are known */
+#define INPUT_FIX_CHECKSUM 0x04 /* which no mutation would find */
+#define INPUT_KIND_MASK    0x18
+#define INPUT_V3           0x00 /* over IPv4 */
+#define INPUT_V2           0x08
+#define INPUT_PASSWORD     0x10 /* version 2 */
+#define INPUT_V6           0x18
 
-#define INPUT_IPV6_BYTES (2 * ADDRESS_IPV6_BYTES + 1)
-#define INPUT_BYTES_MAX  2048
-#define INPUT_SUM_AT     6
+#define INPUT_IPV6_BYTES      (2 * ADDRESS_IPV6_BYTES + 1)
+#define INPUT_BYTES_MAX       2048
+#define INPUT_CHECKSUM_OFFSET 6
 
 struct vrrp_packet_input {
     uint8_t *bytes; /* free() them */
@@ -35,7 +35,7 @@ struct vrrp_packet_input {
 
 static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
 {
-    const uint8_t kind = flags & INPUT_KIND;
+    const uint8_t kind = flags & INPUT_KIND_MASK;
     struct vrrp_params params = {
         .vrid = 1,
         .family = kind == INPUT_V6 ? AF_INET6 : AF_INET,
@@ -44,7 +44,7 @@ static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
         .address_count = 1,
         .addresses = {{AF_INET, 32, {192, 0, 2, 1}}},
         .source = {AF_INET, 32, {192, 0, 2, 9}},
-        .peer_count = flags & INPUT_ANYBODY ? 0 : 1,
+        .peer_count = flags & INPUT_NO_PEERS ? 0 : 1,
         .peers = {{AF_INET, 32, {192, 0, 2, 2}}},
         .advert_interval_ns = NS_PER_S,
     };
@@ -61,27 +61,27 @@ static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
     return params;
 }
 
-static inline void vrrp_packet_input_put_sum(struct vrrp_datagram *datagram, uint8_t *message)
+static inline void vrrp_packet_input_fix_checksum(struct vrrp_datagram *datagram, uint8_t *message)
 {
     const size_t length = datagram->length_bytes;
-    const size_t step = address_bytes(&datagram->source);
+    const size_t address_length = address_bytes(&datagram->source);
     uint32_t sum = 0;
 
-    if (length < INPUT_SUM_AT + 2)
+    if (length < INPUT_CHECKSUM_OFFSET + 2)
         return;
     if (message[0] >> 4 == 3) {
         sum = VRRP_PACKET_PROTOCOL + (uint32_t)length;
-        for (size_t at = 0; at < step; at++)
-            sum += (uint32_t)(datagram->source.bytes[at] + datagram->destination.bytes[at])
-                   << (at % 2 ? 0 : 8);
+        for (size_t i = 0; i < address_length; i++)
+            sum += (uint32_t)(datagram->source.bytes[i] + datagram->destination.bytes[i])
+                   << (i % 2 ? 0 : 8);
     }
-    message[INPUT_SUM_AT] = message[INPUT_SUM_AT + 1] = 0;
-    for (size_t at = 0; at + 1 < length; at += 2)
-        sum += (uint32_t)(message[at] << 8 | message[at + 1]);
+    message[INPUT_CHECKSUM_OFFSET] = message[INPUT_CHECKSUM_OFFSET + 1] = 0;
+    for (size_t i = 0; i + 1 < length; i += 2)
+        sum += (uint32_t)(message[i] << 8 | message[i + 1]);
     while (sum >> 16)
         sum = (sum & 0xffff) + (sum >> 16);
-    message[INPUT_SUM_AT] = (uint8_t)(~sum >> 8);
-    message[INPUT_SUM_AT + 1] = (uint8_t)~sum;
+    message[INPUT_CHECKSUM_OFFSET] = (uint8_t)(~sum >> 8);
+    message[INPUT_CHECKSUM_OFFSET + 1] = (uint8_t)~sum;
 }
 
 static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *input, size_t size)
@@ -104,8 +104,8 @@ static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *
 }
 
 /* As the dispatcher does it, with one virtual router. `input->bytes` is to be freed in any case. */
-static inline enum vrrp_drop vrrp_packet_input_judge(const uint8_t *bytes, size_t size,
-                                                     struct vrrp_packet_input *input)
+static inline enum vrrp_drop vrrp_packet_input_validate(const uint8_t *bytes, size_t size,
+                                                        struct vrrp_packet_input *input)
 {
     const uint8_t flags = size > 0 ? bytes[0] : 0;
     uint8_t vrid;
@@ -118,9 +118,9 @@ static inline enum vrrp_drop vrrp_packet_input_judge(const uint8_t *bytes, size_
         abort();
     memcpy(input->bytes, bytes + 1, size - 1);
     enum vrrp_drop drop = vrrp_packet_input_unwrap(input, size - 1);
-    if (drop == VRRP_ACCEPTED && (flags & INPUT_RIGHT_SUM))
-        vrrp_packet_input_put_sum(&input->datagram,
-                                  input->bytes + (input->datagram.bytes - input->bytes));
+    if (drop == VRRP_ACCEPTED && (flags & INPUT_FIX_CHECKSUM))
+        vrrp_packet_input_fix_checksum(&input->datagram,
+                                       input->bytes + (input->datagram.bytes - input->bytes));
     if (drop == VRRP_ACCEPTED)
         drop = vrrp_packet_peek(&input->datagram, &vrid);
     if (drop == VRRP_ACCEPTED && vrid != input->params.vrid)

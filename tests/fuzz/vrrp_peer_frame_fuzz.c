@@ -11,7 +11,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static enum vrrp_frame_drop judge(struct vrrp_peer *peer, const struct vrrp_peer_frame *frame)
+static enum vrrp_frame_drop validate_frame(struct vrrp_peer *peer,
+                                           const struct vrrp_peer_frame *frame)
 {
     const struct vrrp_peer_self self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
     const struct monotime now = {NS_PER_S};
@@ -37,17 +38,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
     struct vrrp_peer_frame frame;
-    uint8_t again[VRRP_PEER_FRAME_BYTES];
+    uint8_t reencoded[VRRP_PEER_FRAME_BYTES];
     int accepted = 0;
 
     if (vrrp_peer_frame_decode(bytes, size, &frame) != VRRP_FRAME_ACCEPTED)
         return 0;
     assert(frame.router_count <= VRRP_PEER_ROUTERS && frame.blob_bytes <= VRRP_PEER_BLOB_BYTES);
-    grown_check(again, wire_encode(&vrrp_peer_frame_layout, &frame, again, sizeof(again)), bytes,
-                size);
+    check_reencoded(reencoded,
+                    wire_encode(&vrrp_peer_frame_layout, &frame, reencoded, sizeof(reencoded)),
+                    bytes, size);
     /* Nothing counts twice. The first time it may only provoke the challenge, which here is known. */
-    for (int time = 0; time < 3; time++)
-        accepted += judge(&peer, &frame) == VRRP_FRAME_ACCEPTED;
+    for (int attempt = 0; attempt < 3; attempt++)
+        accepted += validate_frame(&peer, &frame) == VRRP_FRAME_ACCEPTED;
     assert(accepted <= 1);
     return 0;
 }

@@ -15,7 +15,7 @@
 #define BEARER PROBE_SCHEME_BEARER
 
 static const struct {
-    const char *rule, *text;
+    const char *description, *text;
     enum probe_auth_scheme scheme;
     const char *realm, *service;
 } rows[] = {
@@ -37,22 +37,22 @@ static const struct {
     {"garbage", "\"\"=,;", NONE, "", ""},
 };
 
-static void test_rows(void **unused)
+static void test_parses_challenges(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_challenge got;
 
-        probe_challenge_decode(rows[at].text, &got);
-        if (got.scheme != rows[at].scheme || strcmp(got.realm, rows[at].realm) != 0 ||
-            strcmp(got.service, rows[at].service) != 0)
-            fail_msg("%s: %d \"%s\" \"%s\"", rows[at].rule, (int)got.scheme, got.realm,
+        probe_challenge_decode(rows[i].text, &got);
+        if (got.scheme != rows[i].scheme || strcmp(got.realm, rows[i].realm) != 0 ||
+            strcmp(got.service, rows[i].service) != 0)
+            fail_msg("%s: %d \"%s\" \"%s\"", rows[i].description, (int)got.scheme, got.realm,
                      got.service);
     }
 }
 
 /* Half of a URL is another URL. */
-static void test_too_long(void **unused)
+static void test_drops_overlong_realm(void **unused)
 {
     char text[PROBE_CHALLENGE_REALM_BYTES + 40];
     struct probe_challenge got;
@@ -67,8 +67,8 @@ static void test_too_long(void **unused)
 }
 
 static const struct {
-    const char *realm, *asked, *wanted; /* NULL: no mistake */
-} mistakes[] = {
+    const char *realm, *registry_url, *expected; /* NULL: no mistake */
+} realm_cases[] = {
     {"https://auth/token", "https://h", NULL},
     {"https://auth/token?a=b", "http://h", NULL},
     {"http://auth", "http://h", NULL},
@@ -82,27 +82,27 @@ static const struct {
     {"https://me:secret@auth", "http://h", "user"},
 };
 
-static void test_mistakes(void **unused)
+static void test_rejects_invalid_realms(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(mistakes); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(realm_cases); i++) {
         struct probe_challenge challenge = {.scheme = BEARER};
         const char *got;
 
-        memcpy(challenge.realm, mistakes[at].realm, strlen(mistakes[at].realm) + 1);
-        got = probe_challenge_validate_realm(&challenge, mistakes[at].asked);
-        if ((got == NULL) != (mistakes[at].wanted == NULL) ||
-            (got != NULL && strstr(got, mistakes[at].wanted) == NULL))
-            fail_msg("%s: %s", mistakes[at].realm, got != NULL ? got : "no mistake");
+        memcpy(challenge.realm, realm_cases[i].realm, strlen(realm_cases[i].realm) + 1);
+        got = probe_challenge_validate_realm(&challenge, realm_cases[i].registry_url);
+        if ((got == NULL) != (realm_cases[i].expected == NULL) ||
+            (got != NULL && strstr(got, realm_cases[i].expected) == NULL))
+            fail_msg("%s: %s", realm_cases[i].realm, got != NULL ? got : "no mistake");
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_too_long),
-        cmocka_unit_test(test_mistakes),
+        cmocka_unit_test(test_parses_challenges),
+        cmocka_unit_test(test_drops_overlong_realm),
+        cmocka_unit_test(test_rejects_invalid_realms),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,14 +17,14 @@
 #include "probes/credential.h"
 #include "probes/message.h"
 
-static char folder[] = "/tmp/regha-credential-XXXXXX";
+static char dir[] = "/tmp/regha-credential-XXXXXX";
 
-static void put(const char *name, const char *text, mode_t mode)
+static void write_file(const char *name, const char *text, mode_t mode)
 {
     char path[128];
     FILE *file;
 
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
     file = fopen(path, "we");
     assert_non_null(file);
     fputs(text, file);
@@ -32,16 +32,16 @@ static void put(const char *name, const char *text, mode_t mode)
     assert_int_equal(chmod(path, mode), 0);
 }
 
-static void take_away(const char *name)
+static void remove_file(const char *name)
 {
     char path[128];
 
-    snprintf(path, sizeof(path), "%s/%s", folder, name);
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
     unlink(path);
 }
 
 static const struct {
-    const char *rule, *text;
+    const char *description, *text;
     mode_t mode;
     int result;
     const char *user, *password;
@@ -62,50 +62,50 @@ static const struct {
     {"what breaks a header", "me:a\tb\n", 0600, -EINVAL, "", ""},
 };
 
-static void test_rows(void **unused)
+static void test_validates_format_and_permissions(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_credential got = {.user = ""};
         struct err err;
         int result;
 
-        put("row", rows[at].text, rows[at].mode);
+        write_file("row", rows[i].text, rows[i].mode);
         result = probe_credential_read("row", &got, &err);
-        if (result != rows[at].result || strcmp(got.user, rows[at].user) != 0 ||
-            strcmp(got.password, rows[at].password) != 0)
-            fail_msg("%s: %d %s %s", rows[at].rule, result, got.user, got.password);
+        if (result != rows[i].result || strcmp(got.user, rows[i].user) != 0 ||
+            strcmp(got.password, rows[i].password) != 0)
+            fail_msg("%s: %d %s %s", rows[i].description, result, got.user, got.password);
         if (result < 0) /* the sentence never has the secret */
             assert_null(strstr(err.text, "secret"));
-        take_away("row");
+        remove_file("row");
     }
 }
 
-static void test_places(void **unused)
+static void test_lookup_order_and_names(void **unused)
 {
     struct probe_credential got;
     struct err err;
 
     (void)unused;
-    put("probe_there", "all:loaded\n", 0400);
+    write_file("probe_there", "all:loaded\n", 0400);
     assert_int_equal(probe_credential_read("there", &got, &err), 0);
     assert_string_equal(got.user, "all");
-    put("there", "one:by-name\n", 0400);
+    write_file("there", "one:by-name\n", 0400);
     assert_int_equal(probe_credential_read("there", &got, &err), 0);
     assert_string_equal(got.user, "one");
     probe_credential_wipe(&got);
-    for (size_t at = 0; at < sizeof(got); at++)
-        assert_int_equal(((const char *)&got)[at], 0);
+    for (size_t i = 0; i < sizeof(got); i++)
+        assert_int_equal(((const char *)&got)[i], 0);
     assert_int_equal(probe_credential_check("there", &err), 0);
     assert_int_equal(probe_credential_check("not-there-at-all", &err), -ENOENT);
     assert_non_null(strstr(err.text, "/etc/regha/credentials/not-there-at-all does not exist"));
     assert_int_equal(probe_credential_check("../there", &err), -EINVAL);
     assert_int_equal(probe_credential_check("", &err), -EINVAL);
-    take_away("there");
-    take_away("probe_there");
+    remove_file("there");
+    remove_file("probe_there");
 }
 
-static void test_long(void **unused)
+static void test_rejects_overlong_credentials(void **unused)
 {
     char text[2048];
     struct probe_credential got;
@@ -115,31 +115,31 @@ static void test_long(void **unused)
     memset(text, 'a', sizeof(text));
     text[1] = ':';
     text[PROBE_CREDENTIAL_BYTES + 2] = '\0';
-    put("long", text, 0600);
+    write_file("long", text, 0600);
     assert_int_equal(probe_credential_read("long", &got, &err), -EINVAL);
     text[PROBE_CREDENTIAL_BYTES + 1] = '\0';
-    put("long", text, 0600);
+    write_file("long", text, 0600);
     assert_int_equal(probe_credential_read("long", &got, &err), 0);
     memset(text, 'a', sizeof(text) - 1);
     text[sizeof(text) - 1] = '\0';
-    put("long", text, 0600);
+    write_file("long", text, 0600);
     assert_int_equal(probe_credential_read("long", &got, &err), -EFBIG);
-    take_away("long");
+    remove_file("long");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_places),
-        cmocka_unit_test(test_long),
+        cmocka_unit_test(test_validates_format_and_permissions),
+        cmocka_unit_test(test_lookup_order_and_names),
+        cmocka_unit_test(test_rejects_overlong_credentials),
     };
     int failed;
 
-    if (mkdtemp(folder) == NULL)
+    if (mkdtemp(dir) == NULL)
         return 1;
-    setenv("CREDENTIALS_DIRECTORY", folder, 1);
+    setenv("CREDENTIALS_DIRECTORY", dir, 1);
     failed = cmocka_run_group_tests(tests, NULL, NULL);
-    rmdir(folder);
+    rmdir(dir);
     return failed;
 }

@@ -13,25 +13,25 @@
 static const struct probe_echo echo4 = {false, 0x1234, UINT64_C(0x0102030405060708)};
 static const struct probe_echo echo6 = {true, 0x1234, UINT64_C(0x0102030405060708)};
 
-static void test_request(void **unused)
+static void test_encodes_echo_request(void **unused)
 {
-    static const uint8_t wanted[] = {8, 0, 0, 0, 0, 0, 0x12, 0x34, 1, 2, 3, 4, 5, 6, 7, 8, 0};
+    static const uint8_t expected[] = {8, 0, 0, 0, 0, 0, 0x12, 0x34, 1, 2, 3, 4, 5, 6, 7, 8, 0};
     uint8_t request[PROBE_ECHO_BYTES];
 
     (void)unused;
     probe_echo_encode(&echo4, request);
-    assert_memory_equal(request, wanted, sizeof(wanted));
+    assert_memory_equal(request, expected, sizeof(expected));
     probe_echo_encode(&echo6, request);
     assert_int_equal(request[0], 128); /* RFC 4443 section 4.1 */
-    assert_memory_equal(request + 1, wanted + 1, sizeof(wanted) - 1);
+    assert_memory_equal(request + 1, expected + 1, sizeof(expected) - 1);
 }
 
 static const struct {
-    const char *rule;
-    size_t at; /* the byte that differs from a good answer; PROBE_ECHO_BYTES: none */
+    const char *description;
+    size_t offset; /* the byte that differs from a good answer; PROBE_ECHO_BYTES: none */
     uint8_t byte;
     size_t size;
-    bool wanted;
+    bool expected;
 } rows[] = {
     {"the answer", PROBE_ECHO_BYTES, 0, PROBE_ECHO_BYTES, true},
     {"the least that can be told", PROBE_ECHO_BYTES, 0, 16, true},
@@ -48,41 +48,41 @@ static const struct {
     {"what follows does not count", 16, 1, PROBE_ECHO_BYTES, true},
 };
 
-static void test_answers(void **unused)
+static void test_accepts_only_matching_replies(void **unused)
 {
-    uint8_t answer[PROBE_ECHO_BYTES];
+    uint8_t reply[PROBE_ECHO_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        print_message("%s\n", rows[at].rule);
-        probe_echo_encode(&echo4, answer);
-        answer[0] = 0; /* RFC 792: echo reply */
-        if (rows[at].at < sizeof(answer))
-            answer[rows[at].at] = rows[at].byte;
-        assert_int_equal(probe_echo_is_reply(&echo4, answer, rows[at].size), rows[at].wanted);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        print_message("%s\n", rows[i].description);
+        probe_echo_encode(&echo4, reply);
+        reply[0] = 0; /* RFC 792: echo reply */
+        if (rows[i].offset < sizeof(reply))
+            reply[rows[i].offset] = rows[i].byte;
+        assert_int_equal(probe_echo_is_reply(&echo4, reply, rows[i].size), rows[i].expected);
     }
 }
 
 /* Each family has its own number for it. */
-static void test_families(void **unused)
+static void test_reply_type_depends_on_family(void **unused)
 {
-    uint8_t answer[PROBE_ECHO_BYTES];
+    uint8_t reply[PROBE_ECHO_BYTES];
 
     (void)unused;
-    probe_echo_encode(&echo6, answer);
-    answer[0] = 129;
-    assert_true(probe_echo_is_reply(&echo6, answer, sizeof(answer)));
-    assert_false(probe_echo_is_reply(&echo4, answer, sizeof(answer)));
-    answer[0] = 0;
-    assert_false(probe_echo_is_reply(&echo6, answer, sizeof(answer)));
+    probe_echo_encode(&echo6, reply);
+    reply[0] = 129;
+    assert_true(probe_echo_is_reply(&echo6, reply, sizeof(reply)));
+    assert_false(probe_echo_is_reply(&echo4, reply, sizeof(reply)));
+    reply[0] = 0;
+    assert_false(probe_echo_is_reply(&echo6, reply, sizeof(reply)));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_request),
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_families),
+        cmocka_unit_test(test_encodes_echo_request),
+        cmocka_unit_test(test_accepts_only_matching_replies),
+        cmocka_unit_test(test_reply_type_depends_on_family),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,16 +12,16 @@
 #include "base/macro.h"
 #include "probes/health.h"
 
-#define START INT64_C(1000)
-#define STEP  INT64_C(10)
-#define TOOK  INT64_C(3)
+#define START_NS    INT64_C(1000)
+#define STEP_NS     INT64_C(10)
+#define DURATION_NS INT64_C(3)
 
 /*
  * Results: S success, F failure, ? says nothing, R the same, for we are refused, P for another server
  * answers. Health: U up, D down, - unknown.
  */
 static const struct {
-    const char *rule;
+    const char *description;
     const char *results;
     const char *healths;
 } rows[] = {
@@ -67,23 +67,23 @@ static struct probe_state started_state(void)
 {
     struct probe_state state = {.params = {.rise = 2, .fall = 3}};
 
-    probe_health_reset(&state, true, (struct monotime){START});
+    probe_health_reset(&state, true, (struct monotime){START_NS});
     return state;
 }
 
-static struct monotime at(size_t step, int64_t after_ns)
+static struct monotime time_at(size_t step, int64_t after_ns)
 {
-    return (struct monotime){START + (int64_t)step * STEP + after_ns};
+    return (struct monotime){START_NS + (int64_t)step * STEP_NS + after_ns};
 }
 
-static bool count(struct probe_state *state, char letter, size_t step)
+static bool record_result(struct probe_state *state, char letter, size_t step)
 {
     const struct probe_verdict verdict = verdict_of(letter);
 
-    return probe_health_record(state, &verdict, at(step, 0), at(step, TOOK));
+    return probe_health_record(state, &verdict, time_at(step, 0), time_at(step, DURATION_NS));
 }
 
-static void test_rows(void **unused)
+static void test_rise_and_fall_thresholds(void **unused)
 {
     (void)unused;
     for (size_t row = 0; row < ARRAY_SIZE(rows); row++) {
@@ -91,12 +91,13 @@ static void test_rows(void **unused)
         enum probe_health before = state.health;
 
         for (size_t step = 0; rows[row].results[step] != '\0'; step++) {
-            const bool changed = count(&state, rows[row].results[step], step);
+            const bool changed = record_result(&state, rows[row].results[step], step);
 
             if (state.health != health_of(rows[row].healths[step]) ||
                 changed != (state.health != before) ||
-                (changed && state.health_changed_at.ns != at(step, TOOK).ns))
-                fail_msg("%s: step %zu: %s", rows[row].rule, step, probe_health_name(state.health));
+                (changed && state.health_changed_at.ns != time_at(step, DURATION_NS).ns))
+                fail_msg("%s: step %zu: %s", rows[row].description, step,
+                         probe_health_name(state.health));
             before = state.health;
         }
         assert_int_equal(state.attempts, strlen(rows[row].results));
@@ -104,116 +105,116 @@ static void test_rows(void **unused)
     }
 }
 
-static void test_times(void **unused)
+static void test_records_success_and_failure_times(void **unused)
 {
     struct probe_state state = started_state();
 
     (void)unused;
-    count(&state, 'S', 0);
-    assert_int_equal(state.success_started.ns, at(0, 0).ns);
+    record_result(&state, 'S', 0);
+    assert_int_equal(state.success_started.ns, time_at(0, 0).ns);
     assert_int_equal(state.failure_started.ns, 0);
-    count(&state, '?', 1);
-    count(&state, 'F', 2);
-    count(&state, 'F', 3);
-    assert_int_equal(state.success_started.ns, at(0, 0).ns);
-    assert_int_equal(state.failure_started.ns, at(2, 0).ns);
+    record_result(&state, '?', 1);
+    record_result(&state, 'F', 2);
+    record_result(&state, 'F', 3);
+    assert_int_equal(state.success_started.ns, time_at(0, 0).ns);
+    assert_int_equal(state.failure_started.ns, time_at(2, 0).ns);
     assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 3);
-    assert_int_equal(state.duration_ns, TOOK);
+    assert_int_equal(state.duration_ns, DURATION_NS);
     assert_int_equal(state.streak, 2);
-    count(&state, 'S', 4);
-    assert_int_equal(state.success_started.ns, at(4, 0).ns);
+    record_result(&state, 'S', 4);
+    assert_int_equal(state.success_started.ns, time_at(4, 0).ns);
     assert_int_equal(state.failure_started.ns, 0);
-    assert_int_equal(state.ended.ns, at(4, TOOK).ns);
+    assert_int_equal(state.ended.ns, time_at(4, DURATION_NS).ns);
 }
 
-static void test_pending(void **unused)
+static void test_pending_while_health_may_change(void **unused)
 {
     struct probe_state state = started_state();
 
     (void)unused;
     assert_false(probe_health_change_is_pending(&state));
-    count(&state, 'F', 0);
+    record_result(&state, 'F', 0);
     assert_true(probe_health_change_is_pending(&state));
-    count(&state, 'S', 1);
+    record_result(&state, 'S', 1);
     assert_false(probe_health_change_is_pending(&state));
-    count(&state, '?', 2);
+    record_result(&state, '?', 2);
     assert_false(probe_health_change_is_pending(&state));
     for (size_t step = 3; step < 6; step++) {
-        count(&state, 'F', step);
+        record_result(&state, 'F', step);
         assert_int_equal(probe_health_change_is_pending(&state), step != 5);
     }
-    count(&state, 'S', 6);
+    record_result(&state, 'S', 6);
     assert_true(probe_health_change_is_pending(&state));
 }
 
-static void test_not_applicable(void **unused)
+static void test_inapplicable_probe_ignores_results(void **unused)
 {
     struct probe_state state = started_state();
 
     (void)unused;
-    count(&state, 'S', 0);
-    probe_health_reset(&state, false, at(1, 0));
+    record_result(&state, 'S', 0);
+    probe_health_reset(&state, false, time_at(1, 0));
     assert_int_equal(state.health, PROBE_NOT_APPLICABLE);
-    assert_int_equal(state.health_changed_at.ns, at(1, 0).ns);
-    assert_false(count(&state, 'F', 2));
+    assert_int_equal(state.health_changed_at.ns, time_at(1, 0).ns);
+    assert_false(record_result(&state, 'F', 2));
     assert_int_equal(state.attempts, 1);
-    probe_health_reset(&state, true, at(3, 0));
+    probe_health_reset(&state, true, time_at(3, 0));
     assert_int_equal(state.health, PROBE_UNKNOWN);
     assert_int_equal(state.success_started.ns, 0);
     /* The failures before do not count. */
-    count(&state, 'F', 4);
-    count(&state, 'F', 5);
+    record_result(&state, 'F', 4);
+    record_result(&state, 'F', 5);
     assert_int_equal(state.health, PROBE_UNKNOWN);
 }
 
 /* A server that has just been started refuses until it listens; that is no failure of its own. */
-static void test_patience(void **unused)
+static void test_startup_grace_period(void **unused)
 {
     struct probe_state state = started_state();
 
     (void)unused;
-    state.grace_until = at(10, 0);
+    state.grace_until = time_at(10, 0);
     for (size_t step = 0; step < 10; step++)
-        assert_false(count(&state, 'F', step));
+        assert_false(record_result(&state, 'F', step));
     assert_int_equal(state.health, PROBE_UNKNOWN);
     assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 10);
     for (size_t step = 10; step < 13; step++)
-        assert_int_equal(count(&state, 'F', step), step == 12);
+        assert_int_equal(record_result(&state, 'F', step), step == 12);
     assert_int_equal(state.health, PROBE_DOWN);
     /* Once it has answered, it is judged like any other. */
     state = started_state();
-    state.grace_until = at(10, 0);
-    count(&state, 'S', 0);
+    state.grace_until = time_at(10, 0);
+    record_result(&state, 'S', 0);
     for (size_t step = 1; step < 4; step++)
-        count(&state, 'F', step);
+        record_result(&state, 'F', step);
     assert_int_equal(state.health, PROBE_DOWN);
 }
 
-static void test_what_servers_said(void **unused)
+static void test_keeps_last_server_report(void **unused)
 {
     struct probe_state state = started_state();
-    struct probe_verdict said = verdict_of('S');
+    struct probe_verdict verdict = verdict_of('S');
 
     (void)unused;
-    said.responded = true;
-    said.write_quorum = 3;
-    said.shallow = true;
-    memcpy(said.server_status, "offline", sizeof("offline"));
-    probe_health_record(&state, &said, at(0, 0), at(0, TOOK));
+    verdict.responded = true;
+    verdict.write_quorum = 3;
+    verdict.shallow = true;
+    memcpy(verdict.server_status, "offline", sizeof("offline"));
+    probe_health_record(&state, &verdict, time_at(0, 0), time_at(0, DURATION_NS));
     /* No answer: the last word of the server stands. */
-    count(&state, '?', 1);
+    record_result(&state, '?', 1);
     assert_int_equal(state.write_quorum, 3);
     assert_true(state.shallow);
     assert_string_equal(state.server_status, "offline");
-    said = verdict_of('S');
-    said.responded = true;
-    probe_health_record(&state, &said, at(2, 0), at(2, TOOK));
+    verdict = verdict_of('S');
+    verdict.responded = true;
+    probe_health_record(&state, &verdict, time_at(2, 0), time_at(2, DURATION_NS));
     assert_int_equal(state.write_quorum, 0);
     assert_false(state.shallow);
     assert_string_equal(state.server_status, "");
 }
 
-static void test_names(void **unused)
+static void test_enum_names(void **unused)
 {
     (void)unused;
     assert_string_equal(probe_health_name(PROBE_UP), "up");
@@ -226,7 +227,7 @@ static void test_names(void **unused)
 }
 
 /* A ring of the last outcomes, and what a store was last seen to do. */
-static void test_history(void **unused)
+static void test_history_wraps_and_keeps_abilities(void **unused)
 {
     struct probe_state state = {.params = {.rise = 1, .fall = 1}};
     struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
@@ -235,11 +236,11 @@ static void test_history(void **unused)
 
     (void)unused;
     probe_health_reset(&state, true, (struct monotime){1});
-    for (unsigned at = 0; at < PROBE_HISTORY + 2; at++) {
-        verdict.outcome = at == PROBE_HISTORY ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
-        verdict.reason = at == PROBE_HISTORY ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
-        (void)probe_health_record(&state, &verdict, (struct monotime){at + 2},
-                                  (struct monotime){at + 3});
+    for (unsigned i = 0; i < PROBE_HISTORY + 2; i++) {
+        verdict.outcome = i == PROBE_HISTORY ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
+        verdict.reason = i == PROBE_HISTORY ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
+        (void)probe_health_record(&state, &verdict, (struct monotime){i + 2},
+                                  (struct monotime){i + 3});
         verdict.readable = verdict.writable = PROBE_ABILITY_UNKNOWN;
     }
     assert_int_equal(state.history_count, PROBE_HISTORY);
@@ -259,10 +260,14 @@ static void test_history(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),     cmocka_unit_test(test_times),
-        cmocka_unit_test(test_pending),  cmocka_unit_test(test_not_applicable),
-        cmocka_unit_test(test_patience), cmocka_unit_test(test_what_servers_said),
-        cmocka_unit_test(test_names),    cmocka_unit_test(test_history),
+        cmocka_unit_test(test_rise_and_fall_thresholds),
+        cmocka_unit_test(test_records_success_and_failure_times),
+        cmocka_unit_test(test_pending_while_health_may_change),
+        cmocka_unit_test(test_inapplicable_probe_ignores_results),
+        cmocka_unit_test(test_startup_grace_period),
+        cmocka_unit_test(test_keeps_last_server_report),
+        cmocka_unit_test(test_enum_names),
+        cmocka_unit_test(test_history_wraps_and_keeps_abilities),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

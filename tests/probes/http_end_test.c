@@ -21,16 +21,16 @@ static const struct {
     {{.code = 27, .detail = ""}, PROBE_TRANSFER_LOCAL_ERROR},
 };
 
-static void test_versions(void **state)
+static void test_maps_codes_of_all_curl_versions(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        assert_int_equal(probe_http_result_classify(&rows[at].end), rows[at].transfer);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        assert_int_equal(probe_http_result_classify(&rows[i].end), rows[i].transfer);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_versions)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_maps_codes_of_all_curl_versions)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

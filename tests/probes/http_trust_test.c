@@ -21,8 +21,8 @@
 
 #define BUNDLE "/etc/ssl/certs/ca-certificates.crt"
 
-static const char *folder; /* of libcurl */
-static const char *set[2]; /* CURLOPT_CAINFO, CURLOPT_CAPATH */
+static const char *default_ca_dir; /* of libcurl */
+static const char *ca_options[2];  /* CURLOPT_CAINFO, CURLOPT_CAPATH */
 
 static char last_directories[256];
 static const char untouched[] = "untouched";
@@ -36,7 +36,7 @@ curl_version_info_data *__wrap_curl_version_info(CURLversion version)
     static curl_version_info_data data;
 
     (void)version;
-    data.capath = folder;
+    data.capath = default_ca_dir;
     data.cainfo = BUNDLE;
     return &data;
 }
@@ -49,52 +49,52 @@ CURLcode __wrap_curl_easy_setopt(CURL *easy, CURLoption option, ...)
     void *const value = va_arg(list, void *); /* as large as the numbers that are given */
     va_end(list);
     if (option == CURLOPT_CAINFO)
-        set[0] = value;
+        ca_options[0] = value;
     if (option == CURLOPT_CAPATH && value)
         snprintf(last_directories, sizeof(last_directories), "%s", (const char *)value);
     if (option == CURLOPT_CAPATH)
-        set[1] = value;
+        ca_options[1] = value;
     return __real_curl_easy_setopt(easy, option, value);
 }
 
-static void open_probe(const char *libcurls_folder, const char *ca_file)
+static void open_probe(const char *curl_ca_dir, const char *ca_file)
 {
     struct probe_params params = {.type = PROBE_TYPE_HTTP, .tls_verify = true};
-    struct probe_prober asker = {.params = &params};
+    struct probe_prober prober = {.params = &params};
     struct probe_http *http;
 
-    folder = libcurls_folder;
-    set[0] = set[1] = untouched;
+    default_ca_dir = curl_ca_dir;
+    ca_options[0] = ca_options[1] = untouched;
     strncpy(params.ca_file, ca_file, sizeof(params.ca_file) - 1);
-    assert_int_equal(probe_http_new(&asker, NULL, &http), 0);
+    assert_int_equal(probe_http_new(&prober, NULL, &http), 0);
     probe_http_free(http, (struct monotime){0});
 }
 
-static void a_bundle_is_left_to_libcurl(void **state)
+static void keeps_default_ca_bundle(void **state)
 {
     (void)state;
     open_probe(NULL, "");
-    assert_ptr_equal(set[0], untouched);
-    assert_ptr_equal(set[1], untouched);
+    assert_ptr_equal(ca_options[0], untouched);
+    assert_ptr_equal(ca_options[1], untouched);
 }
 
-static void a_folder_spares_the_bundle(void **state)
+static void prefers_ca_directory_to_bundle(void **state)
 {
     (void)state;
     open_probe("/etc/ssl/certs", "");
-    assert_null(set[0]);
-    assert_string_equal(set[1], "/etc/ssl/certs");
+    assert_null(ca_options[0]);
+    assert_string_equal(ca_options[1], "/etc/ssl/certs");
 }
 
-static void an_own_file_is_the_only_one(void **state)
+static void ca_file_replaces_system_trust(void **state)
 {
-    static const char *const folders[] = {NULL, "/etc/ssl/certs"};
+    static const char *const dirs[] = {NULL, "/etc/ssl/certs"};
 
     (void)state;
-    for (size_t at = 0; at < 2; at++) {
-        open_probe(folders[at], "/etc/regha/ca.pem");
-        assert_true(set[0] != untouched && set[0] != NULL);
-        assert_null(set[1]);
+    for (size_t i = 0; i < 2; i++) {
+        open_probe(dirs[i], "/etc/regha/ca.pem");
+        assert_true(ca_options[0] != untouched && ca_options[0] != NULL);
+        assert_null(ca_options[1]);
     }
 }
 
@@ -104,13 +104,13 @@ static void the_registrys_file_adds_to_the_system(void **state)
     CURL *const easy = curl_easy_init();
 
     (void)state;
-    folder = "/etc/ssl/certs";
+    default_ca_dir = "/etc/ssl/certs";
     assert_int_equal(probe_http_tls_setup(easy, &params), 0);
-    assert_ptr_equal(set[0], params.ca_file);
-    assert_ptr_equal(set[1], folder);
+    assert_ptr_equal(ca_options[0], params.ca_file);
+    assert_ptr_equal(ca_options[1], default_ca_dir);
     strcpy(params.ca_file, BUNDLE);
     assert_int_equal(probe_http_tls_setup(easy, &params), 0);
-    assert_null(set[0]);
+    assert_null(ca_options[0]);
     curl_easy_cleanup(easy);
 }
 
@@ -123,7 +123,7 @@ static void the_registrys_directory_adds_to_the_system(void **state)
     struct err err;
 
     (void)state;
-    folder = "/etc/ssl/certs";
+    default_ca_dir = "/etc/ssl/certs";
     assert_int_equal(s3_prepare(easy, &config, &request, &headers, &err), 0);
     assert_string_equal(last_directories, "/etc/regha/cas:/etc/ssl/certs");
     curl_easy_cleanup(easy);
@@ -133,9 +133,9 @@ static void the_registrys_directory_adds_to_the_system(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_bundle_is_left_to_libcurl),
-        cmocka_unit_test(a_folder_spares_the_bundle),
-        cmocka_unit_test(an_own_file_is_the_only_one),
+        cmocka_unit_test(keeps_default_ca_bundle),
+        cmocka_unit_test(prefers_ca_directory_to_bundle),
+        cmocka_unit_test(ca_file_replaces_system_trust),
         cmocka_unit_test(the_registrys_file_adds_to_the_system),
         cmocka_unit_test(the_registrys_directory_adds_to_the_system),
     };

@@ -10,96 +10,101 @@
 #include "base/macro.h"
 #include "probes/json.h"
 
-#define FITS    PROBE_JSON_MATCH
-#define BROKEN  PROBE_JSON_INVALID
-#define MISSING PROBE_JSON_MISSING
-#define DIFFERS PROBE_JSON_DIFFERS
+#define MATCHES   PROBE_JSON_MATCH
+#define MALFORMED PROBE_JSON_INVALID
+#define MISSING   PROBE_JSON_MISSING
+#define DIFFERS   PROBE_JSON_DIFFERS
 
 static const struct {
-    const char *rule, *body, *pointer, *value;
-    enum probe_json wanted;
+    const char *description, *body, *pointer, *value;
+    enum probe_json expected;
     const char *found;
-} finds[] = {
-    {"a text", "{\"status\":\"up\"}", "/status", "up", FITS, "up"},
-    {"anything", "{\"status\":\"up\"}", "/status", "", FITS, "up"},
+} pointer_cases[] = {
+    {"a text", "{\"status\":\"up\"}", "/status", "up", MATCHES, "up"},
+    {"anything", "{\"status\":\"up\"}", "/status", "", MATCHES, "up"},
     {"another text", "{\"status\":\"down\"}", "/status", "up", DIFFERS, "down"},
-    {"a number", "{\"n\":5}", "/n", "5", FITS, "5"},
-    {"a truth", "{\"ok\":true}", "/ok", "true", FITS, "true"},
-    {"null is there", "{\"ok\":null}", "/ok", "null", FITS, "null"},
-    {"an element", "[{\"a\":1},{\"a\":2}]", "/1/a", "2", FITS, "2"},
-    {"6901 section 4: ~1 is /", "{\"a/b\":\"x\"}", "/a~1b", "x", FITS, "x"},
-    {"an object as JSON", "{\"a\":{\"b\":1}}", "/a", "{\"b\":1}", FITS, "{\"b\":1}"},
+    {"a number", "{\"n\":5}", "/n", "5", MATCHES, "5"},
+    {"a truth", "{\"ok\":true}", "/ok", "true", MATCHES, "true"},
+    {"null is there", "{\"ok\":null}", "/ok", "null", MATCHES, "null"},
+    {"an element", "[{\"a\":1},{\"a\":2}]", "/1/a", "2", MATCHES, "2"},
+    {"6901 section 4: ~1 is /", "{\"a/b\":\"x\"}", "/a~1b", "x", MATCHES, "x"},
+    {"an object as JSON", "{\"a\":{\"b\":1}}", "/a", "{\"b\":1}", MATCHES, "{\"b\":1}"},
     {"nothing there", "{\"a\":1}", "/b", "", MISSING, ""},
     {"nothing in a text", "{\"a\":\"b\"}", "/a/b", "", MISSING, ""},
-    {"no JSON", "<html>", "/a", "", BROKEN, ""},
-    {"empty", "", "/a", "", BROKEN, ""},
-    {"cut", "{\"a\":", "/a", "", BROKEN, ""},
-    {"more behind it", "{\"a\":1} x", "/a", "", BROKEN, ""},
-    {"a line's end behind it", "{\"a\":1}\r\n", "/a", "1", FITS, "1"},
-    {"too deep", "[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]", "/0", "", BROKEN, ""},
+    {"no JSON", "<html>", "/a", "", MALFORMED, ""},
+    {"empty", "", "/a", "", MALFORMED, ""},
+    {"cut", "{\"a\":", "/a", "", MALFORMED, ""},
+    {"more behind it", "{\"a\":1} x", "/a", "", MALFORMED, ""},
+    {"a line's end behind it", "{\"a\":1}\r\n", "/a", "1", MATCHES, "1"},
+    {"too deep", "[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]", "/0", "", MALFORMED, ""},
     {"what steers terminals", "{\"a\":\"\\u001b[2J\"}", "/a", "x", DIFFERS, "?[2J"},
 };
 
-static void test_find(void **unused)
+static void test_matches_json_pointer_values(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(finds); at++) {
-        struct probe_expectation wanted = {.header = ""};
+    for (size_t i = 0; i < ARRAY_SIZE(pointer_cases); i++) {
+        struct probe_expectation criteria = {.header = ""};
         char found[PROBE_JSON_TEXT_BYTES];
         enum probe_json got;
 
-        memcpy(wanted.json, finds[at].pointer, strlen(finds[at].pointer) + 1);
-        memcpy(wanted.json_value, finds[at].value, strlen(finds[at].value) + 1);
-        got = probe_json_find(finds[at].body, strlen(finds[at].body), &wanted, found);
-        if (got != finds[at].wanted || strcmp(found, finds[at].found) != 0)
-            fail_msg("%s: %d, \"%s\"", finds[at].rule, (int)got, found);
+        memcpy(criteria.json, pointer_cases[i].pointer, strlen(pointer_cases[i].pointer) + 1);
+        memcpy(criteria.json_value, pointer_cases[i].value, strlen(pointer_cases[i].value) + 1);
+        got =
+            probe_json_find(pointer_cases[i].body, strlen(pointer_cases[i].body), &criteria, found);
+        if (got != pointer_cases[i].expected || strcmp(found, pointer_cases[i].found) != 0)
+            fail_msg("%s: %d, \"%s\"", pointer_cases[i].description, (int)got, found);
     }
 }
 
-#define HEAD       "{\"status\":\"unhealthy\",\"components\":["
-#define GOOD(name) "{\"name\":\"" name "\",\"status\":\"healthy\"}"
-#define BAD(name)  "{\"name\":\"" name "\",\"status\":\"unhealthy\",\"error\":\"gone\"}"
+#define HARBOR_PREFIX   "{\"status\":\"unhealthy\",\"components\":["
+#define HEALTHY(name)   "{\"name\":\"" name "\",\"status\":\"healthy\"}"
+#define UNHEALTHY(name) "{\"name\":\"" name "\",\"status\":\"unhealthy\",\"error\":\"gone\"}"
 
 static const struct {
-    const char *rule, *body, *component;
-    enum probe_json wanted;
-    const char *sick;
-} harbors[] = {
-    {"all are well", HEAD GOOD("core") "," GOOD("redis") "]}", "", FITS, ""},
-    {"one is not", HEAD GOOD("core") "," BAD("redis") "]}", "", DIFFERS, "redis (gone)"},
-    {"two are not", HEAD BAD("core") "," BAD("redis") "]}", "", DIFFERS, "core (gone), redis"},
-    {"one that does not count", HEAD GOOD("core") "," BAD("redis") "]}", "core", FITS, ""},
-    {"one that there is not", HEAD GOOD("core") "]}", "trivy", MISSING, "trivy"},
-    {"no status at all", HEAD "{\"name\":\"core\"}]}", "", DIFFERS, "core"},
-    {"no components", HEAD "]}", "", MISSING, ""},
+    const char *description, *body, *component;
+    enum probe_json expected;
+    const char *unhealthy;
+} harbor_cases[] = {
+    {"all are well", HARBOR_PREFIX HEALTHY("core") "," HEALTHY("redis") "]}", "", MATCHES, ""},
+    {"one is not", HARBOR_PREFIX HEALTHY("core") "," UNHEALTHY("redis") "]}", "", DIFFERS,
+     "redis (gone)"},
+    {"two are not", HARBOR_PREFIX UNHEALTHY("core") "," UNHEALTHY("redis") "]}", "", DIFFERS,
+     "core (gone), redis"},
+    {"one that does not count", HARBOR_PREFIX HEALTHY("core") "," UNHEALTHY("redis") "]}", "core",
+     MATCHES, ""},
+    {"one that there is not", HARBOR_PREFIX HEALTHY("core") "]}", "trivy", MISSING, "trivy"},
+    {"no status at all", HARBOR_PREFIX "{\"name\":\"core\"}]}", "", DIFFERS, "core"},
+    {"no components", HARBOR_PREFIX "]}", "", MISSING, ""},
     {"another JSON", "{\"status\":\"healthy\"}", "", MISSING, ""},
     {"components of another kind", "{\"components\":{\"a\":1}}", "", MISSING, ""},
     {"elements of another kind", "{\"components\":[1,\"a\",null]}", "", DIFFERS, "?, ?, ?"},
-    {"a web page", "<html>", "", BROKEN, ""},
+    {"a web page", "<html>", "", MALFORMED, ""},
 };
 
-static void test_harbor(void **unused)
+static void test_lists_unhealthy_harbor_components(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(harbors); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(harbor_cases); i++) {
         struct probe_params params = {.type = PROBE_TYPE_HARBOR};
-        char sick[PROBE_JSON_TEXT_BYTES];
+        char unhealthy[PROBE_JSON_TEXT_BYTES];
         enum probe_json got;
 
-        if (harbors[at].component[0] != '\0') {
-            params.components_bytes = strlen(harbors[at].component) + 1;
-            memcpy(params.components, harbors[at].component, params.components_bytes);
+        if (harbor_cases[i].component[0] != '\0') {
+            params.components_bytes = strlen(harbor_cases[i].component) + 1;
+            memcpy(params.components, harbor_cases[i].component, params.components_bytes);
         }
-        got = probe_json_harbor(harbors[at].body, strlen(harbors[at].body), &params, sick);
-        if (got != harbors[at].wanted || strcmp(sick, harbors[at].sick) != 0)
-            fail_msg("%s: %d, \"%s\"", harbors[at].rule, (int)got, sick);
+        got = probe_json_harbor(harbor_cases[i].body, strlen(harbor_cases[i].body), &params,
+                                unhealthy);
+        if (got != harbor_cases[i].expected || strcmp(unhealthy, harbor_cases[i].unhealthy) != 0)
+            fail_msg("%s: %d, \"%s\"", harbor_cases[i].description, (int)got, unhealthy);
     }
 }
 
 static const struct {
-    const char *rule, *body, *token; /* NULL: none */
-    int life_s;
-} tokens[] = {
+    const char *description, *body, *token; /* NULL: none */
+    int lifetime_s;
+} token_cases[] = {
     {"as the specification has it", "{\"token\":\"a.b-c_d\",\"expires_in\":300}", "a.b-c_d", 300},
     {"as OAuth has it", "{\"access_token\":\"x==\"}", "x==", 60},
     {"the first one counts", "{\"token\":\"a\",\"access_token\":\"b\"}", "a", 60},
@@ -115,26 +120,27 @@ static const struct {
     {"no JSON", "token", NULL, 0},
 };
 
-static void test_token(void **unused)
+static void test_parses_token_and_lifetime(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(tokens); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(token_cases); i++) {
         char token[PROBE_JSON_TOKEN_BYTES];
-        int life_s = 0;
-        const bool got = probe_json_token(tokens[at].body, strlen(tokens[at].body), token, &life_s);
+        int lifetime_s = 0;
+        const bool got =
+            probe_json_token(token_cases[i].body, strlen(token_cases[i].body), token, &lifetime_s);
 
-        if (got != (tokens[at].token != NULL) || life_s != tokens[at].life_s ||
-            (got && strcmp(token, tokens[at].token) != 0))
-            fail_msg("%s: %s, %d s", tokens[at].rule, got ? token : "none", life_s);
+        if (got != (token_cases[i].token != NULL) || lifetime_s != token_cases[i].lifetime_s ||
+            (got && strcmp(token, token_cases[i].token) != 0))
+            fail_msg("%s: %s, %d s", token_cases[i].description, got ? token : "none", lifetime_s);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_find),
-        cmocka_unit_test(test_harbor),
-        cmocka_unit_test(test_token),
+        cmocka_unit_test(test_matches_json_pointer_values),
+        cmocka_unit_test(test_lists_unhealthy_harbor_components),
+        cmocka_unit_test(test_parses_token_and_lifetime),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,7 +17,7 @@
 static const struct {
     enum probe_type type;
     const char *url;
-    const char *place; /* NULL: a mistake */
+    const char *host_or_path; /* NULL: a mistake */
 } rows[] = {
     {PING, "ping://10.0.0.1", "10.0.0.1"},
     {PING, "ping://[fd00::1]", "fd00::1"},
@@ -49,28 +49,28 @@ static const struct {
     {FILE, "/srv", NULL},
 };
 
-static void test_urls(void **unused)
+static void test_validates_urls_and_extracts_target(void **unused)
 {
     char host[PROBE_LOCATOR_HOST_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct probe_params params = {.type = (uint8_t)rows[at].type};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct probe_params params = {.type = (uint8_t)rows[i].type};
 
-        print_message("%s\n", rows[at].url);
-        snprintf(params.url, sizeof(params.url), "%s", rows[at].url);
-        assert_int_equal(probe_locator_validate(&params) == NULL, rows[at].place != NULL);
-        if (rows[at].place == NULL)
+        print_message("%s\n", rows[i].url);
+        snprintf(params.url, sizeof(params.url), "%s", rows[i].url);
+        assert_int_equal(probe_locator_validate(&params) == NULL, rows[i].host_or_path != NULL);
+        if (rows[i].host_or_path == NULL)
             continue;
         probe_locator_host(&params, host);
-        assert_string_equal(rows[at].type == PING ? host : probe_locator_path(&params),
-                            rows[at].place);
+        assert_string_equal(rows[i].type == PING ? host : probe_locator_path(&params),
+                            rows[i].host_or_path);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_urls)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_validates_urls_and_extracts_target)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,11 +11,11 @@
 #include "base/monotime.h"
 #include "probes/verdict/outcome.h"
 
-static void test_spans(void **unused)
+static void test_formats_durations(void **unused)
 {
     static const struct {
-        int64_t span_ns;
-        const char *wanted;
+        int64_t duration_ns;
+        const char *expected;
     } rows[] = {
         {0, "0.0 ms"},
         {-5, "0.0 ms"},
@@ -31,7 +31,7 @@ static void test_spans(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_string_equal(probe_outcome_duration(rows[i].span_ns).text, rows[i].wanted);
+        assert_string_equal(probe_outcome_duration(rows[i].duration_ns).text, rows[i].expected);
 }
 
 static void test_truncates_long_messages(void **unused)
@@ -59,7 +59,7 @@ static void test_sanitizes_untrusted_strings(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_spans),
+        cmocka_unit_test(test_formats_durations),
         cmocka_unit_test(test_truncates_long_messages),
         cmocka_unit_test(test_sanitizes_untrusted_strings),
     };

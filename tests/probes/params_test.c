@@ -10,7 +10,7 @@
 #include "probes/params.h"
 
 /* Every text, filled so that its NUL is its last byte. */
-static void fill(struct probe_params *params)
+static void fill_all_fields(struct probe_params *params)
 {
     memset(params, 'x', sizeof(*params));
     params->tls_verify = true;
@@ -18,71 +18,71 @@ static void fill(struct probe_params *params)
     params->status_count = PROBE_STATUS_RANGES_MAX;
     params->components_bytes = sizeof(params->components);
     params->arguments_bytes = sizeof(params->arguments);
-#define END(field) params->field[sizeof(params->field) - 1] = '\0'
-    END(name);
-    END(url);
-    END(read);
-    END(debug_url);
-    END(expected.header);
-    END(expected.body);
-    END(expected.json);
-    END(expected.json_value);
-    END(host);
-    END(bucket.name);
-    END(bucket.region);
-    END(bucket.read_key);
-    END(bucket.write_key);
-    END(credentials);
-    END(ca_file);
-    END(cert_file);
-    END(key_file);
-    END(server_name);
-    END(depends);
+#define TERMINATE(field) params->field[sizeof(params->field) - 1] = '\0'
+    TERMINATE(name);
+    TERMINATE(url);
+    TERMINATE(read);
+    TERMINATE(debug_url);
+    TERMINATE(expected.header);
+    TERMINATE(expected.body);
+    TERMINATE(expected.json);
+    TERMINATE(expected.json_value);
+    TERMINATE(host);
+    TERMINATE(bucket.name);
+    TERMINATE(bucket.region);
+    TERMINATE(bucket.read_key);
+    TERMINATE(bucket.write_key);
+    TERMINATE(credentials);
+    TERMINATE(ca_file);
+    TERMINATE(cert_file);
+    TERMINATE(key_file);
+    TERMINATE(server_name);
+    TERMINATE(depends);
 }
 
-static bool is_in(size_t at, size_t begin, size_t bytes)
+static bool is_in_range(size_t offset, size_t begin, size_t bytes)
 {
-    return at >= begin && at < begin + bytes;
+    return offset >= begin && offset < begin + bytes;
 }
 
 /*
  * One byte after the other is another one. Those that may differ are padding, so a field that is
  * forgotten is seen: no padding is as long as the shortest field that stands alone.
  */
-static void test_each_byte(void **unused)
+static void test_compares_every_field(void **unused)
 {
     struct probe_params a, b;
-    size_t in_a_row = 0;
+    size_t ignored_run = 0;
 
     (void)unused;
-    fill(&a);
-    for (size_t at = 0; at < sizeof(a); at++) {
-        unsigned char *const byte = (unsigned char *)&b + at;
+    fill_all_fields(&a);
+    for (size_t i = 0; i < sizeof(a); i++) {
+        unsigned char *const byte = (unsigned char *)&b + i;
 
         memcpy(&b, &a, sizeof(a));
-        if (at == offsetof(struct probe_params, tls_verify) ||
-            at == offsetof(struct probe_params, file.require_mount))
+        if (i == offsetof(struct probe_params, tls_verify) ||
+            i == offsetof(struct probe_params, file.require_mount))
             *byte = 0;
-        else if (at == offsetof(struct probe_params, status_count))
+        else if (i == offsetof(struct probe_params, status_count))
             *byte = 1;
-        else if (is_in(at, offsetof(struct probe_params, components_bytes),
-                       sizeof(a.components_bytes)))
+        else if (is_in_range(i, offsetof(struct probe_params, components_bytes),
+                             sizeof(a.components_bytes)))
             b.components_bytes = 1;
-        else if (is_in(at, offsetof(struct probe_params, arguments_bytes),
-                       sizeof(a.arguments_bytes)))
+        else if (is_in_range(i, offsetof(struct probe_params, arguments_bytes),
+                             sizeof(a.arguments_bytes)))
             b.arguments_bytes = 1;
         else
             *byte = *byte == '\0' ? '\0' : 'y';
         if (memcmp(&a, &b, sizeof(a)) != 0 && probe_params_are_equal(&a, &b))
-            in_a_row++;
+            ignored_run++;
         else
-            in_a_row = 0;
-        if (in_a_row > 7)
-            fail_msg("the %zu bytes before %zu do not count", in_a_row, at);
+            ignored_run = 0;
+        if (ignored_run > 7)
+            fail_msg("the %zu bytes before %zu do not count", ignored_run, i);
     }
 }
 
-static void test_what_does_not_count(void **unused)
+static void test_ignores_unused_bytes(void **unused)
 {
     struct probe_params a = {.name = "a", .url = "u", .status = {{1, 2}}}, b = a;
 
@@ -101,8 +101,8 @@ static void test_what_does_not_count(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_byte),
-        cmocka_unit_test(test_what_does_not_count),
+        cmocka_unit_test(test_compares_every_field),
+        cmocka_unit_test(test_ignores_unused_bytes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,16 +26,16 @@ static const char *const methods[] = {"GET", "HEAD", NULL};
 
 static int index_of(const char *const *names, const char *name, uint8_t *ret_index)
 {
-    for (uint8_t at = 0; names[at] != NULL; at++) {
-        if (strcmp(names[at], name) != 0)
+    for (uint8_t i = 0; names[i] != NULL; i++) {
+        if (strcmp(names[i], name) != 0)
             continue;
-        *ret_index = at;
+        *ret_index = i;
         return 0;
     }
     return -1;
 }
 
-static int type_of(const char *name, uint8_t *ret_type)
+static int parse_type(const char *name, uint8_t *ret_type)
 {
     for (uint8_t type = 0; type < PROBE_TYPES; type++) {
         if (strcmp(probe_params_type_name((enum probe_type)type), name) != 0)
@@ -46,7 +46,7 @@ static int type_of(const char *name, uint8_t *ret_type)
     return -1;
 }
 
-static int copy(char *to, size_t bytes, const char *from)
+static int copy_string(char *to, size_t bytes, const char *from)
 {
     return snprintf(to, bytes, "%s", from) < (int)bytes ? 0 : -1;
 }
@@ -62,7 +62,7 @@ struct text_key {
         name, offsetof(struct probe_params, field), sizeof(((struct probe_params *)0)->field)      \
     }
 
-static const struct text_key texts[] = {
+static const struct text_key text_keys[] = {
     TEXT("name", name),
     TEXT("url", url),
     TEXT("read", read),
@@ -85,9 +85,9 @@ static const struct text_key texts[] = {
 
 static int set_text(struct probe_params *params, const char *key, const char *value)
 {
-    for (size_t at = 0; at < ARRAY_SIZE(texts); at++)
-        if (strcmp(texts[at].name, key) == 0)
-            return copy((char *)params + texts[at].offset, texts[at].bytes, value);
+    for (size_t i = 0; i < ARRAY_SIZE(text_keys); i++)
+        if (strcmp(text_keys[i].name, key) == 0)
+            return copy_string((char *)params + text_keys[i].offset, text_keys[i].bytes, value);
     return -1;
 }
 
@@ -103,7 +103,7 @@ static int add_component(struct probe_params *params, const char *value)
 static int set_key(struct probe_params *params, const char *key, const char *value)
 {
     if (strcmp(key, "type") == 0)
-        return type_of(value, &params->type);
+        return parse_type(value, &params->type);
     if (strcmp(key, "check") == 0)
         return index_of(checks, value, &params->check);
     if (strcmp(key, "method") == 0)
@@ -129,7 +129,7 @@ static int set_key(struct probe_params *params, const char *key, const char *val
     return 0;
 }
 
-static int parse(char *text, struct probe_params *params)
+static int parse_params(char *text, struct probe_params *params)
 {
     char *rest;
 
@@ -139,13 +139,14 @@ static int parse(char *text, struct probe_params *params)
                                     .timeout_ns = 500 * NS_PER_MS,
                                     .rise = 2,
                                     .fall = 3};
-    for (char *word = strtok_r(text, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
-        char *const value = strchr(word, '=');
+    for (char *token = strtok_r(text, " ", &rest); token != NULL;
+         token = strtok_r(NULL, " ", &rest)) {
+        char *const value = strchr(token, '=');
 
         if (value == NULL)
             return -1;
         *value = '\0';
-        if (set_key(params, word, value + 1) < 0)
+        if (set_key(params, token, value + 1) < 0)
             return -1;
     }
     return 0;
@@ -185,10 +186,10 @@ int main(int argc, char **argv)
     struct loop *loop;
     struct err err;
 
-    for (size_t at = 0; at < count && at < PROBES_MAX; at++) {
-        if (parse(argv[at + 1], &params[at]) == 0)
+    for (size_t i = 0; i < count && i < PROBES_MAX; i++) {
+        if (parse_params(argv[i + 1], &params[i]) == 0)
             continue;
-        fprintf(stderr, "print: argument %zu is not understood\n", at + 1);
+        fprintf(stderr, "print: argument %zu is not understood\n", i + 1);
         return 2;
     }
     if (loop_new(STALL_NS, &loop, &err) < 0 ||

@@ -16,12 +16,12 @@
 #define GARBAGE PROBE_REDIS_BAD_PROTOCOL
 
 static const struct {
-    const char *rule;
+    const char *description;
     bool with_login;
     const char *wire;
     enum probe_redis_progress progress;
     bool is_error, is_login;
-    const char *kept;
+    const char *stored_line;
 } rows[] = {
     {"PONG", false, "+PONG\r\n", DONE, false, false, "PONG"},
     {"no end yet", false, "+PONG\r", MORE, false, false, "PONG"},
@@ -41,36 +41,36 @@ static const struct {
     {"a control character", false, "+PO\x1bNG\r\n", GARBAGE, false, false, "PO"},
 };
 
-static void check(size_t at, size_t piece)
+static void check_row(size_t row, size_t chunk_bytes)
 {
-    const size_t size = strlen(rows[at].wire);
+    const size_t size = strlen(rows[row].wire);
     enum probe_redis_progress progress = MORE;
     struct probe_redis_reply reply;
 
-    probe_redis_reply_clear(&reply, rows[at].with_login);
-    for (size_t from = 0; from < size && progress == MORE; from += piece)
-        progress = probe_redis_reply_feed(&reply, rows[at].wire + from,
-                                          size - from < piece ? size - from : piece);
-    assert_int_equal(progress, rows[at].progress);
-    assert_string_equal(reply.text, rows[at].kept);
+    probe_redis_reply_clear(&reply, rows[row].with_login);
+    for (size_t from = 0; from < size && progress == MORE; from += chunk_bytes)
+        progress = probe_redis_reply_feed(&reply, rows[row].wire + from,
+                                          size - from < chunk_bytes ? size - from : chunk_bytes);
+    assert_int_equal(progress, rows[row].progress);
+    assert_string_equal(reply.text, rows[row].stored_line);
     if (progress != DONE)
         return;
-    assert_int_equal(reply.is_error, rows[at].is_error);
-    assert_int_equal(reply.is_auth_reply, rows[at].is_login);
+    assert_int_equal(reply.is_error, rows[row].is_error);
+    assert_int_equal(reply.is_auth_reply, rows[row].is_login);
 }
 
-static void test_answers(void **unused)
+static void test_parses_replies_in_any_chunk_size(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        print_message("%s\n", rows[at].rule);
-        for (size_t piece = 1; piece <= 32; piece++)
-            check(at, piece);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        print_message("%s\n", rows[i].description);
+        for (size_t chunk_bytes = 1; chunk_bytes <= 32; chunk_bytes++)
+            check_row(i, chunk_bytes);
     }
 }
 
 /* A line without end is no Redis; a long one that ends is cut where it is kept. */
-static void test_long(void **unused)
+static void test_limits_line_length(void **unused)
 {
     char line[PROBE_REDIS_LINE_BYTES + 8];
     struct probe_redis_reply reply;
@@ -86,7 +86,7 @@ static void test_long(void **unused)
     assert_int_equal(strlen(reply.text), PROBE_REDIS_TEXT_BYTES - 1);
 }
 
-static void test_words(void **unused)
+static void test_matches_whole_error_codes(void **unused)
 {
     struct probe_redis_reply reply;
 
@@ -102,9 +102,9 @@ static void test_words(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_long),
-        cmocka_unit_test(test_words),
+        cmocka_unit_test(test_parses_replies_in_any_chunk_size),
+        cmocka_unit_test(test_limits_line_length),
+        cmocka_unit_test(test_matches_whole_error_codes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

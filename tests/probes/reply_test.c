@@ -10,28 +10,28 @@
 #include "base/macro.h"
 #include "probes/http/reply.h"
 
-static bool line(struct probe_reply *reply, const char *text)
+static bool feed_header(struct probe_reply *reply, const char *text)
 {
     return probe_reply_add_header(reply, text, strlen(text));
 }
 
-static void test_fields(void **unused)
+static void test_extracts_known_headers(void **unused)
 {
     struct probe_reply reply = {.status = 0};
 
     (void)unused;
     probe_reply_clear(&reply);
-    assert_true(line(&reply, "HTTP/1.1 200 OK\r\n"));
-    assert_true(line(&reply, "server:  MinIO \r\n"));
-    assert_true(line(&reply, "X-MINIO-WRITE-QUORUM: 3\r\n"));
-    assert_true(line(&reply, "x-minio-read-quorum:\t2\r\n"));
-    assert_true(line(&reply, "X-Minio-Server-Status: iam-offline\r\n"));
-    assert_true(line(&reply, "Docker-Distribution-Api-Version: registry/2.0\r\n"));
-    assert_true(line(&reply, "Docker-Content-Digest: sha256:00\r\n"));
-    assert_true(line(&reply, "Content-Type: text/html; charset=utf-8\r\n"));
-    assert_true(line(&reply, "x-amz-version-id: 3HL4kqtJvjVBH40Nrjfkd-x\r\n"));
-    assert_true(line(&reply, "no colon\r\n"));
-    assert_true(line(&reply, "\r\n"));
+    assert_true(feed_header(&reply, "HTTP/1.1 200 OK\r\n"));
+    assert_true(feed_header(&reply, "server:  MinIO \r\n"));
+    assert_true(feed_header(&reply, "X-MINIO-WRITE-QUORUM: 3\r\n"));
+    assert_true(feed_header(&reply, "x-minio-read-quorum:\t2\r\n"));
+    assert_true(feed_header(&reply, "X-Minio-Server-Status: iam-offline\r\n"));
+    assert_true(feed_header(&reply, "Docker-Distribution-Api-Version: registry/2.0\r\n"));
+    assert_true(feed_header(&reply, "Docker-Content-Digest: sha256:00\r\n"));
+    assert_true(feed_header(&reply, "Content-Type: text/html; charset=utf-8\r\n"));
+    assert_true(feed_header(&reply, "x-amz-version-id: 3HL4kqtJvjVBH40Nrjfkd-x\r\n"));
+    assert_true(feed_header(&reply, "no colon\r\n"));
+    assert_true(feed_header(&reply, "\r\n"));
     assert_int_equal(reply.status, 200);
     assert_string_equal(reply.server, "MinIO");
     assert_string_equal(reply.server_status, "iam-offline");
@@ -41,57 +41,57 @@ static void test_fields(void **unused)
     assert_true(reply.content_digest);
     assert_true(reply.is_html);
     assert_string_equal(reply.version, "3HL4kqtJvjVBH40Nrjfkd-x");
-    assert_true(line(&reply, "HTTP/1.1 200 OK\r\n"));
-    assert_true(line(&reply, "x-amz-version-id: null\r\n"));
+    assert_true(feed_header(&reply, "HTTP/1.1 200 OK\r\n"));
+    assert_true(feed_header(&reply, "x-amz-version-id: null\r\n"));
     assert_string_equal(reply.version, "");
 }
 
-static void test_informational_answers_are_forgotten(void **unused)
+static void test_discards_headers_of_1xx_responses(void **unused)
 {
     struct probe_reply reply = {.status = 0};
 
     (void)unused;
     probe_reply_clear(&reply);
-    assert_true(line(&reply, "HTTP/1.1 103 Early Hints\r\n"));
-    assert_true(line(&reply, "Server: early\r\n"));
-    assert_true(line(&reply, "\r\n"));
-    assert_true(line(&reply, "HTTP/2 404\r\n"));
+    assert_true(feed_header(&reply, "HTTP/1.1 103 Early Hints\r\n"));
+    assert_true(feed_header(&reply, "Server: early\r\n"));
+    assert_true(feed_header(&reply, "\r\n"));
+    assert_true(feed_header(&reply, "HTTP/2 404\r\n"));
     assert_int_equal(reply.status, 404);
     assert_string_equal(reply.server, "");
     assert_int_equal(reply.header_bytes, 26 + 15 + 2 + 12);
 }
 
-static void test_numbers(void **unused)
+static void test_parses_numeric_headers(void **unused)
 {
     static const struct {
         const char *text;
-        int wanted;
+        int expected;
     } rows[] = {{"X-Minio-Write-Quorum: 12", 12},     {"X-Minio-Write-Quorum: 999999", 999999},
                 {"X-Minio-Write-Quorum: 1000000", 0}, {"X-Minio-Write-Quorum: -1", 0},
                 {"X-Minio-Write-Quorum: 3x", 0},      {"X-Minio-Write-Quorum:", 0},
                 {"X-Minio-Write-Quorum", 0},          {"X-Minio-Write-Quorum : 3", 0}};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_reply reply = {.status = 0};
 
         probe_reply_clear(&reply);
-        line(&reply, rows[at].text);
-        assert_int_equal(reply.write_quorum, rows[at].wanted);
+        feed_header(&reply, rows[i].text);
+        assert_int_equal(reply.write_quorum, rows[i].expected);
     }
 }
 
-static void test_words_are_cut(void **unused)
+static void test_truncates_long_header_values(void **unused)
 {
     struct probe_reply reply = {.status = 0};
 
     (void)unused;
     probe_reply_clear(&reply);
-    line(&reply, "Server: 0123456789012345678901234567890123456789");
+    feed_header(&reply, "Server: 0123456789012345678901234567890123456789");
     assert_string_equal(reply.server, "0123456789012345678901234567890");
 }
 
-static void test_headers_end(void **unused)
+static void test_limits_total_header_size(void **unused)
 {
     struct probe_reply reply = {.status = 0};
     size_t bytes = 0;
@@ -100,29 +100,29 @@ static void test_headers_end(void **unused)
     probe_reply_clear(&reply);
     /* Each of them begins a new answer, and still they add up. */
     while (bytes + 23 <= PROBE_REPLY_HEADERS_BYTES) {
-        assert_true(line(&reply, "HTTP/1.1 100 Continue\r\n"));
+        assert_true(feed_header(&reply, "HTTP/1.1 100 Continue\r\n"));
         bytes += 23;
     }
-    assert_false(line(&reply, "HTTP/1.1 100 Continue\r\n"));
+    assert_false(feed_header(&reply, "HTTP/1.1 100 Continue\r\n"));
 }
 
-static void test_bodies_end(void **unused)
+static void test_limits_body_size(void **unused)
 {
-    static const char piece[4096] = "{";
+    static const char chunk[4096] = "{";
     struct probe_reply reply = {.status = 0};
 
     (void)unused;
     probe_reply_clear(&reply);
-    for (size_t bytes = 0; bytes < PROBE_REPLY_BODY_BYTES; bytes += sizeof(piece))
-        assert_true(probe_reply_add_body(&reply, piece, sizeof(piece)));
+    for (size_t bytes = 0; bytes < PROBE_REPLY_BODY_BYTES; bytes += sizeof(chunk))
+        assert_true(probe_reply_add_body(&reply, chunk, sizeof(chunk)));
     assert_int_equal(reply.body_prefix_bytes, PROBE_REPLY_PREFIX_BYTES);
-    assert_false(probe_reply_add_body(&reply, piece, 1));
+    assert_false(probe_reply_add_body(&reply, chunk, 1));
 }
 
-static void test_error_codes(void **unused)
+static void test_extracts_registry_error_code(void **unused)
 {
     static const struct {
-        const char *body, *wanted;
+        const char *body, *expected;
     } rows[] = {
         {"{\"errors\":[{\"code\":\"MANIFEST_UNKNOWN\",\"message\":\"x\"}]}", "MANIFEST_UNKNOWN"},
         {" { \"errors\" : [ {\n\"message\": \"x\", \"code\" : \"NAME_UNKNOWN\" } ] }",
@@ -142,36 +142,36 @@ static void test_error_codes(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_reply reply = {.status = 0};
         char code[PROBE_REPLY_VALUE_BYTES] = "untouched";
 
         probe_reply_clear(&reply);
-        probe_reply_add_body(&reply, rows[at].body, strlen(rows[at].body));
-        assert_int_equal(probe_reply_error_code(&reply, code), rows[at].wanted[0] != '\0');
-        assert_string_equal(code, rows[at].wanted);
+        probe_reply_add_body(&reply, rows[i].body, strlen(rows[i].body));
+        assert_int_equal(probe_reply_error_code(&reply, code), rows[i].expected[0] != '\0');
+        assert_string_equal(code, rows[i].expected);
     }
 }
 
 /* RFC 9110 section 5.3: several lines of a field are one list. */
-static void test_challenges(void **unused)
+static void test_joins_repeated_challenge_headers(void **unused)
 {
     struct probe_reply reply = {.status = 0};
-    char longer[PROBE_REPLY_LINE_BYTES + 32] = "WWW-Authenticate: ";
+    char overlong[PROBE_REPLY_LINE_BYTES + 32] = "WWW-Authenticate: ";
 
     (void)unused;
     probe_reply_clear(&reply);
-    assert_true(line(&reply, "WWW-Authenticate: Basic realm=a\r\n"));
-    assert_true(line(&reply, "www-authenticate: Bearer realm=b\r\n"));
+    assert_true(feed_header(&reply, "WWW-Authenticate: Basic realm=a\r\n"));
+    assert_true(feed_header(&reply, "www-authenticate: Bearer realm=b\r\n"));
     assert_string_equal(reply.challenge, "Basic realm=a, Bearer realm=b");
-    memset(longer + 18, 'x', sizeof(longer) - 19);
-    assert_true(line(&reply, longer));
+    memset(overlong + 18, 'x', sizeof(overlong) - 19);
+    assert_true(feed_header(&reply, overlong));
     assert_string_equal(reply.challenge, "Basic realm=a, Bearer realm=b");
-    assert_true(line(&reply, "HTTP/1.1 200 OK\r\n"));
+    assert_true(feed_header(&reply, "HTTP/1.1 200 OK\r\n"));
     assert_string_equal(reply.challenge, "");
 }
 
-static void test_s3_codes(void **unused)
+static void test_extracts_s3_error_code(void **unused)
 {
     static const struct {
         const char *body, *code;
@@ -185,22 +185,22 @@ static void test_s3_codes(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_reply reply = {.status = 0};
         char code[PROBE_REPLY_VALUE_BYTES];
 
         probe_reply_clear(&reply);
-        assert_true(probe_reply_add_body(&reply, rows[at].body, strlen(rows[at].body)));
-        assert_int_equal(probe_reply_s3_code(&reply, code), rows[at].code[0] != '\0');
-        assert_string_equal(code, rows[at].code);
+        assert_true(probe_reply_add_body(&reply, rows[i].body, strlen(rows[i].body)));
+        assert_int_equal(probe_reply_s3_code(&reply, code), rows[i].code[0] != '\0');
+        assert_string_equal(code, rows[i].code);
     }
 }
 
 /* More of a body than usual, in memory of the caller's, and not a byte more than that has. */
-static void test_whole_body(void **unused)
+static void test_stores_body_in_caller_buffer(void **unused)
 {
-    char whole[8] = "#######";
-    struct probe_reply reply = {.full_body = whole, .full_body_capacity_bytes = 6};
+    char body_buffer[8] = "#######";
+    struct probe_reply reply = {.full_body = body_buffer, .full_body_capacity_bytes = 6};
 
     (void)unused;
     probe_reply_clear(&reply);
@@ -210,22 +210,22 @@ static void test_whole_body(void **unused)
     assert_true(probe_reply_add_body(&reply, "ghi", 3));
     assert_true(probe_reply_is_truncated(&reply));
     assert_int_equal(reply.full_body_bytes, 6);
-    assert_memory_equal(whole, "abcdef#", 7);
+    assert_memory_equal(body_buffer, "abcdef#", 7);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_fields),
-        cmocka_unit_test(test_informational_answers_are_forgotten),
-        cmocka_unit_test(test_numbers),
-        cmocka_unit_test(test_words_are_cut),
-        cmocka_unit_test(test_headers_end),
-        cmocka_unit_test(test_bodies_end),
-        cmocka_unit_test(test_error_codes),
-        cmocka_unit_test(test_challenges),
-        cmocka_unit_test(test_s3_codes),
-        cmocka_unit_test(test_whole_body),
+        cmocka_unit_test(test_extracts_known_headers),
+        cmocka_unit_test(test_discards_headers_of_1xx_responses),
+        cmocka_unit_test(test_parses_numeric_headers),
+        cmocka_unit_test(test_truncates_long_header_values),
+        cmocka_unit_test(test_limits_total_header_size),
+        cmocka_unit_test(test_limits_body_size),
+        cmocka_unit_test(test_extracts_registry_error_code),
+        cmocka_unit_test(test_joins_repeated_challenge_headers),
+        cmocka_unit_test(test_extracts_s3_error_code),
+        cmocka_unit_test(test_stores_body_in_caller_buffer),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,7 +17,7 @@
 #define REGISTRY PROBE_TYPE_REGISTRY
 #define TCP      PROBE_TYPE_TCP
 
-static struct probe_params params_of(enum probe_type type, const char *url, const char *read)
+static struct probe_params make_params(enum probe_type type, const char *url, const char *read)
 {
     struct probe_params params = {.name = "probe",
                                   .type = (uint8_t)type,
@@ -37,7 +37,7 @@ static const struct {
     enum probe_type type;
     enum probe_check check;
     unsigned step;
-    const char *url, *read, *wanted;
+    const char *url, *read, *expected;
 } urls[] = {
     {HTTP, 0, 0, "http://h/a?b=c", "", "http://h/a?b=c"},
     {MINIO, PROBE_CHECK_LIVE, 0, "http://h:9000", "", "http://h:9000/minio/health/live"},
@@ -59,24 +59,24 @@ static const struct {
     {PROBE_TYPE_REDIS, 0, 0, "rediss://[fd00::1]:6379/", "", "https://[fd00::1]:6379"},
 };
 
-static void test_urls(void **unused)
+static void test_builds_request_urls(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(urls); at++) {
-        struct probe_params params = params_of(urls[at].type, urls[at].url, urls[at].read);
+    for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
+        struct probe_params params = make_params(urls[i].type, urls[i].url, urls[i].read);
         char url[PROBE_REQUEST_BYTES];
 
-        params.check = (uint8_t)urls[at].check;
+        params.check = (uint8_t)urls[i].check;
         assert_null(probe_request_validate(&params));
-        probe_request_url(&params, urls[at].step, url);
-        assert_string_equal(url, urls[at].wanted);
+        probe_request_url(&params, urls[i].step, url);
+        assert_string_equal(url, urls[i].expected);
     }
 }
 
 static const struct {
     enum probe_type type;
-    const char *url, *read, *wanted; /* the words that must be in it; NULL: no mistake */
-} mistakes[] = {
+    const char *url, *read, *expected; /* the words that must be in it; NULL: no mistake */
+} validation_cases[] = {
     {HTTP, "http://10.0.0.1", "", NULL},
     {HTTP, "https://[::1]:5000/x", "", NULL},
     {HTTP, "http://[::1]/", "", NULL},
@@ -115,54 +115,55 @@ static const struct {
     {REGISTRY, "http://h", "../../x:c", "repository:tag"},
 };
 
-static void test_mistakes(void **unused)
+static void test_rejects_invalid_urls_and_images(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(mistakes); at++) {
-        const struct probe_params params =
-            params_of(mistakes[at].type, mistakes[at].url, mistakes[at].read);
-        const char *const got = probe_request_validate(&params), *const wanted =
-                                                                     mistakes[at].wanted;
+    for (size_t i = 0; i < ARRAY_SIZE(validation_cases); i++) {
+        const struct probe_params params = make_params(
+            validation_cases[i].type, validation_cases[i].url, validation_cases[i].read);
+        const char *const got = probe_request_validate(&params), *const expected =
+                                                                     validation_cases[i].expected;
 
-        if ((got == NULL) != (wanted == NULL) || (wanted != NULL && strstr(got, wanted) == NULL))
+        if ((got == NULL) != (expected == NULL) ||
+            (expected != NULL && strstr(got, expected) == NULL))
             fail_msg("%s %s: %s", params.url, params.read, got != NULL ? got : "no mistake");
     }
 }
 
-static void test_mistakes_of_numbers(void **unused)
+static void test_rejects_out_of_range_numbers(void **unused)
 {
-    struct probe_params params = params_of(HTTP, "http://h", "");
+    struct probe_params params = make_params(HTTP, "http://h", "");
 
     (void)unused;
     assert_null(probe_request_validate(&params));
     params.rise = 0;
     assert_non_null(probe_request_validate(&params));
-    params = params_of(HTTP, "http://h", "");
+    params = make_params(HTTP, "http://h", "");
     params.timeout_ns = 0;
     assert_non_null(probe_request_validate(&params));
-    params = params_of(HTTP, "http://h", "");
+    params = make_params(HTTP, "http://h", "");
     params.status[0].min = 400;
     assert_non_null(probe_request_validate(&params));
-    params = params_of(HTTP, "http://h", "");
+    params = make_params(HTTP, "http://h", "");
     params.type = PROBE_TYPES;
     assert_non_null(probe_request_validate(&params));
-    params = params_of(MINIO, "http://h", "");
+    params = make_params(MINIO, "http://h", "");
     params.check = PROBE_CHECK_MAINTENANCE + 1;
     assert_non_null(probe_request_validate(&params));
 }
 
-static struct probe_params store(void)
+static struct probe_params make_s3_params(void)
 {
-    struct probe_params params = params_of(PROBE_TYPE_S3, "https://[fd00::1]:9000/", "");
+    struct probe_params params = make_params(PROBE_TYPE_S3, "https://[fd00::1]:9000/", "");
 
     params.bucket = (struct probe_bucket){"registry", "us-east-1", "regha/read", "regha/write"};
     memcpy(params.credentials, "store", sizeof("store"));
     return params;
 }
 
-static void test_store(void **unused)
+static void test_builds_and_validates_s3_requests(void **unused)
 {
-    struct probe_params params = store();
+    struct probe_params params = make_s3_params();
     char url[PROBE_REQUEST_BYTES];
 
     (void)unused;
@@ -171,25 +172,25 @@ static void test_store(void **unused)
     assert_string_equal(url, "https://[fd00::1]:9000/");
     params.credentials[0] = '\0';
     assert_string_equal(probe_request_validate(&params), "it has no credentials");
-    params = store();
+    params = make_s3_params();
     params.bucket.write_key[6] = params.bucket.read_key[6] = '\0';
     params.bucket.write_key[5] = params.bucket.read_key[5] = 'x';
     assert_string_equal(probe_request_validate(&params), "its write_key is its read_key");
-    params = store();
+    params = make_s3_params();
     params.bucket.name[3] = '/';
     assert_non_null(strstr(probe_request_validate(&params), "its bucket"));
-    params = store();
+    params = make_s3_params();
     params.bucket.read_key[0] = '/';
     assert_non_null(strstr(probe_request_validate(&params), "its read_key"));
-    params = store();
+    params = make_s3_params();
     params.bucket.write_key[2] = '?';
     assert_non_null(strstr(probe_request_validate(&params), "its write_key"));
 }
 
 static const struct {
     enum probe_type type;
-    const char *url, *name, *wanted, *connect_to;
-} named[] = {
+    const char *url, *name, *expected, *connect_to;
+} server_name_cases[] = {
     {PROBE_TYPE_HTTP, "https://[fd00::1]:5443/x?y#z", "a.example", "https://a.example:5443/x?y#z",
      "a.example:5443:[fd00::1]:5443"},
     {PROBE_TYPE_HTTP, "https://10.0.0.1/", "a.example", "https://a.example/",
@@ -201,24 +202,26 @@ static const struct {
     {PROBE_TYPE_HARBOR, "http://h:80/", "", "http://h:80/api/v2.0/health", ""},
 };
 
-static void test_server_names(void **unused)
+static void test_server_name_replaces_url_host(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(named); at++) {
-        struct probe_params params = params_of(named[at].type, named[at].url, "");
+    for (size_t i = 0; i < ARRAY_SIZE(server_name_cases); i++) {
+        struct probe_params params =
+            make_params(server_name_cases[i].type, server_name_cases[i].url, "");
         char text[PROBE_REQUEST_BYTES];
 
-        memcpy(params.server_name, named[at].name, strlen(named[at].name) + 1);
+        memcpy(params.server_name, server_name_cases[i].name,
+               strlen(server_name_cases[i].name) + 1);
         probe_request_url(&params, 0, text);
-        assert_string_equal(text, named[at].wanted);
+        assert_string_equal(text, server_name_cases[i].expected);
         probe_request_connect_to(&params, text);
-        assert_string_equal(text, named[at].connect_to);
+        assert_string_equal(text, server_name_cases[i].connect_to);
     }
 }
 
-static void test_token_urls(void **unused)
+static void test_builds_escaped_token_urls(void **unused)
 {
-    struct probe_params params = params_of(REGISTRY, "http://h", "lib.rary/a_b-c:1.0");
+    struct probe_params params = make_params(REGISTRY, "http://h", "lib.rary/a_b-c:1.0");
     struct probe_challenge challenge = {PROBE_SCHEME_BEARER, "https://auth/t", "a registry&x=1"};
     char url[PROBE_REQUEST_BYTES];
 
@@ -238,9 +241,9 @@ static void test_token_urls(void **unused)
 }
 
 static const struct {
-    const char *url, *name, *other;
-    bool own;
-} servers[] = {
+    const char *url, *name, *other_url;
+    bool is_same_origin;
+} origin_cases[] = {
     {"https://10.0.0.1:5000", "", "https://10.0.0.1:5000/token", true},
     {"https://10.0.0.1:5000/", "", "https://10.0.0.1:5001/token", false},
     {"https://10.0.0.1:5000", "", "https://10.0.0.2:5000/token", false},
@@ -254,21 +257,23 @@ static const struct {
     {"https://127.0.0.1", "a.example", "https://127.0.0.1/t", false},
 };
 
-static void test_own_servers(void **unused)
+static void test_recognizes_same_origin(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(servers); at++) {
-        struct probe_params params = params_of(REGISTRY, servers[at].url, "");
+    for (size_t i = 0; i < ARRAY_SIZE(origin_cases); i++) {
+        struct probe_params params = make_params(REGISTRY, origin_cases[i].url, "");
 
-        memcpy(params.server_name, servers[at].name, strlen(servers[at].name) + 1);
-        if (probe_request_is_same_server(&params, servers[at].other) != servers[at].own)
-            fail_msg("%s %s: %s", servers[at].url, servers[at].name, servers[at].other);
+        memcpy(params.server_name, origin_cases[i].name, strlen(origin_cases[i].name) + 1);
+        if (probe_request_is_same_server(&params, origin_cases[i].other_url) !=
+            origin_cases[i].is_same_origin)
+            fail_msg("%s %s: %s", origin_cases[i].url, origin_cases[i].name,
+                     origin_cases[i].other_url);
     }
 }
 
-static void test_debug_urls(void **unused)
+static void test_builds_debug_health_url(void **unused)
 {
-    struct probe_params params = params_of(REGISTRY, "http://h", "");
+    struct probe_params params = make_params(REGISTRY, "http://h", "");
     char url[PROBE_REQUEST_BYTES];
 
     (void)unused;
@@ -280,14 +285,14 @@ static void test_debug_urls(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_urls),
-        cmocka_unit_test(test_mistakes),
-        cmocka_unit_test(test_mistakes_of_numbers),
-        cmocka_unit_test(test_store),
-        cmocka_unit_test(test_server_names),
-        cmocka_unit_test(test_token_urls),
-        cmocka_unit_test(test_own_servers),
-        cmocka_unit_test(test_debug_urls),
+        cmocka_unit_test(test_builds_request_urls),
+        cmocka_unit_test(test_rejects_invalid_urls_and_images),
+        cmocka_unit_test(test_rejects_out_of_range_numbers),
+        cmocka_unit_test(test_builds_and_validates_s3_requests),
+        cmocka_unit_test(test_server_name_replaces_url_host),
+        cmocka_unit_test(test_builds_escaped_token_urls),
+        cmocka_unit_test(test_recognizes_same_origin),
+        cmocka_unit_test(test_builds_debug_health_url),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

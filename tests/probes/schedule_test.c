@@ -19,12 +19,12 @@
 #define GRID_NS (4 * NS_PER_MS)
 
 static const struct {
-    const char *rule;
+    const char *description;
     int64_t interval_ms, timeout_ms;
     uint64_t number;
-    int64_t took_ms;
+    int64_t duration_ms;
     bool pending;
-    int64_t least_ms, most_ms; /* after the start */
+    int64_t min_ms, max_ms; /* after the start */
 } rows[] = {
     {"an interval, 10 % more or less", 1000, 500, 7, 2, false, 900, 1100},
     {"the first two are apart by chance", 1000, 500, 1, 2, false, 499, 1000},
@@ -37,7 +37,7 @@ static const struct {
     {"pending: not before the end and a pause", 1000, 2000, 7, 2000, true, 2050, 2050},
 };
 
-static void test_bounds(void **unused)
+static void test_next_start_is_within_jitter_bounds(void **unused)
 {
     (void)unused;
     for (size_t row = 0; row < ARRAY_SIZE(rows); row++) {
@@ -46,31 +46,31 @@ static void test_bounds(void **unused)
         const struct probe_schedule_last last = {
             .number = rows[row].number,
             .started = {NOW},
-            .ended = {NOW + rows[row].took_ms * NS_PER_MS},
+            .ended = {NOW + rows[row].duration_ms * NS_PER_MS},
             .pending = rows[row].pending,
         };
-        int64_t least_ns = INT64_MAX, most_ns = 0;
+        int64_t min_ns = INT64_MAX, max_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
             const struct monotime next = probe_schedule_next(&params, seed, &last);
-            const int64_t span_ns = monotime_since(last.started, next);
+            const int64_t delay_ns = monotime_since(last.started, next);
 
-            least_ns = MIN(span_ns, least_ns);
-            most_ns = MAX(span_ns, most_ns);
+            min_ns = MIN(delay_ns, min_ns);
+            max_ns = MAX(delay_ns, max_ns);
         }
-        if (least_ns < rows[row].least_ms * NS_PER_MS - GRID_NS ||
-            most_ns > rows[row].most_ms * NS_PER_MS)
-            fail_msg("%s: %ld to %ld us", rows[row].rule, (long)least_ns / 1000,
-                     (long)most_ns / 1000);
+        if (min_ns < rows[row].min_ms * NS_PER_MS - GRID_NS ||
+            max_ns > rows[row].max_ms * NS_PER_MS)
+            fail_msg("%s: %ld to %ld us", rows[row].description, (long)min_ns / 1000,
+                     (long)max_ns / 1000);
         /* Chance uses nearly all of its range. */
-        if (most_ns - least_ns < (rows[row].most_ms - rows[row].least_ms) * NS_PER_MS / 100 * 95)
-            fail_msg("%s: chance has only %ld us", rows[row].rule,
-                     (long)(most_ns - least_ns) / 1000);
+        if (max_ns - min_ns < (rows[row].max_ms - rows[row].min_ms) * NS_PER_MS / 100 * 95)
+            fail_msg("%s: chance has only %ld us", rows[row].description,
+                     (long)(max_ns - min_ns) / 1000);
     }
 }
 
 /* Unless the pause behind the last attempt leaves no time for it. */
-static void test_grid(void **unused)
+static void test_starts_are_aligned_to_grid(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
     struct probe_schedule_last last = {
@@ -87,19 +87,19 @@ static void test_same_seed_same_time(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
     struct probe_schedule_last last = {.number = 3, .started = {NOW}, .ended = {NOW + 1}};
-    const struct monotime once = probe_schedule_next(&params, 42, &last);
+    const struct monotime first_result = probe_schedule_next(&params, 42, &last);
 
     (void)unused;
-    assert_int_equal(once.ns, probe_schedule_next(&params, 42, &last).ns);
-    assert_int_not_equal(once.ns, probe_schedule_next(&params, 43, &last).ns);
+    assert_int_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
+    assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 43, &last).ns);
     last.number = 4;
-    assert_int_not_equal(once.ns, probe_schedule_next(&params, 42, &last).ns);
+    assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
     assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(1, "b"));
     assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(2, "a"));
     assert_int_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(1, "a"));
 }
 
-static void test_hurry(void **unused)
+static void test_probe_now_is_rate_limited(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S};
     const struct monotime now = {NOW};
@@ -114,24 +114,24 @@ static void test_hurry(void **unused)
 }
 
 /* Whatever chance says and however slow the answers are, the bound that is shown holds. */
-static void test_longest(void **unused)
+static void test_worst_case_bound_holds(void **unused)
 {
     static const struct {
         int64_t interval_ms, timeout_ms;
         unsigned attempts;
-    } spans[] = {{1000, 500, 3}, {1000, 2000, 2}, {15000, 12000, 3}, {200, 200, 1}};
+    } cases[] = {{1000, 500, 3}, {1000, 2000, 2}, {15000, 12000, 3}, {200, 200, 1}};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(spans); at++) {
-        const struct probe_params params = {.interval_ns = spans[at].interval_ms * NS_PER_MS,
-                                            .timeout_ns = spans[at].timeout_ms * NS_PER_MS};
-        const int64_t bound_ns = probe_schedule_worst_case_ns(&params, spans[at].attempts);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct probe_params params = {.interval_ns = cases[i].interval_ms * NS_PER_MS,
+                                            .timeout_ns = cases[i].timeout_ms * NS_PER_MS};
+        const int64_t bound_ns = probe_schedule_worst_case_ns(&params, cases[i].attempts);
         int64_t longest_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
             /* One that was well and slow; all is lost just after it began. */
             struct probe_schedule_last last = {7, {NOW}, {NOW + params.timeout_ns}, false};
-            for (unsigned attempt = 0; attempt < spans[at].attempts; attempt++) {
+            for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
                 last.started = probe_schedule_next(&params, seed, &last);
                 last.ended = monotime_add(last.started, params.timeout_ns);
                 last.pending = true;
@@ -148,11 +148,11 @@ static void test_longest(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_bounds),
-        cmocka_unit_test(test_grid),
+        cmocka_unit_test(test_next_start_is_within_jitter_bounds),
+        cmocka_unit_test(test_starts_are_aligned_to_grid),
         cmocka_unit_test(test_same_seed_same_time),
-        cmocka_unit_test(test_hurry),
-        cmocka_unit_test(test_longest),
+        cmocka_unit_test(test_probe_now_is_rate_limited),
+        cmocka_unit_test(test_worst_case_bound_holds),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

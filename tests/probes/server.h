@@ -12,27 +12,27 @@
 
 #define SERVER_CONNECTIONS 16
 
-enum manner {
-    MANNER_ANSWER,
-    MANNER_ANSWER_ONCE, /* then closes, though it did not say so */
-    MANNER_SILENCE,
-    MANNER_DEAF, /* does not even accept */
-    MANNER_RESET,
-    MANNER_CUT,             /* the answer ends in the middle */
-    MANNER_ENDLESS_HEADERS, /* all of these as fast as they are read */
-    MANNER_ENDLESS_LINE,
-    MANNER_ENDLESS_1XX,
-    MANNER_ENDLESS_BODY,
-    MANNER_DRIP_HEADERS, /* a byte each 5 ms */
-    MANNER_DRIP_BODY,
-    MANNER_GREETING, /* of another protocol, unasked */
-    MANNER_NOISE,    /* not TLS where TLS was expected */
+enum behavior {
+    BEHAVIOR_RESPOND,
+    BEHAVIOR_RESPOND_ONCE, /* then closes, though it did not say so */
+    BEHAVIOR_SILENCE,
+    BEHAVIOR_NO_ACCEPT, /* does not even accept */
+    BEHAVIOR_RESET,
+    BEHAVIOR_TRUNCATE,        /* the answer ends in the middle */
+    BEHAVIOR_ENDLESS_HEADERS, /* all of these as fast as they are read */
+    BEHAVIOR_ENDLESS_LINE,
+    BEHAVIOR_ENDLESS_1XX,
+    BEHAVIOR_ENDLESS_BODY,
+    BEHAVIOR_DRIP_HEADERS, /* a byte each 5 ms */
+    BEHAVIOR_DRIP_BODY,
+    BEHAVIOR_SSH_BANNER, /* of another protocol, unasked */
+    BEHAVIOR_GARBAGE,    /* not TLS where TLS was expected */
 };
 
 /* The answer to a path, whole with its headers. */
 struct page {
     const char *path;
-    const char *answer;
+    const char *response;
 };
 
 struct connection {
@@ -40,26 +40,26 @@ struct connection {
     struct loop_io io;
     char request[2048];
     size_t request_bytes;
-    bool answering;
+    bool is_streaming;
     size_t sent_bytes;
 };
 
 struct server {
     struct loop *loop;
-    enum manner manner;
+    enum behavior behavior;
     const struct page *pages; /* the last one's path is "" */
     int port;
-    unsigned accepted, requests, open, most_open;
+    unsigned accepted, requests, open_count, max_open;
     struct loop_io listener;
-    struct loop_timer drip;
+    struct loop_timer drip_timer;
     struct connection connections[SERVER_CONNECTIONS];
 };
 
-void server_open(struct server *server, struct loop *loop, enum manner manner,
+void server_open(struct server *server, struct loop *loop, enum behavior behavior,
                  const struct page *pages);
 void server_close(struct server *server);
 
 /* Close what clients hold open. */
-void server_drop(struct server *server);
+void server_drop_connections(struct server *server);
 
 #endif

@@ -18,75 +18,75 @@
 #include "probes/message.h"
 #include "tests/probes/server.h"
 
-#define STALL_NS   (20 * NS_PER_MS)
-#define PATIENCE_S 20
+#define STALL_NS       (20 * NS_PER_MS)
+#define TEST_TIMEOUT_S 20
 /* Another program may have the processor while a callback runs; a stall of ours comes each time. */
 #define TRIES 4
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct probe_set *set;
-    struct loop_timer patience;
+    struct loop_timer timeout;
     uint64_t ended, health_changes;
-    bool (*is_done)(struct stage *stage);
-    void (*on_ended)(struct stage *stage, const struct probe_state *state, struct monotime now);
+    bool (*is_done)(struct fixture *fixture);
+    void (*on_ended)(struct fixture *fixture, const struct probe_state *state, struct monotime now);
 };
 
-static void give_up(struct loop_timer *timer, struct monotime now)
+static void handle_test_timeout(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *const stage = timer->owner;
+    struct fixture *const fixture = timer->owner;
 
     (void)now;
-    for (size_t at = 0; at < probe_set_count(stage->set); at++) {
-        const struct probe_state *const state = probe_set_state(stage->set, at);
+    for (size_t i = 0; i < probe_set_count(fixture->set); i++) {
+        const struct probe_state *const state = probe_set_state(fixture->set, i);
         print_message("%s: %s, %lu attempts: %s\n", state->params.name,
                       probe_health_name(state->health), (unsigned long)state->attempts,
                       state->text);
     }
-    loop_stop(stage->loop, 1);
+    loop_stop(fixture->loop, 1);
 }
 
 static void handle_ended(void *owner, const struct probe_state *state, bool health_changed,
                          struct monotime now)
 {
-    struct stage *const stage = owner;
+    struct fixture *const fixture = owner;
 
-    stage->ended++;
-    stage->health_changes += health_changed;
-    if (stage->on_ended != NULL)
-        stage->on_ended(stage, state, now);
-    if (stage->is_done(stage))
-        loop_stop(stage->loop, 0);
+    fixture->ended++;
+    fixture->health_changes += health_changed;
+    if (fixture->on_ended != NULL)
+        fixture->on_ended(fixture, state, now);
+    if (fixture->is_done(fixture))
+        loop_stop(fixture->loop, 0);
 }
 
-static void stage_open(struct stage *stage)
+static void fixture_open(struct fixture *fixture)
 {
     struct err err;
 
-    memset(stage, 0, sizeof(*stage));
-    assert_int_equal(loop_new(STALL_NS, &stage->loop, &err), 0);
-    assert_int_equal(probe_set_new(stage->loop, handle_ended, stage, &stage->set, &err), 0);
-    loop_timer_init(&stage->patience, "patience", give_up, stage);
+    memset(fixture, 0, sizeof(*fixture));
+    assert_int_equal(loop_new(STALL_NS, &fixture->loop, &err), 0);
+    assert_int_equal(probe_set_new(fixture->loop, handle_ended, fixture, &fixture->set, &err), 0);
+    loop_timer_init(&fixture->timeout, "patience", handle_test_timeout, fixture);
 }
 
-static void stage_close(struct stage *stage)
+static void fixture_close(struct fixture *fixture)
 {
-    probe_set_free(stage->set);
-    loop_timer_cancel(stage->loop, &stage->patience);
-    loop_free(stage->loop);
+    probe_set_free(fixture->set);
+    loop_timer_cancel(fixture->loop, &fixture->timeout);
+    loop_free(fixture->loop);
 }
 
 /* Until `is_done`, which is asked after each attempt; a program that hangs here fails. */
-static void stage_run(struct stage *stage, bool (*is_done)(struct stage *stage))
+static void fixture_run(struct fixture *fixture, bool (*is_done)(struct fixture *fixture))
 {
-    stage->is_done = is_done;
-    loop_timer_set(stage->loop, &stage->patience,
-                   monotime_add(monotime_now(), PATIENCE_S * NS_PER_S));
-    assert_int_equal(loop_run(stage->loop), 0);
+    fixture->is_done = is_done;
+    loop_timer_set(fixture->loop, &fixture->timeout,
+                   monotime_add(monotime_now(), TEST_TIMEOUT_S * NS_PER_S));
+    assert_int_equal(loop_run(fixture->loop), 0);
 }
 
 __attribute__((format(printf, 3, 4))) static struct probe_params
-params_of(const char *name, enum probe_type type, const char *url, ...)
+make_params(const char *name, enum probe_type type, const char *url, ...)
 {
     struct probe_params params = {.type = (uint8_t)type,
                                   .status_count = 1,
@@ -105,23 +105,23 @@ params_of(const char *name, enum probe_type type, const char *url, ...)
     return params;
 }
 
-static void apply(struct stage *stage, const struct probe_params *params, size_t count)
+static void apply_params(struct fixture *fixture, const struct probe_params *params, size_t count)
 {
     struct err err;
 
-    if (probe_set_apply(stage->set, params, count, &err) < 0)
+    if (probe_set_apply(fixture->set, params, count, &err) < 0)
         fail_msg("%s", err.text);
 }
 
-static size_t open_descriptors(void)
+static size_t count_open_fds(void)
 {
-    DIR *const folder = opendir("/proc/self/fd");
+    DIR *const dir = opendir("/proc/self/fd");
     size_t count = 0;
 
-    assert_non_null(folder);
-    while (readdir(folder) != NULL)
+    assert_non_null(dir);
+    while (readdir(dir) != NULL)
         count++;
-    closedir(folder);
+    closedir(dir);
     return count;
 }
 
@@ -142,12 +142,12 @@ static const struct page minio_pages[] = {
     {"", "HTTP/1.1 503 Service Unavailable\r\nServer: MinIO\r\nContent-Length: 0\r\n\r\n"},
 };
 
-static const struct page moved_page[] = {
+static const struct page redirect_page[] = {
     {"", "HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n"}};
 
 static const struct {
-    const char *rule;
-    enum manner manner;
+    const char *description;
+    enum behavior behavior;
     const struct page *pages;
     enum probe_type type;
     enum probe_check check;
@@ -156,70 +156,71 @@ static const struct {
     enum probe_reason reason;
     const char *text; /* its beginning */
 } rows[] = {
-    {"a registry", MANNER_ANSWER, registry_pages, PROBE_TYPE_REGISTRY, 0, "http",
+    {"a registry", BEHAVIOR_RESPOND, registry_pages, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "404 in "},
-    {"MinIO, write quorum", MANNER_ANSWER, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER,
+    {"MinIO, write quorum", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER,
      "http", PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "200 in "},
-    {"MinIO, offline", MANNER_ANSWER, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, "http",
+    {"MinIO, offline", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "200 in "},
-    {"MinIO, read quorum lost", MANNER_ANSWER, minio_pages, PROBE_TYPE_MINIO,
+    {"MinIO, read quorum lost", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO,
      PROBE_CHECK_CLUSTER_READ, "http", PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "503 in "},
-    {"no registry", MANNER_ANSWER, minio_pages, PROBE_TYPE_REGISTRY, 0, "http",
+    {"no registry", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "503 in "},
-    {"a port", MANNER_SILENCE, NULL, PROBE_TYPE_TCP, 0, "tcp", PROBE_OUTCOME_SUCCESS,
+    {"a port", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_TCP, 0, "tcp", PROBE_OUTCOME_SUCCESS,
      PROBE_REASON_NONE, "connected in "},
-    {"a redirect is not followed", MANNER_ANSWER, moved_page, PROBE_TYPE_HTTP, 0, "http",
+    {"a redirect is not followed", BEHAVIOR_RESPOND, redirect_page, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "302 in "},
-    {"silence", MANNER_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
+    {"silence", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
-    {"silence says nothing of a cluster", MANNER_SILENCE, NULL, PROBE_TYPE_MINIO,
+    {"silence says nothing of a cluster", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_MINIO,
      PROBE_CHECK_CLUSTER, "http", PROBE_OUTCOME_UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 300 ms; "},
-    {"not even accepted", MANNER_DEAF, NULL, PROBE_TYPE_REGISTRY, 0, "http", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
-    {"reset", MANNER_RESET, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
+    {"not even accepted", BEHAVIOR_NO_ACCEPT, NULL, PROBE_TYPE_REGISTRY, 0, "http",
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
+    {"reset", BEHAVIOR_RESET, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
      PROBE_REASON_RESET, "the connection ended before the answer did"},
-    {"cut in the middle", MANNER_CUT, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_RESET, "the connection ended before the answer did"},
-    {"headers without end", MANNER_ENDLESS_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
+    {"cut in the middle", BEHAVIOR_TRUNCATE, NULL, PROBE_TYPE_HTTP, 0, "http",
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_RESET, "the connection ended before the answer did"},
+    {"headers without end", BEHAVIOR_ENDLESS_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
-    {"a header line without end", MANNER_ENDLESS_LINE, NULL, PROBE_TYPE_HTTP, 0, "http",
+    {"a header line without end", BEHAVIOR_ENDLESS_LINE, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
-    {"1xx without end", MANNER_ENDLESS_1XX, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_CONTENT, "the answer's headers do not end"},
-    {"a long body is not read to its end", MANNER_ENDLESS_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
+    {"1xx without end", BEHAVIOR_ENDLESS_1XX, NULL, PROBE_TYPE_HTTP, 0, "http",
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
+    {"a long body is not read to its end", BEHAVIOR_ENDLESS_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "200 in "},
-    {"headers byte by byte", MANNER_DRIP_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
+    {"headers byte by byte", BEHAVIOR_DRIP_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "200, but its end did not come in 300 ms"},
-    {"a body byte by byte", MANNER_DRIP_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
+    {"a body byte by byte", BEHAVIOR_DRIP_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "200, but its end did not come in 300 ms"},
-    {"another protocol", MANNER_GREETING, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
-     PROBE_REASON_CONTENT, "what answers is not an HTTP server"},
-    {"no TLS", MANNER_NOISE, NULL, PROBE_TYPE_HTTP, 0, "https", PROBE_OUTCOME_FAILURE,
+    {"another protocol", BEHAVIOR_SSH_BANNER, NULL, PROBE_TYPE_HTTP, 0, "http",
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "what answers is not an HTTP server"},
+    {"no TLS", BEHAVIOR_GARBAGE, NULL, PROBE_TYPE_HTTP, 0, "https", PROBE_OUTCOME_FAILURE,
      PROBE_REASON_TLS, "TLS failed: "},
-    {"a handshake that hangs", MANNER_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "https",
+    {"a handshake that hangs", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "https",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done"},
 };
 
 #define ROWS ARRAY_SIZE(rows)
 
-static bool is_each_done(struct stage *stage)
+static bool have_all_run(struct fixture *fixture)
 {
-    for (size_t at = 0; at < probe_set_count(stage->set); at++)
-        if (probe_set_state(stage->set, at)->attempts == 0)
+    for (size_t i = 0; i < probe_set_count(fixture->set); i++)
+        if (probe_set_state(fixture->set, i)->attempts == 0)
             return false;
     return true;
 }
 
-static void check_row(size_t at, const struct probe_state *state)
+static void check_row(size_t i, const struct probe_state *state)
 {
-    if (state->outcome != rows[at].outcome || state->reason != rows[at].reason ||
-        strncmp(state->text, rows[at].text, strlen(rows[at].text)) != 0)
-        fail_msg("%s: outcome %d, reason %s: %s", rows[at].rule, (int)state->outcome,
+    if (state->outcome != rows[i].outcome || state->reason != rows[i].reason ||
+        strncmp(state->text, rows[i].text, strlen(rows[i].text)) != 0)
+        fail_msg("%s: outcome %d, reason %s: %s", rows[i].description, (int)state->outcome,
                  probe_verdict_reason_name(state->reason), state->text);
     /* A deadline is one, give or take what the scheduler takes. */
     if (state->duration_ns > state->params.timeout_ns + 250 * NS_PER_MS)
-        fail_msg("%s: ended after %ld ms", rows[at].rule, (long)(state->duration_ns / NS_PER_MS));
+        fail_msg("%s: ended after %ld ms", rows[i].description,
+                 (long)(state->duration_ns / NS_PER_MS));
 }
 
 static struct loop_stalls run_rows(void)
@@ -227,64 +228,64 @@ static struct loop_stalls run_rows(void)
     struct server *const servers = calloc(ROWS, sizeof(struct server));
     struct probe_params params[ROWS];
     struct loop_stalls stalls;
-    struct stage stage;
+    struct fixture fixture;
 
-    stage_open(&stage);
-    for (size_t at = 0; at < ROWS; at++) {
+    fixture_open(&fixture);
+    for (size_t i = 0; i < ROWS; i++) {
         char name[16];
 
-        server_open(&servers[at], stage.loop, rows[at].manner, rows[at].pages);
-        snprintf(name, sizeof(name), "row-%zu", at);
-        params[at] =
-            params_of(name, rows[at].type, "%s://127.0.0.1:%d", rows[at].scheme, servers[at].port);
-        params[at].check = (uint8_t)rows[at].check;
+        server_open(&servers[i], fixture.loop, rows[i].behavior, rows[i].pages);
+        snprintf(name, sizeof(name), "row-%zu", i);
+        params[i] =
+            make_params(name, rows[i].type, "%s://127.0.0.1:%d", rows[i].scheme, servers[i].port);
+        params[i].check = (uint8_t)rows[i].check;
     }
-    apply(&stage, params, ROWS);
-    stage_run(&stage, is_each_done);
-    for (size_t at = 0; at < ROWS; at++) {
-        check_row(at, probe_set_state(stage.set, at));
-        assert_true(servers[at].most_open <= 1);
-        server_close(&servers[at]);
+    apply_params(&fixture, params, ROWS);
+    fixture_run(&fixture, have_all_run);
+    for (size_t i = 0; i < ROWS; i++) {
+        check_row(i, probe_set_state(fixture.set, i));
+        assert_true(servers[i].max_open <= 1);
+        server_close(&servers[i]);
     }
-    stalls = *loop_stalls(stage.loop);
-    stage_close(&stage);
+    stalls = *loop_stalls(fixture.loop);
+    fixture_close(&fixture);
     free(servers);
     return stalls;
 }
 
-static void test_manners(void **unused)
+static void test_verdict_for_each_server_behavior(void **unused)
 {
     struct loop_stalls stalls = {.count = 1};
-    const size_t before = open_descriptors();
+    const size_t before = count_open_fds();
 
     (void)unused;
     for (int try = 0; try < TRIES && stalls.count > 0; try++) {
         stalls = run_rows();
-        assert_int_equal(open_descriptors(), before);
+        assert_int_equal(count_open_fds(), before);
     }
     if (stalls.count > 0)
         fail_msg("%s took %ld ms", stalls.worst_name, (long)(stalls.worst_ns / NS_PER_MS));
 }
 
-static void test_without_server(void **unused)
+static void test_reports_refused_and_unreachable(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     const struct probe_params params[] = {
-        params_of("refused", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
-        params_of("refused-tcp", PROBE_TYPE_TCP, "tcp://127.0.0.1:1"),
-        params_of("refused-v6", PROBE_TYPE_HTTP, "http://[::1]:1"),
-        params_of("cluster", PROBE_TYPE_MINIO, "http://127.0.0.1:1"),
-        params_of("broadcast", PROBE_TYPE_HTTP, "http://255.255.255.255:1"),
+        make_params("refused", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
+        make_params("refused-tcp", PROBE_TYPE_TCP, "tcp://127.0.0.1:1"),
+        make_params("refused-v6", PROBE_TYPE_HTTP, "http://[::1]:1"),
+        make_params("cluster", PROBE_TYPE_MINIO, "http://127.0.0.1:1"),
+        make_params("broadcast", PROBE_TYPE_HTTP, "http://255.255.255.255:1"),
     };
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_SILENCE, NULL);
-    apply(&stage, params, 5);
-    stage_run(&stage, is_each_done);
-    for (size_t at = 0; at < 5; at++) {
-        const struct probe_state *const state = probe_set_state(stage.set, at);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_SILENCE, NULL);
+    apply_params(&fixture, params, 5);
+    fixture_run(&fixture, have_all_run);
+    for (size_t i = 0; i < 5; i++) {
+        const struct probe_state *const state = probe_set_state(fixture.set, i);
         assert_int_equal(state->outcome, PROBE_OUTCOME_FAILURE);
         assert_int_equal(state->failures[state->reason], 1);
         if (strcmp(state->params.name, "broadcast") == 0)
@@ -293,351 +294,353 @@ static void test_without_server(void **unused)
             assert_string_equal(state->text, "connection refused");
     }
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
 /* Without descriptors this process knows nothing of the servers: that makes no probe go down. */
-static bool have_three_ended(struct stage *stage)
+static bool have_three_ended(struct fixture *fixture)
 {
-    return stage->ended == 3;
+    return fixture->ended == 3;
 }
 
 /* Many probes that begin together must not be one burst; how late each is asked is counted. */
-static void test_starts_are_apart(void **unused)
+static void test_staggers_initial_attempts(void **unused)
 {
     const struct probe_params params[] = {
-        params_of("first", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
-        params_of("second", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
-        params_of("third", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
+        make_params("first", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
+        make_params("second", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
+        make_params("third", PROBE_TYPE_HTTP, "http://127.0.0.1:1"),
     };
     struct monotime due[3];
-    struct stage stage;
+    struct fixture fixture;
 
     (void)unused;
-    stage_open(&stage);
-    apply(&stage, params, 3);
-    stage_run(&stage, have_three_ended);
-    for (size_t at = 0; at < 3; at++) {
-        const struct probe_state *const state = probe_set_find(stage.set, params[at].name);
+    fixture_open(&fixture);
+    apply_params(&fixture, params, 3);
+    fixture_run(&fixture, have_three_ended);
+    for (size_t i = 0; i < 3; i++) {
+        const struct probe_state *const state = probe_set_find(fixture.set, params[i].name);
         assert_true(state->late_ns >= 0);
-        due[at] = monotime_add(state->started, -state->late_ns);
+        due[i] = monotime_add(state->started, -state->late_ns);
     }
     assert_int_equal(monotime_since(due[0], due[1]), 200 * NS_PER_US);
     assert_int_equal(monotime_since(due[1], due[2]), 200 * NS_PER_US);
-    assert_int_equal(probe_set_lateness(stage.set)->count, 3);
-    stage_close(&stage);
+    assert_int_equal(probe_set_lateness(fixture.set)->count, 3);
+    fixture_close(&fixture);
 }
 
-static void test_without_descriptors(void **unused)
+static void test_fd_exhaustion_is_inconclusive(void **unused)
 {
-    struct rlimit before, none;
-    struct stage stage;
+    struct rlimit before, no_files;
+    struct fixture fixture;
     struct server server;
     struct probe_params params;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    params = params_of("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     params.fall = 1;
-    apply(&stage, &params, 1);
+    apply_params(&fixture, &params, 1);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    none = (struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max};
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    stage_run(&stage, is_each_done);
+    no_files = (struct rlimit){.rlim_cur = 0, .rlim_max = before.rlim_max};
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &no_files), 0);
+    fixture_run(&fixture, have_all_run);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(probe_set_state(stage.set, 0)->outcome, PROBE_OUTCOME_UNKNOWN);
-    assert_int_equal(probe_set_state(stage.set, 0)->health, PROBE_UNKNOWN);
-    assert_memory_equal(probe_set_state(stage.set, 0)->text, "regha itself could not ask", 26);
+    assert_int_equal(probe_set_state(fixture.set, 0)->outcome, PROBE_OUTCOME_UNKNOWN);
+    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UNKNOWN);
+    assert_memory_equal(probe_set_state(fixture.set, 0)->text, "regha itself could not ask", 26);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static bool is_ten_ended(struct stage *stage)
+static bool have_ten_ended(struct fixture *fixture)
 {
-    return stage->ended >= 10;
+    return fixture->ended >= 10;
 }
 
 /* Connections are used again, also by the second request of a registry probe. */
-static void test_connections_are_kept(void **unused)
+static void test_reuses_connections(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    params = params_of("registry", PROBE_TYPE_REGISTRY, "http://localhost:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params = make_params("registry", PROBE_TYPE_REGISTRY, "http://localhost:%d", server.port);
     params.interval_ns = 10 * NS_PER_MS;
-    apply(&stage, &params, 1);
-    stage_run(&stage, is_ten_ended);
+    apply_params(&fixture, &params, 1);
+    fixture_run(&fixture, have_ten_ended);
     assert_int_equal(server.requests, 20);
     assert_int_equal(server.accepted, 1);
-    assert_int_equal(probe_set_state(stage.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_state(stage.set, 0)->streak, 10);
-    assert_int_equal(stage.health_changes, 1);
+    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UP);
+    assert_int_equal(probe_set_state(fixture.set, 0)->streak, 10);
+    assert_int_equal(fixture.health_changes, 1);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
 /* A server may close a connection that is idle: that is no failure. */
-static void test_connections_that_were_closed(void **unused)
+static void test_reconnects_after_idle_close(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params[2];
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER_ONCE, registry_pages);
-    params[0] = params_of("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    params[1] = params_of("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND_ONCE, registry_pages);
+    params[0] = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    params[1] = make_params("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
     params[0].interval_ns = params[1].interval_ns = 10 * NS_PER_MS;
-    apply(&stage, params, 2);
-    stage_run(&stage, is_ten_ended);
-    assert_int_equal(stage.health_changes, 2);
-    assert_int_equal(probe_set_state(stage.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_state(stage.set, 1)->health, PROBE_UP);
-    assert_true(server.most_open <= 2);
+    apply_params(&fixture, params, 2);
+    fixture_run(&fixture, have_ten_ended);
+    assert_int_equal(fixture.health_changes, 2);
+    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UP);
+    assert_int_equal(probe_set_state(fixture.set, 1)->health, PROBE_UP);
+    assert_true(server.max_open <= 2);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static bool is_down(struct stage *stage)
+static bool is_down(struct fixture *fixture)
 {
-    return probe_set_state(stage->set, 0)->health == PROBE_DOWN;
+    return probe_set_state(fixture->set, 0)->health == PROBE_DOWN;
 }
 
-static bool is_up(struct stage *stage)
+static bool is_up(struct fixture *fixture)
 {
-    return probe_set_state(stage->set, 0)->health == PROBE_UP;
+    return probe_set_state(fixture->set, 0)->health == PROBE_UP;
 }
 
 static void test_down_and_up_again(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params;
     const struct probe_state *state;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    params = params_of("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     params.interval_ns = 40 * NS_PER_MS;
     params.timeout_ns = 20 * NS_PER_MS;
-    apply(&stage, &params, 1);
-    state = probe_set_state(stage.set, 0);
-    stage_run(&stage, is_up);
-    server.manner = MANNER_RESET;
-    stage_run(&stage, is_down);
+    apply_params(&fixture, &params, 1);
+    state = probe_set_state(fixture.set, 0);
+    fixture_run(&fixture, is_up);
+    server.behavior = BEHAVIOR_RESET;
+    fixture_run(&fixture, is_down);
     assert_int_equal(state->streak, params.fall);
     assert_true(state->failure_started.ns > state->success_started.ns);
     assert_int_equal(state->health_changed_at.ns, state->ended.ns);
-    server.manner = MANNER_ANSWER;
-    stage_run(&stage, is_up);
+    server.behavior = BEHAVIOR_RESPOND;
+    fixture_run(&fixture, is_up);
     assert_int_equal(state->streak, params.rise);
-    assert_int_equal(stage.health_changes, 3);
+    assert_int_equal(fixture.health_changes, 3);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static void test_apply_keeps_what_is_the_same(void **unused)
+static void test_apply_keeps_unchanged_probes(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params[3];
     const struct probe_state *kept;
     struct err err;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    params[0] = params_of("kept", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    params[1] = params_of("changed", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    params[2] = params_of("gone", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    apply(&stage, params, 3);
-    stage_run(&stage, is_each_done);
-    kept = probe_set_find(stage.set, "kept");
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params[0] = make_params("kept", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    params[1] = make_params("changed", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    params[2] = make_params("gone", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    apply_params(&fixture, params, 3);
+    fixture_run(&fixture, have_all_run);
+    kept = probe_set_find(fixture.set, "kept");
 
     /* Refused whole, nothing changed. */
     params[2].timeout_ns = 0;
-    assert_int_equal(probe_set_apply(stage.set, params, 3, &err), -22);
+    assert_int_equal(probe_set_apply(fixture.set, params, 3, &err), -22);
     assert_non_null(strstr(err.text, "\"gone\""));
     params[2] = params[0];
-    assert_int_equal(probe_set_apply(stage.set, params, 3, &err), -17);
-    assert_int_equal(probe_set_count(stage.set), 3);
+    assert_int_equal(probe_set_apply(fixture.set, params, 3, &err), -17);
+    assert_int_equal(probe_set_count(fixture.set), 3);
 
     params[1].fall++;
     params[2] = params[0];
     params[0] = params[1];
-    apply(&stage, (struct probe_params[]){params[1], params[2]}, 2);
-    assert_int_equal(probe_set_count(stage.set), 2);
-    assert_ptr_equal(probe_set_state(stage.set, 1), kept);
+    apply_params(&fixture, (struct probe_params[]){params[1], params[2]}, 2);
+    assert_int_equal(probe_set_count(fixture.set), 2);
+    assert_ptr_equal(probe_set_state(fixture.set, 1), kept);
     assert_int_equal(kept->health, PROBE_UP);
     assert_int_equal(kept->attempts, 1);
-    assert_int_equal(probe_set_state(stage.set, 0)->health, PROBE_UNKNOWN);
-    assert_null(probe_set_find(stage.set, "gone"));
-    stage_run(&stage, is_each_done);
+    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UNKNOWN);
+    assert_null(probe_set_find(fixture.set, "gone"));
+    fixture_run(&fixture, have_all_run);
     assert_int_equal(kept->attempts, 1);
-    apply(&stage, NULL, 0);
-    assert_int_equal(probe_set_count(stage.set), 0);
+    apply_params(&fixture, NULL, 0);
+    assert_int_equal(probe_set_count(fixture.set), 0);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static void replace_myself(struct stage *stage, const struct probe_state *state,
-                           struct monotime now)
+static void replace_own_probe(struct fixture *fixture, const struct probe_state *state,
+                              struct monotime now)
 {
     struct probe_params params = state->params;
 
     (void)now;
     params.fall++;
-    apply(stage, &params, 1);
+    apply_params(fixture, &params, 1);
 }
 
 /* The one who is told may throw away what it is told of. */
 static void test_apply_from_the_callback(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    stage.on_ended = replace_myself;
-    params = params_of("answers", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    apply(&stage, &params, 1);
-    stage_run(&stage, is_ten_ended);
-    stage.ended = 0;
-    server.manner = MANNER_SILENCE;
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    fixture.on_ended = replace_own_probe;
+    params = make_params("answers", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    apply_params(&fixture, &params, 1);
+    fixture_run(&fixture, have_ten_ended);
+    fixture.ended = 0;
+    server.behavior = BEHAVIOR_SILENCE;
     params.timeout_ns = 10 * NS_PER_MS;
-    apply(&stage, &params, 1);
-    stage_run(&stage, is_ten_ended);
+    apply_params(&fixture, &params, 1);
+    fixture_run(&fixture, have_ten_ended);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static void test_not_applicable(void **unused)
+static void test_inapplicable_probe_does_not_run(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params[2];
     const struct probe_state *state;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_SILENCE, NULL);
-    params[0] = params_of("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
-    params[1] = params_of("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_SILENCE, NULL);
+    params[0] = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    params[1] = make_params("port", PROBE_TYPE_TCP, "tcp://127.0.0.1:%d", server.port);
     params[1].interval_ns = 50 * NS_PER_MS;
-    apply(&stage, params, 2);
-    state = probe_set_find(stage.set, "registry");
-    probe_set_applicable(stage.set, 0, false, monotime_now());
-    probe_set_run_now(stage.set, "registry", monotime_now());
+    apply_params(&fixture, params, 2);
+    state = probe_set_find(fixture.set, "registry");
+    probe_set_applicable(fixture.set, 0, false, monotime_now());
+    probe_set_run_now(fixture.set, "registry", monotime_now());
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
     assert_false(state->applicable);
-    stage_run(&stage, is_ten_ended);
+    fixture_run(&fixture, have_ten_ended);
     assert_int_equal(state->attempts, 0);
     assert_int_equal(server.requests, 0);
     /* A reload does not change what the others said of it. */
-    apply(&stage, params, 2);
+    apply_params(&fixture, params, 2);
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
-    probe_set_applicable(stage.set, 0, true, monotime_now());
+    probe_set_applicable(fixture.set, 0, true, monotime_now());
     assert_int_equal(state->health, PROBE_UNKNOWN);
-    stage_run(&stage, is_each_done);
+    fixture_run(&fixture, have_all_run);
     assert_int_equal(state->reason, PROBE_REASON_TIMEOUT);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static void hurry(struct stage *stage, const struct probe_state *state, struct monotime now)
+static void request_probe_now(struct fixture *fixture, const struct probe_state *state,
+                              struct monotime now)
 {
-    probe_set_run_now(stage->set, state->params.name, now);
-    probe_set_run_now(stage->set, state->params.name, now);
+    probe_set_run_now(fixture->set, state->params.name, now);
+    probe_set_run_now(fixture->set, state->params.name, now);
 }
 
-static void test_hurry(void **unused)
+static void test_probe_now_shortens_interval(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server server;
     struct probe_params params;
     const struct probe_state *state;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&server, stage.loop, MANNER_ANSWER, registry_pages);
-    params = params_of("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
+    fixture_open(&fixture);
+    server_open(&server, fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params = make_params("registry", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", server.port);
     params.interval_ns = NS_PER_S;
-    apply(&stage, &params, 1);
-    stage.on_ended = hurry;
-    stage_run(&stage, is_ten_ended);
-    state = probe_set_state(stage.set, 0);
+    apply_params(&fixture, &params, 1);
+    fixture.on_ended = request_probe_now;
+    fixture_run(&fixture, have_ten_ended);
+    state = probe_set_state(fixture.set, 0);
     /* Nine pauses of a twentieth of the interval, where there were nine intervals. */
     assert_true(monotime_since(state->health_changed_at, state->ended) >= 9 * 50 * NS_PER_MS);
     assert_true(monotime_since(state->health_changed_at, state->ended) < 4 * NS_PER_S);
-    assert_int_equal(server.most_open, 1);
+    assert_int_equal(server.max_open, 1);
     server_close(&server);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
-static void hurry_slow(struct stage *stage, const struct probe_state *state, struct monotime now)
+static void request_slow_probe_now(struct fixture *fixture, const struct probe_state *state,
+                                   struct monotime now)
 {
     if (strcmp(state->params.name, "quick") == 0)
-        probe_set_run_now(stage->set, "slow", now);
+        probe_set_run_now(fixture->set, "slow", now);
 }
 
-static bool is_slow_asked_twice(struct stage *stage)
+static bool has_slow_run_twice(struct fixture *fixture)
 {
-    return probe_set_find(stage->set, "slow")->attempts == 2;
+    return probe_set_find(fixture->set, "slow")->attempts == 2;
 }
 
 /* The attempt that is on its way may have begun before what one hurries for: another follows. */
-static void test_hurry_on_the_way(void **unused)
+static void test_probe_now_during_attempt_runs_again(void **unused)
 {
-    struct stage stage;
+    struct fixture fixture;
     struct server servers[2];
     struct probe_params params[2];
     const struct probe_state *slow;
 
     (void)unused;
-    stage_open(&stage);
-    server_open(&servers[0], stage.loop, MANNER_SILENCE, NULL);
-    server_open(&servers[1], stage.loop, MANNER_ANSWER, registry_pages);
-    params[0] = params_of("slow", PROBE_TYPE_HTTP, "http://127.0.0.1:%d", servers[0].port);
-    params[1] = params_of("quick", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", servers[1].port);
+    fixture_open(&fixture);
+    server_open(&servers[0], fixture.loop, BEHAVIOR_SILENCE, NULL);
+    server_open(&servers[1], fixture.loop, BEHAVIOR_RESPOND, registry_pages);
+    params[0] = make_params("slow", PROBE_TYPE_HTTP, "http://127.0.0.1:%d", servers[0].port);
+    params[1] = make_params("quick", PROBE_TYPE_REGISTRY, "http://127.0.0.1:%d", servers[1].port);
     params[0].interval_ns = 10 * NS_PER_S;
-    stage.on_ended = hurry_slow;
-    apply(&stage, params, 2);
-    stage_run(&stage, is_slow_asked_twice);
-    slow = probe_set_find(stage.set, "slow");
+    fixture.on_ended = request_slow_probe_now;
+    apply_params(&fixture, params, 2);
+    fixture_run(&fixture, has_slow_run_twice);
+    slow = probe_set_find(fixture.set, "slow");
     assert_int_equal(slow->streak, 2);
     /* The first one had its time, the pause is a twentieth of the interval. */
     assert_true(monotime_since(slow->failure_started, slow->started) >= 800 * NS_PER_MS);
     assert_true(monotime_since(slow->failure_started, slow->started) < 4 * NS_PER_S);
-    assert_int_equal(servers[0].most_open, 1);
+    assert_int_equal(servers[0].max_open, 1);
     server_close(&servers[0]);
     server_close(&servers[1]);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_manners),
-        cmocka_unit_test(test_without_server),
-        cmocka_unit_test(test_starts_are_apart),
-        cmocka_unit_test(test_without_descriptors),
-        cmocka_unit_test(test_connections_are_kept),
-        cmocka_unit_test(test_connections_that_were_closed),
+        cmocka_unit_test(test_verdict_for_each_server_behavior),
+        cmocka_unit_test(test_reports_refused_and_unreachable),
+        cmocka_unit_test(test_staggers_initial_attempts),
+        cmocka_unit_test(test_fd_exhaustion_is_inconclusive),
+        cmocka_unit_test(test_reuses_connections),
+        cmocka_unit_test(test_reconnects_after_idle_close),
         cmocka_unit_test(test_down_and_up_again),
-        cmocka_unit_test(test_apply_keeps_what_is_the_same),
+        cmocka_unit_test(test_apply_keeps_unchanged_probes),
         cmocka_unit_test(test_apply_from_the_callback),
-        cmocka_unit_test(test_not_applicable),
-        cmocka_unit_test(test_hurry),
-        cmocka_unit_test(test_hurry_on_the_way),
+        cmocka_unit_test(test_inapplicable_probe_does_not_run),
+        cmocka_unit_test(test_probe_now_shortens_interval),
+        cmocka_unit_test(test_probe_now_during_attempt_runs_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

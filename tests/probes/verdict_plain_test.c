@@ -13,17 +13,17 @@
 #include "probes/prober/redis_reply.h"
 #include "probes/verdict/verdict.h"
 
-#define SUCCESS PROBE_OUTCOME_SUCCESS
-#define FAILURE PROBE_OUTCOME_FAILURE
-#define UNKNOWN PROBE_OUTCOME_UNKNOWN
-#define NONE    PROBE_REASON_NONE
-#define CONTENT PROBE_REASON_CONTENT
-#define STATUS  PROBE_REASON_STATUS
-#define OTHER   PROBE_REASON_OTHER
-#define DENIED  PROBE_REASON_DENIED
-#define AGE     (10 * NS_PER_S)
+#define SUCCESS    PROBE_OUTCOME_SUCCESS
+#define FAILURE    PROBE_OUTCOME_FAILURE
+#define UNKNOWN    PROBE_OUTCOME_UNKNOWN
+#define NONE       PROBE_REASON_NONE
+#define CONTENT    PROBE_REASON_CONTENT
+#define STATUS     PROBE_REASON_STATUS
+#define OTHER      PROBE_REASON_OTHER
+#define DENIED     PROBE_REASON_DENIED
+#define MAX_AGE_NS (10 * NS_PER_S)
 
-static struct probe_verdict judge(const struct probe_facts *facts)
+static struct probe_verdict evaluate(const struct probe_facts *facts)
 {
     struct probe_verdict verdict;
 
@@ -31,8 +31,8 @@ static struct probe_verdict judge(const struct probe_facts *facts)
     return verdict;
 }
 
-static void check(const struct probe_verdict *verdict, enum probe_outcome outcome,
-                  enum probe_reason reason, const char *text)
+static void assert_verdict(const struct probe_verdict *verdict, enum probe_outcome outcome,
+                           enum probe_reason reason, const char *text)
 {
     assert_string_equal(verdict->text, text);
     assert_int_equal(verdict->outcome, outcome);
@@ -45,7 +45,7 @@ static const struct {
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
-} answers[] = {
+} redis_cases[] = {
     {false, "+PONG\r\n", SUCCESS, NONE, "PONG in 2 ms"},
     {true, "+OK\r\n+PONG\r\n", SUCCESS, NONE, "PONG in 2 ms"},
     {false, "-NOAUTH Authentication required.\r\n", UNKNOWN, DENIED,
@@ -60,7 +60,7 @@ static const struct {
     {true, "+PONG\r\n", FAILURE, CONTENT, "refuses the credentials: \"PONG\""},
 };
 
-static void test_redis(void **unused)
+static void test_redis_verdicts(void **unused)
 {
     const struct probe_params params = {.type = PROBE_TYPE_REDIS, .timeout_ns = NS_PER_S};
     struct probe_redis_reply reply;
@@ -71,24 +71,26 @@ static void test_redis(void **unused)
                                       .redis = &reply};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(answers); at++) {
-        probe_redis_reply_clear(&reply, answers[at].with_login);
-        assert_int_equal(probe_redis_reply_feed(&reply, answers[at].wire, strlen(answers[at].wire)),
-                         PROBE_REDIS_DONE);
-        const struct probe_verdict verdict = judge(&facts);
-        check(&verdict, answers[at].outcome, answers[at].reason, answers[at].text);
+    for (size_t i = 0; i < ARRAY_SIZE(redis_cases); i++) {
+        probe_redis_reply_clear(&reply, redis_cases[i].with_login);
+        assert_int_equal(
+            probe_redis_reply_feed(&reply, redis_cases[i].wire, strlen(redis_cases[i].wire)),
+            PROBE_REDIS_DONE);
+        const struct probe_verdict verdict = evaluate(&facts);
+        assert_verdict(&verdict, redis_cases[i].outcome, redis_cases[i].reason,
+                       redis_cases[i].text);
     }
 }
 
 static const struct {
-    const char *rule;
+    const char *description;
     int64_t max_age_ns;
     bool mount;
     struct probe_file_facts file;
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
-} files[] = {
+} file_cases[] = {
     {"there", 0, false, {0}, SUCCESS, NONE, "there, seen in 2 ms"},
     {"missing", 0, false, {.error = ENOENT}, FAILURE, CONTENT, "there is no such file"},
     {"not allowed says nothing of it",
@@ -108,16 +110,16 @@ static const struct {
      "it cannot be looked at, error 12"},
     {"mounted", 0, true, {.is_mount = true}, SUCCESS, NONE, "mounted, seen in 2 ms"},
     {"only the folder below", 0, true, {0}, FAILURE, CONTENT, "nothing is mounted there"},
-    {"young", AGE, false, {.age_ns = AGE}, SUCCESS, NONE, "there, changed 10 s ago"},
+    {"young", MAX_AGE_NS, false, {.age_ns = MAX_AGE_NS}, SUCCESS, NONE, "there, changed 10 s ago"},
     {"old",
-     AGE,
+     MAX_AGE_NS,
      false,
-     {.age_ns = AGE + NS_PER_S},
+     {.age_ns = MAX_AGE_NS + NS_PER_S},
      FAILURE,
      CONTENT,
      "there, changed 11 s ago, wanted at most 10 s"},
     {"a clock that was set back",
-     AGE,
+     MAX_AGE_NS,
      false,
      {.age_ns = -NS_PER_S},
      SUCCESS,
@@ -125,34 +127,34 @@ static const struct {
      "there, changed 0.0 ms ago"},
 };
 
-static void test_files(void **unused)
+static void test_file_verdicts(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(files); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(file_cases); i++) {
         const struct probe_params params = {
             .type = PROBE_TYPE_FILE,
             .timeout_ns = NS_PER_S,
-            .file = {.max_age_ns = files[at].max_age_ns, .require_mount = files[at].mount}};
+            .file = {.max_age_ns = file_cases[i].max_age_ns, .require_mount = file_cases[i].mount}};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
                                           .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
-                                          .file = &files[at].file};
+                                          .file = &file_cases[i].file};
 
-        print_message("%s\n", files[at].rule);
-        const struct probe_verdict verdict = judge(&facts);
-        check(&verdict, files[at].outcome, files[at].reason, files[at].text);
+        print_message("%s\n", file_cases[i].description);
+        const struct probe_verdict verdict = evaluate(&facts);
+        assert_verdict(&verdict, file_cases[i].outcome, file_cases[i].reason, file_cases[i].text);
     }
 }
 
 /* A registry's folder: what is full can still be read. */
-static void test_room(void **unused)
+static void test_full_file_system_is_not_writable(void **unused)
 {
     static const struct {
         struct probe_file_facts file;
         enum probe_ability readable, writable;
         const char *text;
-    } rooms[] = {
+    } cases[] = {
         {{0}, PROBE_ABILITY_YES, PROBE_ABILITY_YES, "there, with room, seen in 2 ms"},
         {{.is_full = true}, PROBE_ABILITY_YES, PROBE_ABILITY_NO, "its file system is full"},
         {{.is_readonly = true},
@@ -164,18 +166,18 @@ static void test_room(void **unused)
     const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.require_space = true};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rooms); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
                                           .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
-                                          .file = &rooms[at].file};
-        const struct probe_verdict verdict = judge(&facts);
+                                          .file = &cases[i].file};
+        const struct probe_verdict verdict = evaluate(&facts);
 
-        assert_string_equal(verdict.text, rooms[at].text);
-        assert_int_equal(verdict.readable, rooms[at].readable);
-        assert_int_equal(verdict.writable, rooms[at].writable);
-        assert_int_equal(verdict.is_full, rooms[at].file.is_full);
+        assert_string_equal(verdict.text, cases[i].text);
+        assert_int_equal(verdict.readable, cases[i].readable);
+        assert_int_equal(verdict.writable, cases[i].writable);
+        assert_int_equal(verdict.is_full, cases[i].file.is_full);
     }
 }
 
@@ -184,7 +186,7 @@ static const struct {
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
-} commands[] = {
+} exec_cases[] = {
     {{PROBE_EXEC_STATUS, 0, "all well"}, SUCCESS, NONE, "status 0 in 2 ms, \"all well\""},
     {{PROBE_EXEC_STATUS, 0, ""}, SUCCESS, NONE, "status 0 in 2 ms"},
     {{PROBE_EXEC_STATUS, 1, "no table"},
@@ -210,20 +212,20 @@ static const struct {
      "the command was not run, \"no policy\""},
 };
 
-static void test_commands(void **unused)
+static void test_exec_verdicts(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(commands); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(exec_cases); i++) {
         const struct probe_params params = {.type = PROBE_TYPE_EXEC, .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,
                                           .transfer = PROBE_TRANSFER_DONE,
                                           .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = "",
-                                          .exec = &commands[at].end};
+                                          .exec = &exec_cases[i].end};
 
-        print_message("%s\n", commands[at].text);
-        const struct probe_verdict verdict = judge(&facts);
-        check(&verdict, commands[at].outcome, commands[at].reason, commands[at].text);
+        print_message("%s\n", exec_cases[i].text);
+        const struct probe_verdict verdict = evaluate(&facts);
+        assert_verdict(&verdict, exec_cases[i].outcome, exec_cases[i].reason, exec_cases[i].text);
     }
 }
 
@@ -235,7 +237,7 @@ static const struct {
     enum probe_reason reason;
     const char *text;
     bool by_arp;
-} breaks[] = {
+} transfer_cases[] = {
     {PROBE_TYPE_PING, PROBE_TRANSFER_DONE, PROBE_STAGE_ECHO, SUCCESS, NONE, "echo in 2 ms", false},
     {PROBE_TYPE_PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ECHO, FAILURE, PROBE_REASON_TIMEOUT,
      "no echo in 1 s", false},
@@ -249,29 +251,33 @@ static const struct {
      "connected, but no answer in 1 s", false},
 };
 
-static void test_breaks(void **unused)
+static void test_transfer_result_verdicts(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(breaks); at++) {
-        const struct probe_params params = {.type = (uint8_t)breaks[at].type,
+    for (size_t i = 0; i < ARRAY_SIZE(transfer_cases); i++) {
+        const struct probe_params params = {.type = (uint8_t)transfer_cases[i].type,
                                             .timeout_ns = NS_PER_S};
         const struct probe_facts facts = {.params = &params,
-                                          .transfer = breaks[at].transfer,
-                                          .answers_arp = breaks[at].by_arp,
-                                          .stage = breaks[at].stage,
+                                          .transfer = transfer_cases[i].transfer,
+                                          .answers_arp = transfer_cases[i].by_arp,
+                                          .stage = transfer_cases[i].stage,
                                           .elapsed_ns = 2 * NS_PER_MS,
                                           .detail = ""};
-        const struct probe_verdict verdict = judge(&facts);
+        const struct probe_verdict verdict = evaluate(&facts);
 
-        check(&verdict, breaks[at].outcome, breaks[at].reason, breaks[at].text);
+        assert_verdict(&verdict, transfer_cases[i].outcome, transfer_cases[i].reason,
+                       transfer_cases[i].text);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_redis),    cmocka_unit_test(test_files),  cmocka_unit_test(test_room),
-        cmocka_unit_test(test_commands), cmocka_unit_test(test_breaks),
+        cmocka_unit_test(test_redis_verdicts),
+        cmocka_unit_test(test_file_verdicts),
+        cmocka_unit_test(test_full_file_system_is_not_writable),
+        cmocka_unit_test(test_exec_verdicts),
+        cmocka_unit_test(test_transfer_result_verdicts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

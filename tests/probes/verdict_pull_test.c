@@ -12,9 +12,9 @@
 #include "probes/request.h"
 #include "probes/verdict/verdict.h"
 
-#define HEX   "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
-#define STORE "https://s3.example/b?Signature=secret"
-#define DONE  PROBE_TRANSFER_DONE
+#define HEX         "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+#define STORAGE_URL "https://s3.example/b?Signature=secret"
+#define DONE        PROBE_TRANSFER_DONE
 
 static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY,
                                            .url = "https://192.0.2.1:5000",
@@ -23,7 +23,7 @@ static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY,
                                            .rise = 1,
                                            .fall = 2};
 
-static void test_parts(void **unused)
+static void test_finds_next_digest_in_manifest(void **unused)
 {
     static const struct {
         const char *body;
@@ -39,12 +39,12 @@ static void test_parts(void **unused)
     char digest[PROBE_JSON_DIGEST_BYTES];
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (probe_json_manifest(rows[at].body, strlen(rows[at].body), digest) != rows[at].part)
-            fail_msg("%s", rows[at].body);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (probe_json_manifest(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
+            fail_msg("%s", rows[i].body);
 }
 
-static void test_targets(void **unused)
+static void test_classifies_redirect_targets(void **unused)
 {
     static const struct {
         const char *url;
@@ -64,57 +64,62 @@ static void test_targets(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (probe_redirect_classify(&params, rows[at].url).kind != rows[at].kind)
-            fail_msg("%s", rows[at].url);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (probe_redirect_classify(&params, rows[i].url).kind != rows[i].kind)
+            fail_msg("%s", rows[i].url);
 }
 
 static const struct {
-    const char *place;
+    const char *location;
     enum probe_transfer transfer;
     int status;
     const char *body;
     bool fails;
-    enum probe_blocker obstacle;
+    enum probe_blocker blocker;
     const char *text;
-} ends[] = {
-    {STORE, DONE, 200, "", false, PROBE_BLOCKER_NONE, "with a blob from s3.example"},
+} redirect_cases[] = {
+    {STORAGE_URL, DONE, 200, "", false, PROBE_BLOCKER_NONE, "with a blob from s3.example"},
     {"", DONE, 404, "", false, PROBE_BLOCKER_BLOB, "but not its blob: 404"},
     {"", DONE, 500, "", true, PROBE_BLOCKER_BLOB, "but not its blob: 500"},
     {"", DONE, 307, "", false, PROBE_BLOCKER_BLOB, "307 without a place"},
-    {STORE, DONE, 403, "<Code>AccessDenied<", false, PROBE_BLOCKER_REDIRECT, "403, AccessDenied"},
-    {STORE, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_BLOCKER_REDIRECT, "NotMatch"},
-    {STORE, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_BLOCKER_REDIRECT, "no answer in 1 s"},
-    {STORE, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_BLOCKER_REDIRECT, "s3.example: detail"},
-    {STORE, DONE, 302, "", true, PROBE_BLOCKER_REDIRECT, "the redirects do not end"},
+    {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_BLOCKER_REDIRECT,
+     "403, AccessDenied"},
+    {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_BLOCKER_REDIRECT,
+     "NotMatch"},
+    {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_BLOCKER_REDIRECT, "no answer in 1 s"},
+    {STORAGE_URL, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_BLOCKER_REDIRECT,
+     "s3.example: detail"},
+    {STORAGE_URL, DONE, 302, "", true, PROBE_BLOCKER_REDIRECT, "the redirects do not end"},
     {"http://[::1]/", DONE, 307, "", true, PROBE_BLOCKER_LOOPBACK, "the client itself"},
 };
 
-static void test_ends(void **unused)
+static void test_redirect_verdicts(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(ends); at++) {
-        struct probe_web_facts web = {.redirect = probe_redirect_classify(&params, ends[at].place)};
-        struct probe_reply reply = {.status = ends[at].status};
+    for (size_t i = 0; i < ARRAY_SIZE(redirect_cases); i++) {
+        struct probe_web_facts web = {
+            .redirect = probe_redirect_classify(&params, redirect_cases[i].location)};
+        struct probe_reply reply = {.status = redirect_cases[i].status};
         const struct probe_facts facts = {.params = &params,
                                           .step = PROBE_REQUEST_REDIRECT,
-                                          .transfer = ends[at].transfer,
+                                          .transfer = redirect_cases[i].transfer,
                                           .detail = "detail",
                                           .reply = &reply,
                                           .web = &web};
         struct probe_verdict verdict;
 
-        probe_reply_add_body(&reply, ends[at].body, strlen(ends[at].body));
+        probe_reply_add_body(&reply, redirect_cases[i].body, strlen(redirect_cases[i].body));
         while (!probe_verdict_evaluate(&facts, &verdict))
             assert_true(++web.redirect_count <= 10);
-        if (verdict.outcome != (ends[at].fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS) ||
-            verdict.blocker != ends[at].obstacle || !strstr(verdict.text, ends[at].text) ||
-            strstr(verdict.text, "secret"))
-            fail_msg("row %zu: %s", at, verdict.text);
+        if (verdict.outcome !=
+                (redirect_cases[i].fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS) ||
+            verdict.blocker != redirect_cases[i].blocker ||
+            !strstr(verdict.text, redirect_cases[i].text) || strstr(verdict.text, "secret"))
+            fail_msg("row %zu: %s", i, verdict.text);
     }
 }
 
-static void test_index_of_indexes_ends(void **unused)
+static void test_nested_index_ends_the_pull(void **unused)
 {
     const struct probe_web_facts web = {.part = PROBE_JSON_IMAGE};
     const struct probe_reply reply = {.status = 200};
@@ -127,31 +132,31 @@ static void test_index_of_indexes_ends(void **unused)
     assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
 }
 
-static void test_one_obstacle_is_not_told(void **unused)
+static void test_blocker_is_reported_only_if_repeated(void **unused)
 {
-    static const bool met[] = {1, 0, 1, 1, 0}, told[] = {0, 0, 0, 1, 0};
+    static const bool occurred[] = {1, 0, 1, 1, 0}, reported[] = {0, 0, 0, 1, 0};
     struct probe_state state = {.params = params};
     const struct monotime now = {1};
 
     (void)unused;
     probe_health_reset(&state, true, now);
-    for (size_t at = 0; at < ARRAY_SIZE(met); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(occurred); i++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                              .blocker = met[at] ? PROBE_BLOCKER_NAME
-                                                                 : PROBE_BLOCKER_NONE};
+                                              .blocker = occurred[i] ? PROBE_BLOCKER_NAME
+                                                                     : PROBE_BLOCKER_NONE};
 
         probe_health_record(&state, &verdict, now, now);
-        assert_int_equal(state.blocker == PROBE_BLOCKER_NAME, told[at]);
+        assert_int_equal(state.blocker == PROBE_BLOCKER_NAME, reported[i]);
         assert_int_equal(state.health, PROBE_UP);
     }
 }
 
-static void test_token_server(void **unused)
+static void test_token_server_outage_is_a_blocker(void **unused)
 {
     static const struct {
         enum probe_transfer transfer;
         int status;
-        enum probe_blocker obstacle;
+        enum probe_blocker blocker;
     } rows[] = {
         {PROBE_TRANSFER_REFUSED, 0, PROBE_BLOCKER_TOKEN},
         {PROBE_TRANSFER_TIMEOUT, 0, PROBE_BLOCKER_TOKEN},
@@ -161,31 +166,31 @@ static void test_token_server(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct probe_facts facts = {
             .params = &params,
             .step = PROBE_REQUEST_TOKEN,
-            .transfer = rows[at].transfer,
+            .transfer = rows[i].transfer,
             .detail = "",
-            .reply = &(struct probe_reply){.status = rows[at].status},
+            .reply = &(struct probe_reply){.status = rows[i].status},
             .web = &(struct probe_web_facts){.credentials = PROBE_WEB_CREDENTIALS_LOADED}};
         struct probe_verdict verdict;
 
         assert_true(probe_verdict_evaluate(&facts, &verdict));
         assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
-        assert_int_equal(verdict.blocker, rows[at].obstacle);
+        assert_int_equal(verdict.blocker, rows[i].blocker);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_parts),
-        cmocka_unit_test(test_targets),
-        cmocka_unit_test(test_token_server),
-        cmocka_unit_test(test_ends),
-        cmocka_unit_test(test_index_of_indexes_ends),
-        cmocka_unit_test(test_one_obstacle_is_not_told),
+        cmocka_unit_test(test_finds_next_digest_in_manifest),
+        cmocka_unit_test(test_classifies_redirect_targets),
+        cmocka_unit_test(test_token_server_outage_is_a_blocker),
+        cmocka_unit_test(test_redirect_verdicts),
+        cmocka_unit_test(test_nested_index_ends_the_pull),
+        cmocka_unit_test(test_blocker_is_reported_only_if_repeated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,26 +11,26 @@
 #include "probes/request.h"
 #include "probes/verdict/verdict.h"
 
-#define SUCCESS PROBE_OUTCOME_SUCCESS
-#define FAILURE PROBE_OUTCOME_FAILURE
-#define UNKNOWN PROBE_OUTCOME_UNKNOWN
-#define PING    PROBE_REQUEST_PING
-#define READ    PROBE_REQUEST_READ
-#define API     "Docker-Distribution-Api-Version: registry/2.0\n"
-#define JSON    "Content-Type: application/json\n"
-#define CODE(c) "\n{\"errors\":[{\"code\":\"" c "\",\"message\":\"m\"}]}"
-#define GOES_ON NULL /* no verdict yet: the next step is asked */
+#define SUCCESS       PROBE_OUTCOME_SUCCESS
+#define FAILURE       PROBE_OUTCOME_FAILURE
+#define UNKNOWN       PROBE_OUTCOME_UNKNOWN
+#define PING          PROBE_REQUEST_PING
+#define READ          PROBE_REQUEST_READ
+#define API_HEADER    "Docker-Distribution-Api-Version: registry/2.0\n"
+#define JSON          "Content-Type: application/json\n"
+#define ERROR_BODY(c) "\n{\"errors\":[{\"code\":\"" c "\",\"message\":\"m\"}]}"
+#define NO_VERDICT    NULL /* no verdict yet: the next step is asked */
 
-struct answer {
-    const char *rule;
-    unsigned which; /* step of a registry, check of MinIO */
+struct response_case {
+    const char *description;
+    unsigned step_or_check; /* step of a registry, check of MinIO */
     const char *wire;
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
 };
 
-static const struct answer minio[] = {
+static const struct response_case minio_cases[] = {
     {"live", PROBE_CHECK_LIVE, "HTTP/1.1 200 OK\nServer: MinIO\n", SUCCESS, PROBE_REASON_NONE,
      "200 in 2 ms"},
     {"a server like MinIO is fine", PROBE_CHECK_READY,
@@ -86,10 +86,10 @@ static const struct answer minio[] = {
      UNKNOWN, PROBE_REASON_CONTENT, "404 from \"a?[2J?b\", not the health answer of MinIO"},
 };
 
-static const struct answer registry[] = {
-    {"/v2/ alone proves nothing", PING, "HTTP/1.1 200 OK\n" API "\n{}", 0, 0, GOES_ON},
-    {"credentials wanted", PING, "HTTP/1.1 401 Unauthorized\n" API, SUCCESS, PROBE_REASON_NONE,
-     "401 in 2 ms, asks for credentials: nothing was read"},
+static const struct response_case registry_cases[] = {
+    {"/v2/ alone proves nothing", PING, "HTTP/1.1 200 OK\n" API_HEADER "\n{}", 0, 0, NO_VERDICT},
+    {"credentials wanted", PING, "HTTP/1.1 401 Unauthorized\n" API_HEADER, SUCCESS,
+     PROBE_REASON_NONE, "401 in 2 ms, asks for credentials: nothing was read"},
     {"no API header", PING, "HTTP/1.1 200 OK\nServer: nginx\nContent-Type: text/html\n", FAILURE,
      PROBE_REASON_CONTENT, "200 from \"nginx\" with a web page, not the /v2/ of a registry"},
     {"401 of something else", PING, "HTTP/1.1 401 Unauthorized\nServer: squid\n", FAILURE,
@@ -97,42 +97,46 @@ static const struct answer registry[] = {
     {"another version of the API", PING,
      "HTTP/1.1 200 OK\nDocker-Distribution-Api-Version: registry/1.0\n", FAILURE,
      PROBE_REASON_CONTENT, "200, not the /v2/ of a registry"},
-    {"404 of anything", PING, "HTTP/1.1 404 Not Found\n" API, FAILURE, PROBE_REASON_CONTENT,
+    {"404 of anything", PING, "HTTP/1.1 404 Not Found\n" API_HEADER, FAILURE, PROBE_REASON_CONTENT,
      "404, not the /v2/ of a registry"},
-    {"its health check fails", PING, "HTTP/1.1 503 Service Unavailable\n" JSON CODE("UNAVAILABLE"),
-     FAILURE, PROBE_REASON_STATUS, "503 in 2 ms, UNAVAILABLE"},
+    {"its health check fails", PING,
+     "HTTP/1.1 503 Service Unavailable\n" JSON ERROR_BODY("UNAVAILABLE"), FAILURE,
+     PROBE_REASON_STATUS, "503 in 2 ms, UNAVAILABLE"},
     {"a proxy without registry", PING, "HTTP/1.1 502 Bad Gateway\nServer: nginx\n", FAILURE,
      PROBE_REASON_STATUS, "502 in 2 ms"},
-    {"too many requests", PING, "HTTP/1.1 429 Too Many Requests\n" API CODE("TOOMANYREQUESTS"),
-     FAILURE, PROBE_REASON_STATUS, "429 in 2 ms, TOOMANYREQUESTS"},
-    {"read", READ, "HTTP/1.1 200 OK\n" API, SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
+    {"too many requests", PING,
+     "HTTP/1.1 429 Too Many Requests\n" API_HEADER ERROR_BODY("TOOMANYREQUESTS"), FAILURE,
+     PROBE_REASON_STATUS, "429 in 2 ms, TOOMANYREQUESTS"},
+    {"read", READ, "HTTP/1.1 200 OK\n" API_HEADER, SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
     {"read without API header", READ, "HTTP/1.1 200 OK\nDocker-Content-Digest: sha256:0\n", SUCCESS,
      PROBE_REASON_NONE, "200 in 2 ms"},
     {"read of a stranger", READ, "HTTP/1.1 200 OK\nContent-Type: text/html\n", FAILURE,
      PROBE_REASON_CONTENT, "200 with a web page, not a registry's answer to a read"},
     {"no such image asks storage too", READ,
-     "HTTP/1.1 404 Not Found\n" API CODE("MANIFEST_UNKNOWN"), SUCCESS, PROBE_REASON_NONE,
-     "404 in 2 ms, MANIFEST_UNKNOWN"},
-    {"no such repository too", READ, "HTTP/1.1 404 Not Found\n" JSON CODE("NAME_UNKNOWN"), SUCCESS,
-     PROBE_REASON_NONE, "404 in 2 ms, NAME_UNKNOWN"},
-    {"Harbor has no such project", READ, "HTTP/1.1 404 Not Found\n" JSON CODE("NOT_FOUND"), SUCCESS,
-     PROBE_REASON_NONE, "404 in 2 ms, NOT_FOUND"},
-    {"404 not of the API", READ, "HTTP/1.1 404 Not Found\n" API "\n404 page not found\n", FAILURE,
-     PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
-    {"404 of another code", READ, "HTTP/1.1 404 Not Found\n" API CODE("BLOB_UNKNOWN"), FAILURE,
-     PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
-    {"a code that only begins so", READ, "HTTP/1.1 404 Not Found\n" API CODE("NAME_UNKNOWN_X"),
+     "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("MANIFEST_UNKNOWN"), SUCCESS,
+     PROBE_REASON_NONE, "404 in 2 ms, MANIFEST_UNKNOWN"},
+    {"no such repository too", READ, "HTTP/1.1 404 Not Found\n" JSON ERROR_BODY("NAME_UNKNOWN"),
+     SUCCESS, PROBE_REASON_NONE, "404 in 2 ms, NAME_UNKNOWN"},
+    {"Harbor has no such project", READ, "HTTP/1.1 404 Not Found\n" JSON ERROR_BODY("NOT_FOUND"),
+     SUCCESS, PROBE_REASON_NONE, "404 in 2 ms, NOT_FOUND"},
+    {"404 not of the API", READ, "HTTP/1.1 404 Not Found\n" API_HEADER "\n404 page not found\n",
      FAILURE, PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
-    {"the read wants credentials", READ, "HTTP/1.1 401 Unauthorized\n" API CODE("UNAUTHORIZED"),
-     SUCCESS, PROBE_REASON_NONE, "401 in 2 ms, asks for credentials: nothing was read"},
-    {"storage fails", READ, "HTTP/1.1 500 Internal Server Error\n" API CODE("UNKNOWN"), FAILURE,
-     PROBE_REASON_STATUS, "500 in 2 ms, UNKNOWN"},
+    {"404 of another code", READ, "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("BLOB_UNKNOWN"),
+     FAILURE, PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
+    {"a code that only begins so", READ,
+     "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("NAME_UNKNOWN_X"), FAILURE,
+     PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
+    {"the read wants credentials", READ,
+     "HTTP/1.1 401 Unauthorized\n" API_HEADER ERROR_BODY("UNAUTHORIZED"), SUCCESS,
+     PROBE_REASON_NONE, "401 in 2 ms, asks for credentials: nothing was read"},
+    {"storage fails", READ, "HTTP/1.1 500 Internal Server Error\n" API_HEADER ERROR_BODY("UNKNOWN"),
+     FAILURE, PROBE_REASON_STATUS, "500 in 2 ms, UNKNOWN"},
     {"storage fails, the code is unknown", READ,
-     "HTTP/1.1 503 Service Unavailable\n" API CODE("MANIFEST_UNKNOWN"), FAILURE,
+     "HTTP/1.1 503 Service Unavailable\n" API_HEADER ERROR_BODY("MANIFEST_UNKNOWN"), FAILURE,
      PROBE_REASON_STATUS, "503 in 2 ms, MANIFEST_UNKNOWN"},
 };
 
-static const struct answer http[] = {
+static const struct response_case http_cases[] = {
     {"within", 0, "HTTP/1.1 200 OK\n", SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
     {"the last one", 0, "HTTP/1.1 299 Fine\n", SUCCESS, PROBE_REASON_NONE, "299 in 2 ms"},
     {"above", 0, "HTTP/1.1 300 Choices\n", FAILURE, PROBE_REASON_STATUS,
@@ -141,7 +145,7 @@ static const struct answer http[] = {
      "199 in 2 ms, wanted 200 to 299"},
 };
 
-static void receive(struct probe_reply *reply, const char *wire)
+static void feed_response(struct probe_reply *reply, const char *wire)
 {
     probe_reply_clear(reply);
     while (*wire != '\0' && *wire != '\n') {
@@ -155,17 +159,17 @@ static void receive(struct probe_reply *reply, const char *wire)
         assert_true(probe_reply_add_body(reply, wire + 1, strlen(wire + 1)));
 }
 
-static void check_answer(const struct answer *row, const struct probe_facts *facts)
+static void check_response(const struct response_case *row, const struct probe_facts *facts)
 {
     struct probe_verdict verdict;
-    const bool final = probe_verdict_evaluate(facts, &verdict);
+    const bool is_final = probe_verdict_evaluate(facts, &verdict);
 
-    if (final != (row->text != GOES_ON))
-        fail_msg("%s: %s", row->rule, final ? verdict.text : "goes on");
-    if (!final)
+    if (is_final != (row->text != NO_VERDICT))
+        fail_msg("%s: %s", row->description, is_final ? verdict.text : "goes on");
+    if (!is_final)
         return;
     if (verdict.outcome != row->outcome || verdict.reason != row->reason || !verdict.responded)
-        fail_msg("%s: outcome %d, reason %s: %s", row->rule, (int)verdict.outcome,
+        fail_msg("%s: outcome %d, reason %s: %s", row->description, (int)verdict.outcome,
                  probe_verdict_reason_name(verdict.reason), verdict.text);
     assert_string_equal(verdict.text, row->text);
     assert_int_equal(verdict.shallow,
@@ -174,49 +178,49 @@ static void check_answer(const struct answer *row, const struct probe_facts *fac
     assert_string_equal(verdict.server_status, facts->reply->server_status);
 }
 
-static void check_answers(const struct answer *rows, size_t count, enum probe_type type)
+static void check_responses(const struct response_case *rows, size_t count, enum probe_type type)
 {
-    for (size_t at = 0; at < count; at++) {
+    for (size_t i = 0; i < count; i++) {
         const struct probe_params params = {.type = (uint8_t)type,
-                                            .check = (uint8_t)rows[at].which,
+                                            .check = (uint8_t)rows[i].step_or_check,
                                             .status_count = 1,
                                             .status = {{200, 299}}};
         struct probe_reply reply = {.status = 0};
         const struct probe_facts facts = {
             .params = &params,
-            .step = type == PROBE_TYPE_REGISTRY ? rows[at].which : 0,
+            .step = type == PROBE_TYPE_REGISTRY ? rows[i].step_or_check : 0,
             .transfer = PROBE_TRANSFER_DONE,
             .elapsed_ns = 2 * NS_PER_MS,
             .detail = "",
             .reply = &reply,
         };
 
-        receive(&reply, rows[at].wire);
-        check_answer(&rows[at], &facts);
+        feed_response(&reply, rows[i].wire);
+        check_response(&rows[i], &facts);
     }
 }
 
-#define CHECK_ANSWERS(rows, type) check_answers(rows, ARRAY_SIZE(rows), type)
+#define CHECK_RESPONSES(rows, type) check_responses(rows, ARRAY_SIZE(rows), type)
 
-static void test_answers(void **unused)
+static void test_http_response_verdicts(void **unused)
 {
     (void)unused;
-    CHECK_ANSWERS(minio, PROBE_TYPE_MINIO);
-    CHECK_ANSWERS(registry, PROBE_TYPE_REGISTRY);
-    CHECK_ANSWERS(http, PROBE_TYPE_HTTP);
+    CHECK_RESPONSES(minio_cases, PROBE_TYPE_MINIO);
+    CHECK_RESPONSES(registry_cases, PROBE_TYPE_REGISTRY);
+    CHECK_RESPONSES(http_cases, PROBE_TYPE_HTTP);
 }
 
 static const struct {
     enum probe_type type;
-    unsigned which;
+    unsigned step_or_check;
     enum probe_transfer transfer;
     enum probe_stage stage;
-    int64_t overslept_ms;
+    int64_t stall_ms;
     const char *detail;
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
-} broken[] = {
+} transfer_cases[] = {
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_DONE, 0, 0, "", SUCCESS, PROBE_REASON_NONE,
      "connected in 2 ms"},
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0, "Failed to connect",
@@ -274,39 +278,41 @@ static const struct {
      FAILURE, PROBE_REASON_REFUSED, "connection refused"},
 };
 
-static void test_broken_transfers(void **unused)
+static void test_failed_transfer_verdicts(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(broken); at++) {
-        const struct probe_params params = {.type = (uint8_t)broken[at].type,
-                                            .check = (uint8_t)broken[at].which,
+    for (size_t i = 0; i < ARRAY_SIZE(transfer_cases); i++) {
+        const struct probe_params params = {.type = (uint8_t)transfer_cases[i].type,
+                                            .check = (uint8_t)transfer_cases[i].step_or_check,
                                             .timeout_ns = 500 * NS_PER_MS};
-        const struct probe_reply reply = {.status = broken[at].stage == PROBE_STAGE_BODY ? 200 : 0};
+        const struct probe_reply reply = {
+            .status = transfer_cases[i].stage == PROBE_STAGE_BODY ? 200 : 0};
         const struct probe_facts facts = {
             .params = &params,
-            .step = broken[at].type == PROBE_TYPE_REGISTRY ? broken[at].which : 0,
-            .transfer = broken[at].transfer,
-            .stage = broken[at].stage,
+            .step =
+                transfer_cases[i].type == PROBE_TYPE_REGISTRY ? transfer_cases[i].step_or_check : 0,
+            .transfer = transfer_cases[i].transfer,
+            .stage = transfer_cases[i].stage,
             .elapsed_ns = 2 * NS_PER_MS,
-            .stall_ns = broken[at].overslept_ms * NS_PER_MS,
-            .detail = broken[at].detail,
+            .stall_ns = transfer_cases[i].stall_ms * NS_PER_MS,
+            .detail = transfer_cases[i].detail,
             .reply = &reply,
         };
         struct probe_verdict verdict;
 
         assert_true(probe_verdict_evaluate(&facts, &verdict));
-        assert_string_equal(verdict.text, broken[at].text);
-        assert_int_equal(verdict.outcome, broken[at].outcome);
-        assert_int_equal(verdict.reason, broken[at].reason);
-        assert_int_equal(verdict.responded, broken[at].transfer == PROBE_TRANSFER_DONE);
+        assert_string_equal(verdict.text, transfer_cases[i].text);
+        assert_int_equal(verdict.outcome, transfer_cases[i].outcome);
+        assert_int_equal(verdict.reason, transfer_cases[i].reason);
+        assert_int_equal(verdict.responded, transfer_cases[i].transfer == PROBE_TRANSFER_DONE);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_broken_transfers),
+        cmocka_unit_test(test_http_response_verdicts),
+        cmocka_unit_test(test_failed_transfer_verdicts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

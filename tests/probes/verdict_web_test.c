@@ -11,31 +11,31 @@
 #include "probes/request.h"
 #include "probes/verdict/verdict.h"
 
-#define SUCCESS PROBE_OUTCOME_SUCCESS
-#define FAILURE PROBE_OUTCOME_FAILURE
-#define UNKNOWN PROBE_OUTCOME_UNKNOWN
-#define PING    PROBE_REQUEST_PING
-#define READ    PROBE_REQUEST_READ
-#define TOKEN   PROBE_REQUEST_TOKEN
-#define HEALTH  PROBE_REQUEST_HEALTH
-#define WRITE   PROBE_REQUEST_WRITE
-#define FORGET  PROBE_REQUEST_DELETE
-#define NONE    PROBE_REASON_NONE
-#define STATUS  PROBE_REASON_STATUS
-#define CONTENT PROBE_REASON_CONTENT
-#define DENIED  PROBE_REASON_DENIED
-#define YES     PROBE_ABILITY_YES
-#define NO      PROBE_ABILITY_NO
-#define MAYBE   PROBE_ABILITY_UNKNOWN
-#define API     "Docker-Distribution-Api-Version: registry/2.0\n"
-#define BASIC   API "WWW-Authenticate: Basic realm=\"lab\"\n"
-#define BEARER  API "WWW-Authenticate: Bearer realm=\"http://t/x\",service=\"s\"\n"
-#define CODE(c) "\n{\"errors\":[{\"code\":\"" c "\"}]}"
-#define XML(c)  "\n<?xml version=\"1.0\"?>\n<Error><Code>" c "</Code></Error>"
+#define SUCCESS          PROBE_OUTCOME_SUCCESS
+#define FAILURE          PROBE_OUTCOME_FAILURE
+#define UNKNOWN          PROBE_OUTCOME_UNKNOWN
+#define PING             PROBE_REQUEST_PING
+#define READ             PROBE_REQUEST_READ
+#define TOKEN            PROBE_REQUEST_TOKEN
+#define HEALTH           PROBE_REQUEST_HEALTH
+#define WRITE            PROBE_REQUEST_WRITE
+#define DELETE_VERSION   PROBE_REQUEST_DELETE
+#define NONE             PROBE_REASON_NONE
+#define STATUS           PROBE_REASON_STATUS
+#define CONTENT          PROBE_REASON_CONTENT
+#define DENIED           PROBE_REASON_DENIED
+#define YES              PROBE_ABILITY_YES
+#define NO               PROBE_ABILITY_NO
+#define MAYBE            PROBE_ABILITY_UNKNOWN
+#define API_HEADER       "Docker-Distribution-Api-Version: registry/2.0\n"
+#define BASIC            API_HEADER "WWW-Authenticate: Basic realm=\"lab\"\n"
+#define BEARER           API_HEADER "WWW-Authenticate: Bearer realm=\"http://t/x\",service=\"s\"\n"
+#define ERROR_BODY(c)    "\n{\"errors\":[{\"code\":\"" c "\"}]}"
+#define S3_ERROR_BODY(c) "\n<?xml version=\"1.0\"?>\n<Error><Code>" c "</Code></Error>"
 
 /* Facts that differ from row to row. */
-struct case_of {
-    const char *rule;
+struct verdict_case {
+    const char *description;
     unsigned step;
     enum probe_transfer transfer;
     struct probe_web_facts web;
@@ -49,18 +49,18 @@ struct case_of {
     bool shallow;
 };
 
-#define WRITING                                                                                    \
+#define AFTER_READ                                                                                 \
     {                                                                                              \
         .read_status = 404, .read_ns = NS_PER_MS, .read_code = "NoSuchKey"                         \
     }
 
-#define KEPT                                                                                       \
+#define AFTER_VERSIONED_WRITE                                                                      \
     {                                                                                              \
         .read_status = 404, .read_ns = NS_PER_MS, .read_code = "NoSuchKey",                        \
         .write_ns = 2 * NS_PER_MS, .version = "v"                                                  \
     }
 
-static const struct case_of stores[] = {
+static const struct verdict_case s3_cases[] = {
     {"a read, then a write",
      PING,
      0,
@@ -77,7 +77,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 404 Not Found\n" XML("NoSuchKey"),
+     "HTTP/1.1 404 Not Found\n" S3_ERROR_BODY("NoSuchKey"),
      0,
      0,
      NULL,
@@ -89,7 +89,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 404 Not Found\n" XML("NoSuchBucket"),
+     "HTTP/1.1 404 Not Found\n" S3_ERROR_BODY("NoSuchBucket"),
      FAILURE,
      STATUS,
      "404 in 3 ms, NoSuchBucket: there is no such bucket",
@@ -101,7 +101,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 404 Not Found\n" XML("NoSuchKeyX"),
+     "HTTP/1.1 404 Not Found\n" S3_ERROR_BODY("NoSuchKeyX"),
      FAILURE,
      STATUS,
      "404 in 3 ms, NoSuchKeyX",
@@ -113,7 +113,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 503 Slow Down\n" XML("SlowDownRead"),
+     "HTTP/1.1 503 Slow Down\n" S3_ERROR_BODY("SlowDownRead"),
      FAILURE,
      STATUS,
      "503 in 3 ms, SlowDownRead: not enough drives to read",
@@ -125,7 +125,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 503 Slow Down\n" XML("SlowDown"),
+     "HTTP/1.1 503 Slow Down\n" S3_ERROR_BODY("SlowDown"),
      FAILURE,
      STATUS,
      "503 in 3 ms, SlowDown: the store asks for patience, or has lost its quorum",
@@ -137,7 +137,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 503 No\n" XML("XMinioBucketMetadataNotInitialized"),
+     "HTTP/1.1 503 No\n" S3_ERROR_BODY("XMinioBucketMetadataNotInitialized"),
      FAILURE,
      STATUS,
      "503 in 3 ms, XMinioBucketMetadataNotInitiali: the store is starting",
@@ -149,7 +149,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 403 Forbidden\n" XML("RequestTimeTooSkewed"),
+     "HTTP/1.1 403 Forbidden\n" S3_ERROR_BODY("RequestTimeTooSkewed"),
      FAILURE,
      DENIED,
      "403 in 3 ms, RequestTimeTooSkewed: this host's clock and the store's are too far apart",
@@ -161,7 +161,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 403 Forbidden\n" XML("SignatureDoesNotMatch"),
+     "HTTP/1.1 403 Forbidden\n" S3_ERROR_BODY("SignatureDoesNotMatch"),
      UNKNOWN,
      DENIED,
      "403 in 3 ms, SignatureDoesNotMatch: the secret key is wrong",
@@ -209,7 +209,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 301 Moved\n" XML("PermanentRedirect"),
+     "HTTP/1.1 301 Moved\n" S3_ERROR_BODY("PermanentRedirect"),
      UNKNOWN,
      DENIED,
      "301 in 3 ms, PermanentRedirect: the bucket is in another region",
@@ -221,7 +221,7 @@ static const struct case_of stores[] = {
      PING,
      0,
      {0},
-     "HTTP/1.1 400 No\n" XML("AuthorizationHeaderMalformed"),
+     "HTTP/1.1 400 No\n" S3_ERROR_BODY("AuthorizationHeaderMalformed"),
      UNKNOWN,
      DENIED,
      "400 in 3 ms, AuthorizationHeaderMalformed: most likely the region is another one",
@@ -229,37 +229,41 @@ static const struct case_of stores[] = {
      MAYBE,
      MAYBE,
      false},
-    {"written", WRITE, 0, WRITING, "HTTP/1.1 200 OK\n", SUCCESS, NONE,
+    {"written", WRITE, 0, AFTER_READ, "HTTP/1.1 200 OK\n", SUCCESS, NONE,
      "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms", 0, YES, YES, false},
-    {"a write that the bucket would keep", WRITE, 0, KEPT, "HTTP/1.1 200 OK\n", 0, 0, NULL, FORGET,
-     MAYBE, MAYBE, false},
-    {"is deleted", FORGET, 0, KEPT, "HTTP/1.1 204 No Content\n", SUCCESS, NONE,
-     "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms", 0, YES, YES, false},
-    {"if that is allowed", FORGET, 0, KEPT, "HTTP/1.1 403 No\n" XML("AccessDenied"), SUCCESS,
-     DENIED,
+    {"a write that the bucket would keep", WRITE, 0, AFTER_VERSIONED_WRITE, "HTTP/1.1 200 OK\n", 0,
+     0, NULL, DELETE_VERSION, MAYBE, MAYBE, false},
+    {"is deleted", DELETE_VERSION, 0, AFTER_VERSIONED_WRITE, "HTTP/1.1 204 No Content\n", SUCCESS,
+     NONE, "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms", 0, YES, YES, false},
+    {"if that is allowed", DELETE_VERSION, 0, AFTER_VERSIONED_WRITE,
+     "HTTP/1.1 403 No\n" S3_ERROR_BODY("AccessDenied"), SUCCESS, DENIED,
      "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms, but its version stays: 403, AccessDenied: the credentials do not allow this",
      0, YES, YES, false},
-    {"or ends in time", FORGET, PROBE_TRANSFER_TIMEOUT, KEPT, "", SUCCESS, NONE,
-     "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms, but its version stays", 0, YES, YES, false},
-    {"write quorum lost", WRITE, 0, WRITING, "HTTP/1.1 503 Slow Down\n" XML("SlowDownWrite"),
-     FAILURE, STATUS,
+    {"or ends in time", DELETE_VERSION, PROBE_TRANSFER_TIMEOUT, AFTER_VERSIONED_WRITE, "", SUCCESS,
+     NONE, "read 404 in 1 ms (NoSuchKey), write 200 in 2 ms, but its version stays", 0, YES, YES,
+     false},
+    {"write quorum lost", WRITE, 0, AFTER_READ,
+     "HTTP/1.1 503 Slow Down\n" S3_ERROR_BODY("SlowDownWrite"), FAILURE, STATUS,
      "read 404 in 1 ms (NoSuchKey), but write 503 in 2 ms, SlowDownWrite: not enough drives to write",
      0, YES, NO, false},
-    {"may not write", WRITE, 0, WRITING, "HTTP/1.1 403 No\n" XML("AccessDenied"), UNKNOWN, DENIED,
+    {"may not write", WRITE, 0, AFTER_READ, "HTTP/1.1 403 No\n" S3_ERROR_BODY("AccessDenied"),
+     UNKNOWN, DENIED,
      "read 404 in 1 ms (NoSuchKey), but write 403 in 2 ms, AccessDenied: the credentials do not allow this",
      0, YES, MAYBE, false},
-    {"clocks drift apart", WRITE, 0, WRITING, "HTTP/1.1 403 No\n" XML("RequestTimeTooSkewed"),
-     FAILURE, DENIED,
+    {"clocks drift apart", WRITE, 0, AFTER_READ,
+     "HTTP/1.1 403 No\n" S3_ERROR_BODY("RequestTimeTooSkewed"), FAILURE, DENIED,
      "read 404 in 1 ms (NoSuchKey), but write 403 in 2 ms, RequestTimeTooSkewed: this host's clock and the store's are too far apart",
      0, YES, NO, false},
-    {"full", WRITE, 0, WRITING, "HTTP/1.1 507 No\n" XML("XMinioStorageFull"), FAILURE, STATUS,
+    {"full", WRITE, 0, AFTER_READ, "HTTP/1.1 507 No\n" S3_ERROR_BODY("XMinioStorageFull"), FAILURE,
+     STATUS,
      "read 404 in 1 ms (NoSuchKey), but write 507 in 2 ms, XMinioStorageFull: the store is full", 0,
      YES, NO, false},
-    {"a write that hangs says nothing", WRITE, PROBE_TRANSFER_TIMEOUT, WRITING, "", UNKNOWN,
+    {"a write that hangs says nothing", WRITE, PROBE_TRANSFER_TIMEOUT, AFTER_READ, "", UNKNOWN,
      PROBE_REASON_TIMEOUT,
      "read 404 in 1 ms (NoSuchKey), but the write did not end in time: a silent peer delays it", 0,
      YES, MAYBE, false},
-    {"nor one that is cut", WRITE, PROBE_TRANSFER_RESET, WRITING, "", UNKNOWN, PROBE_REASON_RESET,
+    {"nor one that is cut", WRITE, PROBE_TRANSFER_RESET, AFTER_READ, "", UNKNOWN,
+     PROBE_REASON_RESET,
      "read 404 in 1 ms (NoSuchKey), but the write was cut: whether it happened is unknown", 0, YES,
      MAYBE, false},
     {"a read that hangs",
@@ -300,25 +304,26 @@ static const struct case_of stores[] = {
      false},
 };
 
-#define HELD(...)                                                                                  \
+#define WITH_CREDENTIALS(...)                                                                      \
     {                                                                                              \
         .credentials = PROBE_WEB_CREDENTIALS_LOADED, __VA_ARGS__                                   \
     }
-#define BY_BASIC  .challenge.scheme = PROBE_SCHEME_BASIC
-#define BY_BEARER .challenge.scheme = PROBE_SCHEME_BEARER, .challenge.realm = "http://t/x"
-#define GOOD      .token = PROBE_WEB_TOKEN_VALID
-#define OLD       .token = PROBE_WEB_TOKEN_EXPIRING
+#define BY_BASIC       .challenge.scheme = PROBE_SCHEME_BASIC
+#define BY_BEARER      .challenge.scheme = PROBE_SCHEME_BEARER, .challenge.realm = "http://t/x"
+#define VALID_TOKEN    .token = PROBE_WEB_TOKEN_VALID
+#define EXPIRING_TOKEN .token = PROBE_WEB_TOKEN_EXPIRING
 
-static const struct case_of registries[] = {
-    {"nobody asks", PING, 0, HELD(.token = 0), "HTTP/1.1 200 OK\n" API "\n{}", 0, 0, NULL, READ, 0,
+static const struct verdict_case registry_cases[] = {
+    {"nobody asks", PING, 0, WITH_CREDENTIALS(.token = 0), "HTTP/1.1 200 OK\n" API_HEADER "\n{}", 0,
+     0, NULL, READ, 0, 0, false},
+    {"Basic", PING, 0, WITH_CREDENTIALS(BY_BASIC), "HTTP/1.1 401 No\n" BASIC, 0, 0, NULL, READ, 0,
      0, false},
-    {"Basic", PING, 0, HELD(BY_BASIC), "HTTP/1.1 401 No\n" BASIC, 0, 0, NULL, READ, 0, 0, false},
-    {"Bearer", PING, 0, HELD(BY_BEARER), "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL, TOKEN, 0, 0,
-     false},
-    {"Bearer, with a token", PING, 0, HELD(BY_BEARER, GOOD), "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL,
-     READ, 0, 0, false},
-    {"renewed before its end", PING, 0, HELD(BY_BEARER, OLD), "HTTP/1.1 401 No\n" BEARER, 0, 0,
-     NULL, TOKEN, 0, 0, false},
+    {"Bearer", PING, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL, TOKEN,
+     0, 0, false},
+    {"Bearer, with a token", PING, 0, WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN),
+     "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL, READ, 0, 0, false},
+    {"renewed before its end", PING, 0, WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN),
+     "HTTP/1.1 401 No\n" BEARER, 0, 0, NULL, TOKEN, 0, 0, false},
     {"no credentials",
      PING,
      0,
@@ -343,48 +348,53 @@ static const struct case_of registries[] = {
      0,
      0,
      true},
-    {"a scheme of others", PING, 0, HELD(.token = 0), "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
-     "401 in 3 ms, asks for neither Basic nor Bearer: nothing was read", 0, 0, 0, true},
-    {"a realm that is none", PING, 0, HELD(.challenge = {PROBE_SCHEME_BEARER, "lab", ""}),
-     "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
+    {"a scheme of others", PING, 0, WITH_CREDENTIALS(.token = 0), "HTTP/1.1 401 No\n" API_HEADER,
+     SUCCESS, NONE, "401 in 3 ms, asks for neither Basic nor Bearer: nothing was read", 0, 0, 0,
+     true},
+    {"a realm that is none", PING, 0,
+     WITH_CREDENTIALS(.challenge = {PROBE_SCHEME_BEARER, "lab", ""}),
+     "HTTP/1.1 401 No\n" API_HEADER, SUCCESS, NONE,
      "401 in 3 ms, but its realm \"lab\" is no http(s) URL: nothing was read", 0, 0, 0, true},
-    {"a token", TOKEN, 0, HELD(BY_BEARER, GOOD), "HTTP/1.1 200 OK\n", 0, 0, NULL, READ, 0, 0,
-     false},
-    {"an old one is better than none", TOKEN, 0, HELD(BY_BEARER, OLD), "HTTP/1.1 500 No\n", 0, 0,
-     NULL, READ, 0, 0, false},
-    {"also where nobody answers", TOKEN, PROBE_TRANSFER_REFUSED, HELD(BY_BEARER, OLD), "", 0, 0,
-     NULL, READ, 0, 0, false},
-    {"refused", TOKEN, 0, HELD(BY_BEARER), "HTTP/1.1 401 No\n", SUCCESS, NONE,
+    {"a token", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN), "HTTP/1.1 200 OK\n", 0, 0, NULL,
+     READ, 0, 0, false},
+    {"an old one is better than none", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN),
+     "HTTP/1.1 500 No\n", 0, 0, NULL, READ, 0, 0, false},
+    {"also where nobody answers", TOKEN, PROBE_TRANSFER_REFUSED,
+     WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN), "", 0, 0, NULL, READ, 0, 0, false},
+    {"refused", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 401 No\n", SUCCESS, NONE,
      "/v2/ is well, the token server answers 401, the credentials are refused: nothing was read", 0,
      0, 0, true},
-    {"no token in it", TOKEN, 0, HELD(BY_BEARER), "HTTP/1.1 200 OK\n", SUCCESS, NONE,
+    {"no token in it", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER), "HTTP/1.1 200 OK\n", SUCCESS, NONE,
      "/v2/ is well, the token server answers 200 without a token: nothing was read", 0, 0, 0, true},
-    {"the token server is gone", TOKEN, PROBE_TRANSFER_REFUSED, HELD(BY_BEARER), "", SUCCESS, NONE,
-     "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0, true},
-    {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS, HELD(BY_BEARER), "", SUCCESS,
-     NONE, "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
-    {"whom to trust cannot be read", TOKEN, PROBE_TRANSFER_LOCAL_ERROR, HELD(BY_BEARER), "",
-     SUCCESS, NONE, "/v2/ is well, the token server: x does not exist: nothing was read", 0, 0, 0,
+    {"the token server is gone", TOKEN, PROBE_TRANSFER_REFUSED, WITH_CREDENTIALS(BY_BEARER), "",
+     SUCCESS, NONE, "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0,
      true},
-    {"the token server hangs", TOKEN, PROBE_TRANSFER_TIMEOUT, HELD(BY_BEARER, OLD), "", SUCCESS,
-     NONE, "/v2/ is well, the token server does not answer in time: nothing was read", 0, 0, 0,
-     true},
-    {"a real read", READ, 0, HELD(BY_BASIC), "HTTP/1.1 200 OK\n" API, SUCCESS, NONE, "200 in 3 ms",
-     0, 0, 0, false},
-    {"a token that was taken back", READ, 0, HELD(BY_BEARER, GOOD), "HTTP/1.1 401 No\n" API, 0, 0,
-     NULL, TOKEN, 0, 0, false},
-    {"only once in an attempt", READ, 0, HELD(BY_BEARER, GOOD, .token_requested = true),
-     "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
+    {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS, WITH_CREDENTIALS(BY_BEARER), "",
+     SUCCESS, NONE, "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
+    {"whom to trust cannot be read", TOKEN, PROBE_TRANSFER_LOCAL_ERROR, WITH_CREDENTIALS(BY_BEARER),
+     "", SUCCESS, NONE, "/v2/ is well, the token server: x does not exist: nothing was read", 0, 0,
+     0, true},
+    {"the token server hangs", TOKEN, PROBE_TRANSFER_TIMEOUT,
+     WITH_CREDENTIALS(BY_BEARER, EXPIRING_TOKEN), "", SUCCESS, NONE,
+     "/v2/ is well, the token server does not answer in time: nothing was read", 0, 0, 0, true},
+    {"a real read", READ, 0, WITH_CREDENTIALS(BY_BASIC), "HTTP/1.1 200 OK\n" API_HEADER, SUCCESS,
+     NONE, "200 in 3 ms", 0, 0, 0, false},
+    {"a token that was taken back", READ, 0, WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN),
+     "HTTP/1.1 401 No\n" API_HEADER, 0, 0, NULL, TOKEN, 0, 0, false},
+    {"only once in an attempt", READ, 0,
+     WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN, .token_requested = true),
+     "HTTP/1.1 401 No\n" API_HEADER, SUCCESS, NONE,
      "401 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
-    {"a wrong password", READ, 0, HELD(BY_BASIC), "HTTP/1.1 401 No\n" API, SUCCESS, NONE,
-     "401 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
-    {"not for this repository", READ, 0, HELD(BY_BASIC), "HTTP/1.1 403 No\n" API CODE("DENIED"),
-     SUCCESS, NONE, "403 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
+    {"a wrong password", READ, 0, WITH_CREDENTIALS(BY_BASIC), "HTTP/1.1 401 No\n" API_HEADER,
+     SUCCESS, NONE, "401 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
+    {"not for this repository", READ, 0, WITH_CREDENTIALS(BY_BASIC),
+     "HTTP/1.1 403 No\n" API_HEADER ERROR_BODY("DENIED"), SUCCESS, NONE,
+     "403 in 3 ms, refuses the credentials: nothing was read", 0, 0, 0, true},
     {"who is not asked for credentials is not refused",
      READ,
      0,
      {0},
-     "HTTP/1.1 403 No\n" API CODE("DENIED"),
+     "HTTP/1.1 403 No\n" API_HEADER ERROR_BODY("DENIED"),
      FAILURE,
      STATUS,
      "403 in 3 ms, DENIED",
@@ -430,13 +440,13 @@ static const struct case_of registries[] = {
      false},
 };
 
-static const struct case_of blobs[] = {
-    {"found", READ, 0, {0}, "HTTP/1.1 200 OK\n" API, 0, 0, NULL, HEALTH, 0, 0, false},
+static const struct verdict_case blob_cases[] = {
+    {"found", READ, 0, {0}, "HTTP/1.1 200 OK\n" API_HEADER, 0, 0, NULL, HEALTH, 0, 0, false},
     {"to be had from the storage",
      READ,
      0,
      {0},
-     "HTTP/1.1 307 There\n" API,
+     "HTTP/1.1 307 There\n" API_HEADER,
      0,
      0,
      NULL,
@@ -448,7 +458,7 @@ static const struct case_of blobs[] = {
      READ,
      0,
      {0},
-     "HTTP/1.1 404 No\n" API,
+     "HTTP/1.1 404 No\n" API_HEADER,
      0,
      0,
      NULL,
@@ -470,7 +480,7 @@ static const struct case_of blobs[] = {
      false},
 };
 
-static const struct case_of harbors[] = {
+static const struct verdict_case harbor_cases[] = {
     {"well", PING, 0, {0}, "HTTP/1.1 200 OK\n", SUCCESS, NONE, "200 in 3 ms", 0, 0, 0, false},
     {"200, and ill",
      PING,
@@ -511,7 +521,7 @@ static const struct case_of harbors[] = {
     {"down", PING, 0, {0}, "HTTP/1.1 502 No\n", FAILURE, STATUS, "502 in 3 ms", 0, 0, 0, false},
 };
 
-static const struct case_of pages[] = {
+static const struct verdict_case http_cases[] = {
     {"as wanted",
      PING,
      0,
@@ -610,7 +620,8 @@ static const struct case_of pages[] = {
      false},
 };
 
-static void receive(struct probe_reply *reply, const struct probe_params *params, const char *wire)
+static void feed_response(struct probe_reply *reply, const struct probe_params *params,
+                          const char *wire)
 {
     *reply = (struct probe_reply){
         .expected_header = params->type == PROBE_TYPE_HTTP ? params->expected.header : NULL};
@@ -625,7 +636,7 @@ static void receive(struct probe_reply *reply, const struct probe_params *params
         assert_true(probe_reply_add_body(reply, wire + 1, strlen(wire + 1)));
 }
 
-static void check(const struct case_of *row, const struct probe_params *params)
+static void check_case(const struct verdict_case *row, const struct probe_params *params)
 {
     struct probe_reply reply;
     struct probe_verdict got;
@@ -643,44 +654,44 @@ static void check(const struct case_of *row, const struct probe_params *params)
         .web = &row->web,
     };
 
-    receive(&reply, params, row->wire);
+    feed_response(&reply, params, row->wire);
     if (probe_verdict_evaluate(&facts, &got) != (row->text != NULL))
-        fail_msg("%s: %s", row->rule, row->text == NULL ? got.text : "goes on");
+        fail_msg("%s: %s", row->description, row->text == NULL ? got.text : "goes on");
     if (row->text == NULL && got.next_step != row->next)
-        fail_msg("%s: goes on with %u", row->rule, got.next_step);
+        fail_msg("%s: goes on with %u", row->description, got.next_step);
     if (row->text == NULL)
         return;
     if (got.outcome != row->outcome || got.reason != row->reason || got.shallow != row->shallow ||
         got.readable != row->readable || got.writable != row->writable)
-        fail_msg("%s: %d %s %d, readable %d, writable %d: %s", row->rule, (int)got.outcome,
+        fail_msg("%s: %d %s %d, readable %d, writable %d: %s", row->description, (int)got.outcome,
                  probe_verdict_reason_name(got.reason), got.shallow, (int)got.readable,
                  (int)got.writable, got.text);
     if (strcmp(got.text, row->text) != 0)
-        fail_msg("%s: %s", row->rule, got.text);
+        fail_msg("%s: %s", row->description, got.text);
 }
 
-#define CHECK(rows, params)                                                                        \
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)                                               \
-    check(&(rows)[at], params)
+#define CHECK_CASES(rows, params)                                                                  \
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)                                                  \
+    check_case(&(rows)[i], params)
 
-static void test_stores(void **unused)
+static void test_s3_verdicts(void **unused)
 {
     const struct probe_params params = {
         .type = PROBE_TYPE_S3, .timeout_ns = NS_PER_S, .bucket = {"b", "r", "read", "write"}};
 
     (void)unused;
-    CHECK(stores, &params);
+    CHECK_CASES(s3_cases, &params);
 }
 
 /* Whatever refuses the registry's own keys refuses the registry; and nothing of ours is left there. */
-static void test_keys_of_a_registry(void **unused)
+static void test_s3_verdicts_with_registry_keys(void **unused)
 {
-    static const struct case_of cases[] = {
+    static const struct verdict_case cases[] = {
         {"a secret",
          PING,
          0,
          {0},
-         "HTTP/1.1 403 Forbidden\n" XML("SignatureDoesNotMatch"),
+         "HTTP/1.1 403 Forbidden\n" S3_ERROR_BODY("SignatureDoesNotMatch"),
          FAILURE,
          DENIED,
          "403 in 3 ms, SignatureDoesNotMatch: the secret key is wrong",
@@ -688,10 +699,10 @@ static void test_keys_of_a_registry(void **unused)
          NO,
          MAYBE,
          false},
-        {"a write that the bucket does not keep", WRITE, 0, WRITING, "HTTP/1.1 200 OK\n", 0, 0,
-         NULL, FORGET, MAYBE, MAYBE, false},
-        {"may not write", WRITE, 0, WRITING, "HTTP/1.1 403 No\n" XML("AccessDenied"), FAILURE,
-         DENIED,
+        {"a write that the bucket does not keep", WRITE, 0, AFTER_READ, "HTTP/1.1 200 OK\n", 0, 0,
+         NULL, DELETE_VERSION, MAYBE, MAYBE, false},
+        {"may not write", WRITE, 0, AFTER_READ, "HTTP/1.1 403 No\n" S3_ERROR_BODY("AccessDenied"),
+         FAILURE, DENIED,
          "read 404 in 1 ms (NoSuchKey), but write 403 in 2 ms, AccessDenied: the credentials do not allow this",
          0, YES, NO, false},
     };
@@ -700,14 +711,14 @@ static void test_keys_of_a_registry(void **unused)
                                         .keys_of = "/etc/docker/registry/config.yml"};
 
     (void)unused;
-    CHECK(cases, &params);
+    CHECK_CASES(cases, &params);
 }
 
 /* Which of them a restart would mend, and the words that health begins with. */
-static void test_faults_of_a_registry(void **unused)
+static void test_classifies_registry_faults(void **unused)
 {
     static const struct {
-        const char *rule;
+        const char *description;
         unsigned step;
         enum probe_transfer transfer;
         const char *wire;
@@ -732,59 +743,59 @@ static void test_faults_of_a_registry(void **unused)
         .type = PROBE_TYPE_REGISTRY, .url = "http://h:5000", .timeout_ns = NS_PER_S};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(faults); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
         struct probe_reply reply;
         struct probe_verdict got;
         const struct probe_facts facts = {.params = &params,
-                                          .step = faults[at].step,
-                                          .transfer = faults[at].transfer,
+                                          .step = faults[i].step,
+                                          .transfer = faults[i].transfer,
                                           .stage = PROBE_STAGE_RESPONSE,
                                           .elapsed_ns = 3 * NS_PER_MS,
                                           .detail = "",
                                           .reply = &reply};
 
-        receive(&reply, &params, faults[at].wire);
+        feed_response(&reply, &params, faults[i].wire);
         assert_true(probe_verdict_evaluate(&facts, &got));
-        if (got.outcome != FAILURE || got.fault != faults[at].fault ||
-            strcmp(got.text + got.cause_offset, faults[at].cause) != 0)
-            fail_msg("%s: %d, %s", faults[at].rule, (int)got.fault, got.text);
+        if (got.outcome != FAILURE || got.fault != faults[i].fault ||
+            strcmp(got.text + got.cause_offset, faults[i].cause) != 0)
+            fail_msg("%s: %d, %s", faults[i].description, (int)got.fault, got.text);
     }
 }
 
 /* HEAD has no body: 404 may be of the object as well as of the bucket. */
-static void test_head(void **unused)
+static void test_s3_head_404_is_success(void **unused)
 {
-    static const struct case_of absent = {"404 to HEAD",
-                                          PING,
-                                          0,
-                                          {0},
-                                          "HTTP/1.1 404 Not Found\n",
-                                          SUCCESS,
-                                          NONE,
-                                          "404 in 3 ms",
-                                          0,
-                                          YES,
-                                          MAYBE,
-                                          false};
+    static const struct verdict_case absent = {"404 to HEAD",
+                                               PING,
+                                               0,
+                                               {0},
+                                               "HTTP/1.1 404 Not Found\n",
+                                               SUCCESS,
+                                               NONE,
+                                               "404 in 3 ms",
+                                               0,
+                                               YES,
+                                               MAYBE,
+                                               false};
     const struct probe_params params = {
         .type = PROBE_TYPE_S3, .method = PROBE_METHOD_HEAD, .bucket = {"b", "r", "read", ""}};
 
     (void)unused;
-    check(&absent, &params);
+    check_case(&absent, &params);
 }
 
-static void test_registries(void **unused)
+static void test_registry_auth_verdicts(void **unused)
 {
     struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .url = "http://h:5000"};
 
     (void)unused;
-    CHECK(registries, &params);
+    CHECK_CASES(registry_cases, &params);
     memcpy(params.read, "a@sha256:00", sizeof("a@sha256:00"));
     memcpy(params.debug_url, "http://h:1", sizeof("http://h:1"));
-    CHECK(blobs, &params);
+    CHECK_CASES(blob_cases, &params);
 }
 
-static void test_pages(void **unused)
+static void test_harbor_and_http_content_verdicts(void **unused)
 {
     const struct probe_params harbor = {.type = PROBE_TYPE_HARBOR};
     const struct probe_params page = {.type = PROBE_TYPE_HTTP,
@@ -793,19 +804,19 @@ static void test_pages(void **unused)
                                       .expected = {.header = "X-Role: primary", .json = "/status"}};
 
     (void)unused;
-    CHECK(harbors, &harbor);
-    CHECK(pages, &page);
+    CHECK_CASES(harbor_cases, &harbor);
+    CHECK_CASES(http_cases, &page);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_stores),
-        cmocka_unit_test(test_keys_of_a_registry),
-        cmocka_unit_test(test_faults_of_a_registry),
-        cmocka_unit_test(test_head),
-        cmocka_unit_test(test_registries),
-        cmocka_unit_test(test_pages),
+        cmocka_unit_test(test_s3_verdicts),
+        cmocka_unit_test(test_s3_verdicts_with_registry_keys),
+        cmocka_unit_test(test_classifies_registry_faults),
+        cmocka_unit_test(test_s3_head_404_is_success),
+        cmocka_unit_test(test_registry_auth_verdicts),
+        cmocka_unit_test(test_harbor_and_http_content_verdicts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,11 +22,11 @@
 
 #define NAME "registry"
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct registry_helper helper;
-    char folder[40];
-    char words[REGISTRY_BUNDLE_DIR_ERROR_BYTES]; /* of the last one */
+    char dir[40];
+    char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES]; /* of the last one */
 };
 
 /* A bundle of one configuration. */
@@ -36,7 +36,7 @@ struct sample {
     char digest[DIGEST_TEXT_BYTES];
 };
 
-static struct sample make(const char *config)
+static struct sample make_sample(const char *config)
 {
     static const struct bundle_item others[] = {
         {BUNDLE_FILE, "/etc/docker/registry/htpasswd", "user:hash", 9},
@@ -49,8 +49,8 @@ static struct sample make(const char *config)
 
     assert_true(
         bundle_add(&bundle, &(struct bundle_item){BUNDLE_CONFIG, "", config, strlen(config)}));
-    for (size_t at = 0; at < ARRAY_SIZE(others); at++)
-        assert_true(bundle_add(&bundle, &others[at]));
+    for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+        assert_true(bundle_add(&bundle, &others[i]));
     const int64_t length = bundle_encode(&bundle, sample.bytes, sizeof(sample.bytes));
     assert_true(length > 0);
     sample.length_bytes = (size_t)length;
@@ -60,59 +60,59 @@ static struct sample make(const char *config)
 
 static void handle_done(void *owner, struct registry_helper_reply *answer, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    registry_bundle_dir_parse_reply(answer, stage->words);
+    registry_bundle_dir_parse_reply(answer, fixture->message);
 }
 
 static void handle_idle(void *owner, struct monotime now)
 {
     (void)now;
-    loop_stop(((struct stage *)owner)->loop, 0);
+    loop_stop(((struct fixture *)owner)->loop, 0);
 }
 
-static int set_up(void **slot)
+static int set_up(void **state)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     struct err err;
 
-    assert_non_null(stage);
-    snprintf(stage->folder, sizeof(stage->folder), "/tmp/regha-place-XXXXXX");
-    assert_non_null(mkdtemp(stage->folder));
-    assert_int_equal(chmod(stage->folder, 0711), 0);
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    registry_helper_init(&stage->helper, stage->loop, "test", stage);
-    stage->helper.done = handle_done;
-    stage->helper.idle = handle_idle;
-    *slot = stage;
+    assert_non_null(fixture);
+    snprintf(fixture->dir, sizeof(fixture->dir), "/tmp/regha-place-XXXXXX");
+    assert_non_null(mkdtemp(fixture->dir));
+    assert_int_equal(chmod(fixture->dir, 0711), 0);
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
+    fixture->helper.done = handle_done;
+    fixture->helper.idle = handle_idle;
+    *state = fixture;
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *stat_of, int kind, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *st, int kind, struct FTW *walk)
 {
-    (void)stat_of;
+    (void)st;
     (void)kind;
     (void)walk;
     return remove(path);
 }
 
-static int tear_down(void **slot)
+static int tear_down(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    registry_helper_fini(&stage->helper);
-    loop_free(stage->loop);
-    (void)nftw(stage->folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-    free(stage);
+    registry_helper_fini(&fixture->helper);
+    loop_free(fixture->loop);
+    (void)nftw(fixture->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+    free(fixture);
     return 0;
 }
 
 /* `length_bytes` of the sample as the bundle `digest`; `kept`: one more that is in use. */
-static const char *place(struct stage *stage, const struct sample *sample, size_t length_bytes,
-                         const char *digest, const char *kept)
+static const char *install(struct fixture *fixture, const struct sample *sample,
+                           size_t length_bytes, const char *digest, const char *kept)
 {
-    const struct registry_bundle_dir_job job = {.base_dir = stage->folder,
+    const struct registry_bundle_dir_job job = {.base_dir = fixture->dir,
                                                 .name = NAME,
                                                 .user = "nobody",
                                                 .digest = digest,
@@ -123,35 +123,35 @@ static const char *place(struct stage *stage, const struct sample *sample, size_
 
     if (geteuid() != 0)
         skip();
-    assert_int_equal(registry_bundle_dir_start(&stage->helper, &job, monotime_now(), &err), 0);
-    assert_int_equal(loop_run(stage->loop), 0);
-    return stage->words;
+    assert_int_equal(registry_bundle_dir_start(&fixture->helper, &job, monotime_now(), &err), 0);
+    assert_int_equal(loop_run(fixture->loop), 0);
+    return fixture->message;
 }
 
-static bool is_there(const struct stage *stage, const char *digest, const char *file,
-                     struct stat *ret_stat)
+static bool file_exists(const struct fixture *fixture, const char *digest, const char *file,
+                        struct stat *ret_stat)
 {
     char path[256];
 
-    snprintf(path, sizeof(path), "%s/" NAME "/%s/%s", stage->folder, digest, file);
+    snprintf(path, sizeof(path), "%s/" NAME "/%s/%s", fixture->dir, digest, file);
     return stat(path, ret_stat) == 0;
 }
 
-static void it_is_its_users_alone(void **slot)
+static void bundle_is_private_to_its_user(void **state)
 {
-    struct stage *stage = *slot;
-    const struct sample sample = make("version: 0.1");
+    struct fixture *fixture = *state;
+    const struct sample sample = make_sample("version: 0.1");
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], config[REGISTRY_BUNDLE_DIR_PATH_BYTES + 16];
     struct registry_bundle_dir_program program;
-    struct stat found;
+    struct stat st;
     struct err err;
 
-    assert_string_equal(place(stage, &sample, sample.length_bytes, sample.digest, ""), "");
-    assert_true(is_there(stage, sample.digest, "", &found));
-    assert_true((found.st_mode & 07777) == 0700 && found.st_uid != 0);
-    assert_true(is_there(stage, sample.digest, "registry.yml", &found));
-    assert_true((found.st_mode & 07777) == 0400 && found.st_uid != 0);
-    assert_int_equal(registry_bundle_dir_path(stage->folder, NAME, sample.digest, path), 0);
+    assert_string_equal(install(fixture, &sample, sample.length_bytes, sample.digest, ""), "");
+    assert_true(file_exists(fixture, sample.digest, "", &st));
+    assert_true((st.st_mode & 07777) == 0700 && st.st_uid != 0);
+    assert_true(file_exists(fixture, sample.digest, "registry.yml", &st));
+    assert_true((st.st_mode & 07777) == 0400 && st.st_uid != 0);
+    assert_int_equal(registry_bundle_dir_path(fixture->dir, NAME, sample.digest, path), 0);
     assert_int_equal(registry_bundle_dir_program(path, sample.digest, &program, &err), 0);
     snprintf(config, sizeof(config), "%s/registry.yml", path);
     assert_int_equal(program.argc, 2);
@@ -160,91 +160,90 @@ static void it_is_its_users_alone(void **slot)
     registry_bundle_dir_program_free(&program);
 }
 
-static void what_is_not_that_bundle_is_not_placed(void **slot)
+static void rejects_data_with_wrong_digest(void **state)
 {
-    struct stage *stage = *slot;
-    const struct sample first = make("version: 0.1"), second = make("version: 0.2");
+    struct fixture *fixture = *state;
+    const struct sample first = make_sample("version: 0.1"), second = make_sample("version: 0.2");
     const struct {
-        const char *rule;
+        const char *description;
         const struct sample *sample;
         size_t length_bytes;
-        const char *digest, *words;
+        const char *digest, *message;
     } rows[] = {
         {"another one", &first, first.length_bytes, second.digest, "what came is not the bundle"},
         {"cut short", &first, first.length_bytes - 1, first.digest, "what came is not the bundle"},
         {"none yet", &first, 0, first.digest, "has not come yet"},
     };
-    struct stat found;
+    struct stat st;
 
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const char *words =
-            place(stage, rows[at].sample, rows[at].length_bytes, rows[at].digest, "");
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const char *message =
+            install(fixture, rows[i].sample, rows[i].length_bytes, rows[i].digest, "");
 
-        if (strstr(words, rows[at].words) == NULL ||
-            is_there(stage, rows[at].digest, "registry.yml", &found))
-            fail_msg("%s: \"%s\"", rows[at].rule, words);
+        if (strstr(message, rows[i].message) == NULL ||
+            file_exists(fixture, rows[i].digest, "registry.yml", &st))
+            fail_msg("%s: \"%s\"", rows[i].description, message);
     }
 }
 
-static void what_was_damaged_is_written_again(void **slot)
+static void rewrites_damaged_bundle(void **state)
 {
-    struct stage *stage = *slot;
-    const struct sample sample = make("version: 0.1");
+    struct fixture *fixture = *state;
+    const struct sample sample = make_sample("version: 0.1");
     char path[256];
-    struct stat found;
+    struct stat st;
 
-    (void)place(stage, &sample, sample.length_bytes, sample.digest, "");
-    assert_string_equal(place(stage, &sample, 0, sample.digest, ""), ""); /* from before */
-    snprintf(path, sizeof(path), "%s/" NAME "/%s/bundle", stage->folder, sample.digest);
+    (void)install(fixture, &sample, sample.length_bytes, sample.digest, "");
+    assert_string_equal(install(fixture, &sample, 0, sample.digest, ""), ""); /* from before */
+    snprintf(path, sizeof(path), "%s/" NAME "/%s/bundle", fixture->dir, sample.digest);
     assert_int_equal(truncate(path, 20), 0);
-    assert_non_null(strstr(place(stage, &sample, 0, sample.digest, ""), "has not come yet"));
-    assert_string_equal(place(stage, &sample, sample.length_bytes, sample.digest, ""), "");
-    assert_true(is_there(stage, sample.digest, "bundle", &found));
-    assert_int_equal(found.st_size, sample.length_bytes);
+    assert_non_null(strstr(install(fixture, &sample, 0, sample.digest, ""), "has not come yet"));
+    assert_string_equal(install(fixture, &sample, sample.length_bytes, sample.digest, ""), "");
+    assert_true(file_exists(fixture, sample.digest, "bundle", &st));
+    assert_int_equal(st.st_size, sample.length_bytes);
 }
 
 /* The one in use stays beside the newest; a third is removed. */
-static void what_nobody_uses_goes(void **slot)
+static void removes_unused_bundles(void **state)
 {
-    struct stage *stage = *slot;
-    const struct sample samples[] = {make("a: 1"), make("a: 2"), make("a: 3")};
-    struct stat found;
+    struct fixture *fixture = *state;
+    const struct sample samples[] = {make_sample("a: 1"), make_sample("a: 2"), make_sample("a: 3")};
+    struct stat st;
 
-    for (size_t at = 0; at < 3; at++)
-        assert_string_equal(place(stage, &samples[at], samples[at].length_bytes, samples[at].digest,
-                                  samples[0].digest),
+    for (size_t i = 0; i < 3; i++)
+        assert_string_equal(install(fixture, &samples[i], samples[i].length_bytes,
+                                    samples[i].digest, samples[0].digest),
                             "");
-    assert_true(is_there(stage, samples[0].digest, "bundle", &found));
-    assert_false(is_there(stage, samples[1].digest, "bundle", &found));
-    assert_true(is_there(stage, samples[2].digest, "bundle", &found));
+    assert_true(file_exists(fixture, samples[0].digest, "bundle", &st));
+    assert_false(file_exists(fixture, samples[1].digest, "bundle", &st));
+    assert_true(file_exists(fixture, samples[2].digest, "bundle", &st));
 }
 
-static void what_a_child_says_is_not_believed(void **slot)
+static void validates_helper_reply(void **state)
 {
-    const struct registry_helper_reply shorter = {NULL, "x", 1, -1},
+    const struct registry_helper_reply truncated = {NULL, "x", 1, -1},
                                        failed = {"it was killed", NULL, 0, -1};
-    char words[REGISTRY_BUNDLE_DIR_ERROR_BYTES], path[REGISTRY_BUNDLE_DIR_PATH_BYTES], longest[200];
+    char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES], path[REGISTRY_BUNDLE_DIR_PATH_BYTES],
+        overlong_dir[200];
 
-    (void)slot;
-    registry_bundle_dir_parse_reply(&shorter, words);
-    assert_non_null(strstr(words, "answers nonsense"));
-    registry_bundle_dir_parse_reply(&failed, words);
-    assert_string_equal(words, "the bundle cannot be written: it was killed");
-    memset(longest, 'l', sizeof(longest) - 1);
-    longest[sizeof(longest) - 1] = '\0';
-    assert_true(registry_bundle_dir_path(longest, NAME, "d", path) < 0);
+    (void)state;
+    registry_bundle_dir_parse_reply(&truncated, message);
+    assert_non_null(strstr(message, "answers nonsense"));
+    registry_bundle_dir_parse_reply(&failed, message);
+    assert_string_equal(message, "the bundle cannot be written: it was killed");
+    memset(overlong_dir, 'l', sizeof(overlong_dir) - 1);
+    overlong_dir[sizeof(overlong_dir) - 1] = '\0';
+    assert_true(registry_bundle_dir_path(overlong_dir, NAME, "d", path) < 0);
 }
 
-#define ROW(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define FIXTURE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(it_is_its_users_alone),
-        ROW(what_is_not_that_bundle_is_not_placed),
-        ROW(what_was_damaged_is_written_again),
-        ROW(what_nobody_uses_goes),
-        cmocka_unit_test(what_a_child_says_is_not_believed),
+        FIXTURE_TEST(bundle_is_private_to_its_user), FIXTURE_TEST(rejects_data_with_wrong_digest),
+        FIXTURE_TEST(rewrites_damaged_bundle),       FIXTURE_TEST(removes_unused_bundles),
+        cmocka_unit_test(validates_helper_reply),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 #include "base/macro.h"
 #include "registry-launcher/bundle/paths.h"
 
-#define FOLDER "/run/b"
+#define INSTALL_DIR "/run/b"
 
 static const struct bundle bundle = {
     .count = 6,
@@ -24,49 +24,51 @@ static const struct bundle bundle = {
               {BUNDLE_ARGUMENT, "", "x", 1}},
 };
 
-static void test_text(void **state)
+static void test_rewrites_only_captured_paths(void **state)
 {
     static const struct {
-        const char *rule;
-        bool has_word;
+        const char *description;
+        bool expand_placeholder;
         const char *text, *resolved;
     } rows[] = {
         {"nothing to replace", true, "http: {addr: :5000}", "http: {addr: :5000}"},
-        {"the folder", true, "{bundle}/registry.yml", FOLDER "/registry.yml"},
-        {"more than once", true, "-v={bundle}:{bundle}:ro", "-v=" FOLDER ":" FOLDER ":ro"},
+        {"the folder", true, "{bundle}/registry.yml", INSTALL_DIR "/registry.yml"},
+        {"more than once", true, "-v={bundle}:{bundle}:ro",
+         "-v=" INSTALL_DIR ":" INSTALL_DIR ":ro"},
         {"not in a configuration", false, "path: \"{bundle}\"", "path: \"{bundle}\""},
         {"a plain scalar", false, "path: /etc/docker/registry/htpasswd\n",
-         "path: " FOLDER "/1-htpasswd\n"},
+         "path: " INSTALL_DIR "/1-htpasswd\n"},
         {"a quoted one", false, "path: \"/etc/docker/registry/htpasswd\"",
-         "path: \"" FOLDER "/1-htpasswd\""},
+         "path: \"" INSTALL_DIR "/1-htpasswd\""},
         {"in a list", false, "[/etc/docker/registry/htpasswd,'/etc/tls/the key.pem']",
-         "[" FOLDER "/1-htpasswd,'" FOLDER "/2-the_key.pem']"},
-        {"one that is absent", false, "/etc/tls/none", FOLDER "/3-none"},
+         "[" INSTALL_DIR "/1-htpasswd,'" INSTALL_DIR "/2-the_key.pem']"},
+        {"one that is absent", false, "/etc/tls/none", INSTALL_DIR "/3-none"},
         {"not a folder", false, "path: /etc/docker", "path: /etc/docker"},
         {"not the begin of a longer one", false, "/etc/docker/registry/htpasswd.old",
          "/etc/docker/registry/htpasswd.old"},
         {"not what is in it", false, "/etc/tls/none/x", "/etc/tls/none/x"},
         {"not the end of a longer one", false, "/mnt/etc/tls/none", "/mnt/etc/tls/none"},
-        {"at the end", false, "\n/etc/tls/none", "\n" FOLDER "/3-none"},
+        {"at the end", false, "\n/etc/tls/none", "\n" INSTALL_DIR "/3-none"},
     };
     char resolved[128];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct registry_bundle_paths resolve = {&bundle, FOLDER, rows[at].has_word};
-        const size_t want = strlen(rows[at].resolved);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct registry_bundle_paths resolve = {&bundle, INSTALL_DIR,
+                                                      rows[i].expand_placeholder};
+        const size_t expected_length = strlen(rows[i].resolved);
         const int64_t length = registry_bundle_paths_rewrite(
-            &resolve, rows[at].text, strlen(rows[at].text), resolved, sizeof(resolved));
+            &resolve, rows[i].text, strlen(rows[i].text), resolved, sizeof(resolved));
 
-        if (length != (int64_t)want || strcmp(resolved, rows[at].resolved) != 0)
-            fail_msg("%s: %s", rows[at].rule, length < 0 ? "no room" : resolved);
-        assert_int_equal(registry_bundle_paths_rewrite(&resolve, rows[at].text,
-                                                       strlen(rows[at].text), resolved, want),
+        if (length != (int64_t)expected_length || strcmp(resolved, rows[i].resolved) != 0)
+            fail_msg("%s: %s", rows[i].description, length < 0 ? "no room" : resolved);
+        assert_int_equal(registry_bundle_paths_rewrite(&resolve, rows[i].text, strlen(rows[i].text),
+                                                       resolved, expected_length),
                          -EMSGSIZE);
     }
 }
 
-static void test_name(void **state)
+static void test_truncates_long_file_names(void **state)
 {
     static const char path[] =
         "/etc/0123456789012345678901234567890123456789012345678901234567890123456789";
@@ -81,7 +83,8 @@ static void test_name(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_text), cmocka_unit_test(test_name)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rewrites_only_captured_paths),
+                                       cmocka_unit_test(test_truncates_long_file_names)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

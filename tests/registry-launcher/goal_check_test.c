@@ -16,7 +16,7 @@
         (params)->list##_bytes = sizeof(text) - 1;                                                 \
     } while (0)
 
-static struct registry_goal sound(void)
+static struct registry_goal valid_goal(void)
 {
     struct registry_goal goal = {
         .params = {.name = "registry-1", .config = "/etc/registry.yml", .drain_ns = NS_PER_S}};
@@ -27,9 +27,9 @@ static struct registry_goal sound(void)
     return goal;
 }
 
-static void sound_goal(void **state)
+static void accepts_valid_goal(void **state)
 {
-    struct registry_goal goal = sound();
+    struct registry_goal goal = valid_goal();
 
     (void)state;
     assert_null(registry_goal_check_registry(&goal));
@@ -38,79 +38,79 @@ static void sound_goal(void **state)
     assert_null(registry_goal_check_registry(&goal));
 }
 
-static void names(void **state)
+static void validates_registry_names(void **state)
 {
     static const char *const bad[] = {"",   ".",   "..",  "../x", "a/b",
                                       "-a", "a b", "a\n", "a@b",  "\xc3"};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(bad); at++)
-        assert_false(registry_goal_check_name(bad[at]));
+    for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+        assert_false(registry_goal_check_name(bad[i]));
     assert_true(registry_goal_check_name("Registry_1.b-c"));
 }
 
 /* Each one alone must be seen. */
-static void mistakes(void **state)
+static void rejects_each_invalid_field(void **state)
 {
     struct registry_goal goal;
 
     (void)state;
-    goal = sound();
+    goal = valid_goal();
     goal.params.name[0] = '/';
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.config[0] = 'x';
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.argv_bytes--; /* the last one has no end */
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.argv_bytes = 0;
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.argv_bytes = REGISTRY_LIST_BYTES + 1;
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     SET_LIST(&goal.params, argv, "docker-registry\0");
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     SET_LIST(&goal.params, environment, "NOVALUE\0");
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     SET_LIST(&goal.params, environment, "A=b\0=c\0");
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     SET_LIST(&goal.params, environment, "A=b\0\0");
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     SET_LIST(&goal.params, files, "/a\0b\0");
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.drain_ns = 3601 * NS_PER_S;
     assert_non_null(registry_goal_check_registry(&goal));
 
-    goal = sound();
+    goal = valid_goal();
     goal.params.restart.first_ns = 1;
     assert_non_null(registry_goal_check_registry(&goal));
 }
 
-static void too_many_texts(void **state)
+static void limits_argument_count(void **state)
 {
-    struct registry_goal goal = sound();
+    struct registry_goal goal = valid_goal();
 
     (void)state;
-    for (size_t at = 0; at < REGISTRY_GOAL_STRINGS_MAX; at++)
-        memcpy(goal.params.argv + 2 * at, "/", 2);
+    for (size_t i = 0; i < REGISTRY_GOAL_STRINGS_MAX; i++)
+        memcpy(goal.params.argv + 2 * i, "/", 2);
     goal.params.argv_bytes = 2 * REGISTRY_GOAL_STRINGS_MAX;
     assert_null(registry_goal_check_registry(&goal));
     memcpy(goal.params.argv + goal.params.argv_bytes, "/", 2);
@@ -118,9 +118,9 @@ static void too_many_texts(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 }
 
-static void splits(void **state)
+static void splits_argument_list(void **state)
 {
-    const struct registry_goal goal = sound();
+    const struct registry_goal goal = valid_goal();
     const char *texts[REGISTRY_GOAL_STRINGS_MAX + 1];
 
     (void)state;
@@ -129,7 +129,7 @@ static void splits(void **state)
     assert_null(texts[3]);
 }
 
-static void containers(void **state)
+static void recognizes_container_runtimes(void **state)
 {
     (void)state;
     assert_true(registry_goal_check_is_container("/usr/bin/podman"));
@@ -142,8 +142,12 @@ static void containers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sound_goal),     cmocka_unit_test(names),  cmocka_unit_test(mistakes),
-        cmocka_unit_test(too_many_texts), cmocka_unit_test(splits), cmocka_unit_test(containers),
+        cmocka_unit_test(accepts_valid_goal),
+        cmocka_unit_test(validates_registry_names),
+        cmocka_unit_test(rejects_each_invalid_field),
+        cmocka_unit_test(limits_argument_count),
+        cmocka_unit_test(splits_argument_list),
+        cmocka_unit_test(recognizes_container_runtimes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,74 +13,76 @@
 
 #include <cmocka.h>
 
-#define PATIENCE_NS (20 * NS_PER_S)
-#define LIMIT_NS    (200 * NS_PER_MS) /* of what never ends */
+#define TIMEOUT_NS (20 * NS_PER_S)
+#define LIMIT_NS   (200 * NS_PER_MS) /* of what never ends */
 
-struct seen {
+struct fixture {
     struct loop *loop;
     struct registry_helper helper;
     char text[REGISTRY_HELPER_REPLY_BYTES];
     char failure[256];
-    int answers, idles;
+    int reply_count, idle_count;
     bool had_fd;
-    int64_t took_ns;
-    struct monotime begun;
+    int64_t elapsed_ns;
+    struct monotime started;
 };
 
-static void handle_done(void *owner, struct registry_helper_reply *answer, struct monotime now)
+static void handle_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
 {
-    struct seen *seen = owner;
+    struct fixture *fixture = owner;
 
-    seen->answers++;
-    seen->took_ns = monotime_since(seen->begun, now);
-    seen->had_fd = answer->fd >= 0;
-    snprintf(seen->failure, sizeof(seen->failure), "%s",
-             answer->failure != NULL ? answer->failure : "");
-    if (answer->failure == NULL)
-        snprintf(seen->text, sizeof(seen->text), "%.*s", (int)answer->length_bytes,
-                 (const char *)answer->bytes);
+    fixture->reply_count++;
+    fixture->elapsed_ns = monotime_since(fixture->started, now);
+    fixture->had_fd = reply->fd >= 0;
+    snprintf(fixture->failure, sizeof(fixture->failure), "%s",
+             reply->failure != NULL ? reply->failure : "");
+    if (reply->failure == NULL)
+        snprintf(fixture->text, sizeof(fixture->text), "%.*s", (int)reply->length_bytes,
+                 (const char *)reply->bytes);
 }
 
 static void handle_idle(void *owner, struct monotime now)
 {
-    struct seen *seen = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    seen->idles++;
-    loop_stop(seen->loop, 0);
+    fixture->idle_count++;
+    loop_stop(fixture->loop, 0);
 }
 
 typedef void work_fn(const void *argument, int socket);
 
-static void run_within(struct seen *seen, const char *user, work_fn *work, int64_t limit_ns)
+static void run_job_with_limit(struct fixture *fixture, const char *user, work_fn *work,
+                               int64_t limit_ns)
 {
     const struct registry_helper_job job = {user, work, "argument", NULL};
     struct err err;
 
     if (geteuid() != 0)
         skip();
-    *seen = (struct seen){.begun = monotime_now()};
-    assert_int_equal(loop_new(NS_PER_S, &seen->loop, &err), 0);
-    registry_helper_init(&seen->helper, seen->loop, "test", seen);
-    seen->helper.done = handle_done;
-    seen->helper.idle = handle_idle;
-    assert_int_equal(registry_helper_start(&seen->helper, &job, limit_ns, seen->begun, &err), 0);
-    assert_true(registry_helper_is_busy(&seen->helper));
-    loop_run(seen->loop);
-    assert_false(registry_helper_is_busy(&seen->helper));
-    registry_helper_fini(&seen->helper);
-    loop_free(seen->loop);
-    assert_int_equal(seen->answers, 1);
-    assert_int_equal(seen->idles, 1);
+    *fixture = (struct fixture){.started = monotime_now()};
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
+    fixture->helper.done = handle_done;
+    fixture->helper.idle = handle_idle;
+    assert_int_equal(
+        registry_helper_start(&fixture->helper, &job, limit_ns, fixture->started, &err), 0);
+    assert_true(registry_helper_is_busy(&fixture->helper));
+    loop_run(fixture->loop);
+    assert_false(registry_helper_is_busy(&fixture->helper));
+    registry_helper_fini(&fixture->helper);
+    loop_free(fixture->loop);
+    assert_int_equal(fixture->reply_count, 1);
+    assert_int_equal(fixture->idle_count, 1);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
-static void run(struct seen *seen, const char *user, work_fn *work)
+static void run_job(struct fixture *fixture, const char *user, work_fn *work)
 {
-    run_within(seen, user, work, PATIENCE_NS);
+    run_job_with_limit(fixture, user, work, TIMEOUT_NS);
 }
 
-static void say_who(const void *argument, int socket)
+static void send_uid(const void *argument, int socket)
 {
     char text[64];
     const int length = snprintf(text, sizeof(text), "%s uid %u", (const char *)argument, getuid());
@@ -104,7 +106,7 @@ static void crash(const void *argument, int socket)
     (void)kill(getpid(), SIGKILL);
 }
 
-static void say_too_much(const void *argument, int socket)
+static void send_oversized_reply(const void *argument, int socket)
 {
     static const char text[4 * REGISTRY_HELPER_REPLY_BYTES] = {'x'};
 
@@ -124,72 +126,75 @@ static void count_descriptors(const void *argument, int socket)
     registry_helper_send(socket, text, (size_t)snprintf(text, sizeof(text), "%d", count), -1);
 }
 
-static void answers(void **state)
+static void replies_as_requested_user(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run(&seen, "nobody", say_who);
-    assert_string_equal(seen.text, "argument uid 65534");
-    assert_string_equal(seen.failure, "");
-    assert_true(seen.had_fd);
+    run_job(&fixture, "nobody", send_uid);
+    assert_string_equal(fixture.text, "argument uid 65534");
+    assert_string_equal(fixture.failure, "");
+    assert_true(fixture.had_fd);
 }
 
-static void never_hangs(void **state)
+static void times_out_hanging_helper(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run_within(&seen, "nobody", hang, LIMIT_NS);
-    assert_string_equal(seen.failure, "no answer in time");
-    assert_true(seen.took_ns >= LIMIT_NS);
+    run_job_with_limit(&fixture, "nobody", hang, LIMIT_NS);
+    assert_string_equal(fixture.failure, "no answer in time");
+    assert_true(fixture.elapsed_ns >= LIMIT_NS);
 }
 
-static void dies(void **state)
+static void reports_helper_crash(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run(&seen, "nobody", crash);
-    assert_string_equal(seen.failure, "the process that was to do it died");
+    run_job(&fixture, "nobody", crash);
+    assert_string_equal(fixture.failure, "the process that was to do it died");
 }
 
-static void never_root(void **state)
+static void rejects_root_and_unknown_user(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run(&seen, "root", say_who);
-    assert_string_equal(seen.failure,
+    run_job(&fixture, "root", send_uid);
+    assert_string_equal(fixture.failure,
                         "the user root is uid 0, and what is started here never runs as root");
-    run(&seen, "nobody-of-that-name", say_who);
-    assert_string_equal(seen.failure, "there is no user nobody-of-that-name");
+    run_job(&fixture, "nobody-of-that-name", send_uid);
+    assert_string_equal(fixture.failure, "there is no user nobody-of-that-name");
 }
 
-static void is_bounded(void **state)
+static void truncates_oversized_reply(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run(&seen, "nobody", say_too_much);
-    assert_true(strlen(seen.text) < REGISTRY_HELPER_REPLY_BYTES);
+    run_job(&fixture, "nobody", send_oversized_reply);
+    assert_true(strlen(fixture.text) < REGISTRY_HELPER_REPLY_BYTES);
 }
 
-static void has_no_descriptors(void **state)
+static void inherits_only_its_socket(void **state)
 {
-    struct seen seen;
+    struct fixture fixture;
 
     (void)state;
-    run(&seen, "nobody", count_descriptors);
-    assert_string_equal(seen.text, "1");
+    run_job(&fixture, "nobody", count_descriptors);
+    assert_string_equal(fixture.text, "1");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers),    cmocka_unit_test(never_hangs),
-        cmocka_unit_test(dies),       cmocka_unit_test(never_root),
-        cmocka_unit_test(is_bounded), cmocka_unit_test(has_no_descriptors),
+        cmocka_unit_test(replies_as_requested_user),
+        cmocka_unit_test(times_out_hanging_helper),
+        cmocka_unit_test(reports_helper_crash),
+        cmocka_unit_test(rejects_root_and_unknown_user),
+        cmocka_unit_test(truncates_oversized_reply),
+        cmocka_unit_test(inherits_only_its_socket),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,8 +17,8 @@
  * the number of the program.
  */
 static const struct {
-    const char *rule;
-    const char *play;
+    const char *description;
+    const char *events;
     const char *started;
     uint32_t coalesced;
     bool idle;
@@ -34,14 +34,14 @@ static const struct {
     {"one that comes between two programs", "a.b...", "a0a1b0b1", 0, true},
 };
 
-static void check_row(size_t at)
+static void check_row(size_t row)
 {
     struct registry_hook_queue queue;
     char started[64] = "";
     size_t used = 0, program;
 
     registry_hook_queue_init(&queue, (struct registry_hook_change){0});
-    for (const char *event = rows[at].play; *event; event++) {
+    for (const char *event = rows[row].events; *event; event++) {
         if (*event == '.')
             registry_hook_queue_exited(&queue);
         else
@@ -51,35 +51,35 @@ static void check_row(size_t at)
             used += (size_t)snprintf(started + used, sizeof(started) - used, "%c%zu",
                                      queue.current.state, program);
     }
-    assert_string_equal(started, rows[at].started);
-    assert_int_equal(queue.coalesced, rows[at].coalesced);
-    assert_int_equal(registry_hook_queue_is_idle(&queue), rows[at].idle);
+    assert_string_equal(started, rows[row].started);
+    assert_int_equal(queue.coalesced, rows[row].coalesced);
+    assert_int_equal(registry_hook_queue_is_idle(&queue), rows[row].idle);
 }
 
-static void plays(void **state)
+static void runs_and_coalesces_hooks(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        print_message("%s\n", rows[at].rule);
-        check_row(at);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        print_message("%s\n", rows[i].description);
+        check_row(i);
     }
 }
 
-static void what_was_told_before_is_not_told_again(void **state)
+static void skips_already_delivered_change(void **state)
 {
-    const struct registry_hook_change told = {1, 100}, later = {1, 200};
+    const struct registry_hook_change delivered = {1, 100}, later = {1, 200};
     struct registry_hook_queue queue;
     size_t program;
 
     (void)state;
-    registry_hook_queue_init(&queue, told);
-    registry_hook_queue_push(&queue, told);
+    registry_hook_queue_init(&queue, delivered);
+    registry_hook_queue_push(&queue, delivered);
     assert_false(registry_hook_queue_next(&queue, PROGRAMS, &program));
     registry_hook_queue_push(&queue, later);
     assert_true(registry_hook_queue_next(&queue, PROGRAMS, &program));
 }
 
-static void no_programs_are_told_at_once(void **state)
+static void is_idle_without_programs(void **state)
 {
     struct registry_hook_queue queue;
     size_t program;
@@ -94,9 +94,9 @@ static void no_programs_are_told_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plays),
-        cmocka_unit_test(what_was_told_before_is_not_told_again),
-        cmocka_unit_test(no_programs_are_told_at_once),
+        cmocka_unit_test(runs_and_coalesces_hooks),
+        cmocka_unit_test(skips_already_delivered_change),
+        cmocka_unit_test(is_idle_without_programs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,11 +32,11 @@ static const struct row rows[] = {
     {":-1", NULL, 0},
 };
 
-static void parses(void **state)
+static void parses_listen_addresses(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
         struct registry_listen listen = {"untouched", 7};
         const bool parsed = registry_listen_parse(row->text, &listen);
 
@@ -48,7 +48,7 @@ static void parses(void **state)
     }
 }
 
-static void longest(void **state)
+static void accepts_longest_host(void **state)
 {
     char text[REGISTRY_LISTEN_BYTES];
     struct registry_listen listen;
@@ -62,7 +62,8 @@ static void longest(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(parses), cmocka_unit_test(longest)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(parses_listen_addresses),
+                                       cmocka_unit_test(accepts_longest_host)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,9 +12,9 @@
 #include "base/monotime.h"
 
 /* Every byte of a goal that counts comes back, and the largest goal fits into a message. */
-static void goal_travels(void **state)
+static void goal_survives_round_trip(void **state)
 {
-    struct registry_goal goal, back;
+    struct registry_goal goal, decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
 
     (void)state;
@@ -41,16 +41,17 @@ static void goal_travels(void **state)
     const int length = wire_encode(&registry_message_goal, &goal, bytes, sizeof(bytes));
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&registry_message_goal, bytes, (size_t)length, &back, sizeof(back)), 0);
-    assert_memory_equal(&goal, &back, sizeof(goal));
-    for (int cut = 0; cut < length; cut++)
-        assert_int_equal(
-            wire_decode(&registry_message_goal, bytes, (size_t)cut, &back, sizeof(back)), -EPROTO);
+        wire_decode(&registry_message_goal, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_memory_equal(&goal, &decoded, sizeof(goal));
+    for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
+        assert_int_equal(wire_decode(&registry_message_goal, bytes, (size_t)truncated_bytes,
+                                     &decoded, sizeof(decoded)),
+                         -EPROTO);
 }
 
-static void status_travels(void **state)
+static void status_survives_round_trip(void **state)
 {
-    struct registry_status status, back;
+    struct registry_status status, decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
 
     (void)state;
@@ -75,11 +76,11 @@ static void status_travels(void **state)
     const int length = wire_encode(&registry_message_status, &status, bytes, sizeof(bytes));
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&registry_message_status, bytes, (size_t)length, &back, sizeof(back)), 0);
-    assert_memory_equal(&status, &back, sizeof(status));
+        wire_decode(&registry_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_memory_equal(&status, &decoded, sizeof(status));
 }
 
-static void capture_is_bounded(void **state)
+static void rejects_oversized_bundle(void **state)
 {
     struct registry_bundle capture = {.name = "registry", .path = "/etc/registry.yml"};
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -93,7 +94,7 @@ static void capture_is_bounded(void **state)
 }
 
 /* They are labels of metrics: each has a name, and no two the same. */
-static void names_are_there(void **state)
+static void state_and_cause_names_are_unique(void **state)
 {
     (void)state;
     for (unsigned a = 0; a < REGISTRY_STATES; a++)
@@ -109,10 +110,10 @@ static void names_are_there(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goal_travels),
-        cmocka_unit_test(status_travels),
-        cmocka_unit_test(capture_is_bounded),
-        cmocka_unit_test(names_are_there),
+        cmocka_unit_test(goal_survives_round_trip),
+        cmocka_unit_test(status_survives_round_trip),
+        cmocka_unit_test(rejects_oversized_bundle),
+        cmocka_unit_test(state_and_cause_names_are_unique),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,12 +9,12 @@
 
 #include "base/macro.h"
 
-static const struct registry_allowlist_query registry = {"registry", NULL};
+static const struct registry_allowlist_query registry_query = {"registry", NULL};
 
 #define LONG_32 "nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn"
 
 struct row {
-    const char *rule;
+    const char *description;
     const char *text;
     enum registry_allowlist_result result;
     size_t line;
@@ -50,18 +50,18 @@ static const struct row rows[] = {
      NULL},
 };
 
-static void finds(void **state)
+static void finds_entry_or_reports_bad_line(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
         struct registry_allowlist_entry policy = {"untouched", ""};
         size_t line = 99;
-        const enum registry_allowlist_result result =
-            registry_allowlist_parse_find(row->text, strlen(row->text), &registry, &policy, &line);
+        const enum registry_allowlist_result result = registry_allowlist_parse_find(
+            row->text, strlen(row->text), &registry_query, &policy, &line);
 
         if (result != row->result || line != row->line)
-            print_error("%s\n", row->rule);
+            print_error("%s\n", row->description);
         assert_int_equal(result, row->result);
         assert_int_equal(line, row->line);
         assert_string_equal(policy.user, row->user != NULL ? row->user : "untouched");
@@ -70,7 +70,7 @@ static void finds(void **state)
     }
 }
 
-static void nul_is_a_wrong_byte(void **state)
+static void rejects_nul_byte(void **state)
 {
     static const char text[] = "registry a /b\0c\n";
     struct registry_allowlist_entry policy;
@@ -78,11 +78,11 @@ static void nul_is_a_wrong_byte(void **state)
 
     (void)state;
     assert_int_equal(
-        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry, &policy, &line),
+        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry_query, &policy, &line),
         REGISTRY_ALLOWLIST_BAD_LINE);
 }
 
-static void length_is_bounded(void **state)
+static void limits_file_size(void **state)
 {
     static char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1];
     struct registry_allowlist_entry policy;
@@ -92,18 +92,19 @@ static void length_is_bounded(void **state)
     memset(text, '\n', sizeof(text));
     memcpy(text, "registry a /b", 13);
     assert_int_equal(
-        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry, &policy, &line),
+        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry_query, &policy, &line),
         REGISTRY_ALLOWLIST_FOUND);
-    assert_int_equal(registry_allowlist_parse_find(text, sizeof(text), &registry, &policy, &line),
-                     REGISTRY_ALLOWLIST_TOO_LONG);
+    assert_int_equal(
+        registry_allowlist_parse_find(text, sizeof(text), &registry_query, &policy, &line),
+        REGISTRY_ALLOWLIST_TOO_LONG);
 }
 
 static const struct {
-    const char *rule;
+    const char *description;
     const char *kind, *program;
     enum registry_allowlist_result result;
     const char *user;
-} allowed[] = {
+} program_cases[] = {
     {"a hook", "@hook", "/bin/one", REGISTRY_ALLOWLIST_FOUND, "a"},
     {"another one, and its user", "@hook", "/bin/two", REGISTRY_ALLOWLIST_FOUND, "b"},
     {"a command is no hook", "@hook", "/bin/three", REGISTRY_ALLOWLIST_NO_SUCH_NAME, NULL},
@@ -114,33 +115,34 @@ static const struct {
     {"twice, by two users", "@exec", "/bin/twice", REGISTRY_ALLOWLIST_DUPLICATE, NULL},
 };
 
-static void allows_programs(void **state)
+static void matches_hook_and_exec_entries(void **state)
 {
     static const char text[] = "registry r /bin/registry\n@hook a /bin/one\n@hook b /bin/two\n"
                                "@exec c /bin/three\n@exec d /bin/twice\n@exec e /bin/twice\n";
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(allowed); at++) {
-        const struct registry_allowlist_query asked = {allowed[at].kind, allowed[at].program};
+    for (size_t i = 0; i < ARRAY_SIZE(program_cases); i++) {
+        const struct registry_allowlist_query query = {program_cases[i].kind,
+                                                       program_cases[i].program};
         struct registry_allowlist_entry policy;
         size_t line;
 
-        print_message("%s\n", allowed[at].rule);
+        print_message("%s\n", program_cases[i].description);
         assert_int_equal(
-            registry_allowlist_parse_find(text, sizeof(text) - 1, &asked, &policy, &line),
-            allowed[at].result);
-        if (allowed[at].user)
-            assert_string_equal(policy.user, allowed[at].user);
+            registry_allowlist_parse_find(text, sizeof(text) - 1, &query, &policy, &line),
+            program_cases[i].result);
+        if (program_cases[i].user)
+            assert_string_equal(policy.user, program_cases[i].user);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(finds),
-        cmocka_unit_test(nul_is_a_wrong_byte),
-        cmocka_unit_test(length_is_bounded),
-        cmocka_unit_test(allows_programs),
+        cmocka_unit_test(finds_entry_or_reports_bad_line),
+        cmocka_unit_test(rejects_nul_byte),
+        cmocka_unit_test(limits_file_size),
+        cmocka_unit_test(matches_hook_and_exec_entries),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,29 +59,29 @@ static int open_listener(uint16_t port)
     return fd;
 }
 
-static void expect_noticed(void)
+static void check_port_detection(void)
 {
     static const char *const hosts[] = {"", "127.0.0.1", "localhost", "0.0.0.0"};
     struct registry_listen listen = {.port = 0};
     const int reserved = reserve_port(&listen.port);
     const int fd = open_listener(listen.port);
 
-    for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
-        snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
+        snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
         assert_true(registry_port_is_bound(&listen));
     }
     close(fd);
-    for (size_t at = 0; at < ARRAY_SIZE(hosts); at++) {
-        snprintf(listen.host, sizeof(listen.host), "%s", hosts[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
+        snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
         assert_false(registry_port_is_bound(&listen));
     }
     close(reserved);
 }
 
-static void taken_is_noticed(void **state)
+static void detects_port_in_use(void **state)
 {
     (void)state;
-    expect_noticed();
+    check_port_detection();
 }
 
 /*
@@ -89,7 +89,7 @@ static void taken_is_noticed(void **state)
  */
 static void disable_ipv6(void)
 {
-    struct sock_filter steps[] = {
+    struct sock_filter instructions[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 3),
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
@@ -97,25 +97,25 @@ static void disable_ipv6(void)
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAFNOSUPPORT),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };
-    const struct sock_fprog filter = {ARRAY_SIZE(steps), steps};
+    const struct sock_fprog filter = {ARRAY_SIZE(instructions), instructions};
 
     assert_int_equal(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), 0);
     assert_int_equal(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter), 0);
     assert_int_equal(socket(AF_INET6, SOCK_STREAM, 0), -1);
 }
 
-static void taken_is_noticed_without_ipv6(void **state)
+static void detects_port_in_use_without_ipv6(void **state)
 {
     (void)state;
     disable_ipv6();
-    expect_noticed();
+    check_port_detection();
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(taken_is_noticed),
-        cmocka_unit_test(taken_is_noticed_without_ipv6),
+        cmocka_unit_test(detects_port_in_use),
+        cmocka_unit_test(detects_port_in_use_without_ipv6),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

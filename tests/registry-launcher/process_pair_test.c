@@ -11,10 +11,10 @@
 
 #include "base/macro.h"
 
-static void the_next_one_has_a_cgroup_of_its_own(void **unused)
+static void successor_gets_separate_cgroup(void **unused)
 {
     static const struct {
-        const char *rule, *own, *others, *suffix;
+        const char *description, *own_cgroup, *other_cgroup, *suffix;
     } rows[] = {
         {"there is none yet", "", "", ""},
         {"the other one is in the first", "", "/c/r", "+2"},
@@ -26,20 +26,21 @@ static void the_next_one_has_a_cgroup_of_its_own(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         for (int current = 0; current < 2; current++) {
             struct registry_process_pair pair;
 
             registry_process_pair_init(&pair, NULL, NULL, NULL, NULL);
             pair.serving = &pair.execs[current];
-            snprintf(pair.execs[current].cgroup, REGISTRY_CGROUP_BYTES, "%s", rows[at].own);
-            snprintf(pair.execs[1 - current].cgroup, REGISTRY_CGROUP_BYTES, "%s", rows[at].others);
-            assert_string_equal(registry_process_pair_suffix(&pair), rows[at].suffix);
+            snprintf(pair.execs[current].cgroup, REGISTRY_CGROUP_BYTES, "%s", rows[i].own_cgroup);
+            snprintf(pair.execs[1 - current].cgroup, REGISTRY_CGROUP_BYTES, "%s",
+                     rows[i].other_cgroup);
+            assert_string_equal(registry_process_pair_suffix(&pair), rows[i].suffix);
         }
 }
 
 /* Handed over, adopted by the next launcher, handed over again: the old one still ends alone. */
-static void after_an_adoption_too(void **unused)
+static void cgroups_stay_separate_after_adoption(void **unused)
 {
     struct registry_process_pair pair;
 
@@ -53,8 +54,8 @@ static void after_an_adoption_too(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_next_one_has_a_cgroup_of_its_own),
-        cmocka_unit_test(after_an_adoption_too),
+        cmocka_unit_test(successor_gets_separate_cgroup),
+        cmocka_unit_test(cgroups_stay_separate_after_adoption),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

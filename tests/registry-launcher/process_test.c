@@ -27,7 +27,7 @@ static int wait_for_signal(void *argument)
 }
 
 /* Its own group, with a child in it; says so by a byte. */
-static int lead_group(void *argument)
+static int start_process_group(void *argument)
 {
     const int *fd = argument;
 
@@ -39,7 +39,7 @@ static int lead_group(void *argument)
     return 0;
 }
 
-static struct registry_process start(int (*work)(void *argument), void *argument)
+static struct registry_process start_process(int (*work)(void *argument), void *argument)
 {
     struct registry_process process;
     struct err err;
@@ -48,48 +48,48 @@ static struct registry_process start(int (*work)(void *argument), void *argument
     return process;
 }
 
-static struct registry_process_exit wait_end(struct registry_process *process)
+static struct registry_process_exit wait_for_exit(struct registry_process *process)
 {
-    struct pollfd asked = {.fd = process->pidfd, .events = POLLIN};
-    struct registry_process_exit end;
+    struct pollfd pfd = {.fd = process->pidfd, .events = POLLIN};
+    struct registry_process_exit exit_info;
 
-    assert_int_equal(poll(&asked, 1, 10000), 1);
-    assert_int_equal(registry_process_reap(process, &end), 0);
+    assert_int_equal(poll(&pfd, 1, 10000), 1);
+    assert_int_equal(registry_process_reap(process, &exit_info), 0);
     assert_int_equal(process->pid, 0);
-    return end;
+    return exit_info;
 }
 
-static void exits(void **state)
+static void reports_exit_status(void **state)
 {
     int status = 42;
-    struct registry_process process = start(exit_with, &status);
-    const struct registry_process_exit end = wait_end(&process);
+    struct registry_process process = start_process(exit_with, &status);
+    const struct registry_process_exit exit_info = wait_for_exit(&process);
 
     (void)state;
-    assert_true(end.known);
-    assert_false(end.signalled);
-    assert_int_equal(end.code, 42);
+    assert_true(exit_info.known);
+    assert_false(exit_info.signalled);
+    assert_int_equal(exit_info.code, 42);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* nothing is left to reap */
 }
 
-static void killed(void **state)
+static void reports_fatal_signal(void **state)
 {
-    struct registry_process process = start(wait_for_signal, NULL);
-    struct registry_process_exit end;
+    struct registry_process process = start_process(wait_for_signal, NULL);
+    struct registry_process_exit exit_info;
 
     (void)state;
-    assert_int_equal(registry_process_reap(&process, &end), -EAGAIN);
+    assert_int_equal(registry_process_reap(&process, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
-    end = wait_end(&process);
-    assert_true(end.signalled);
-    assert_int_equal(end.code, SIGKILL);
+    exit_info = wait_for_exit(&process);
+    assert_true(exit_info.signalled);
+    assert_int_equal(exit_info.code, SIGKILL);
     assert_int_equal(registry_process_signal(&process, SIGKILL), -ESRCH);
 }
 
 /* A number alone is not a process: its start time must fit, and it must live. */
-static void found_again(void **state)
+static void finds_process_by_pid_and_start_time(void **state)
 {
-    struct registry_process process = start(wait_for_signal, NULL), found;
+    struct registry_process process = start_process(wait_for_signal, NULL), found;
     const pid_t pid = process.pid;
     const uint64_t ticks = process.start_ticks;
 
@@ -103,63 +103,65 @@ static void found_again(void **state)
     assert_int_equal(registry_process_find(0, ticks, &found), -ESRCH);
 
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
-    struct pollfd asked = {.fd = process.pidfd, .events = POLLIN};
-    assert_int_equal(poll(&asked, 1, 10000), 1);
+    struct pollfd pfd = {.fd = process.pidfd, .events = POLLIN};
+    assert_int_equal(poll(&pfd, 1, 10000), 1);
     assert_int_equal(registry_process_find(pid, ticks, &found), -ESRCH); /* a zombie is not alive */
-    (void)wait_end(&process);
+    (void)wait_for_exit(&process);
 }
 
 /* As a launcher sees the child of one that was killed: another reaps it, the kernel tells. */
-static void end_of_a_stranger(void **state)
+static void reports_exit_of_adopted_process(void **state)
 {
-    struct registry_process process = start(wait_for_signal, NULL), found;
-    struct registry_process_exit end = {.known = false};
+    struct registry_process process = start_process(wait_for_signal, NULL), found;
+    struct registry_process_exit exit_info = {.known = false};
 
     (void)state;
     assert_int_equal(registry_process_find(process.pid, process.start_ticks, &found), 0);
-    assert_int_equal(registry_process_reap(&found, &end), -EAGAIN);
+    assert_int_equal(registry_process_reap(&found, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&found, SIGTERM), 0);
-    struct pollfd asked = {.fd = found.pidfd, .events = POLLIN};
-    assert_int_equal(poll(&asked, 1, 10000), 1);
-    const int early = registry_process_reap(&found, &end);
-    if (early == 0 && !end.known) { /* Linux tells since 6.15 */
-        (void)wait_end(&process);
+    struct pollfd pfd = {.fd = found.pidfd, .events = POLLIN};
+    assert_int_equal(poll(&pfd, 1, 10000), 1);
+    const int early = registry_process_reap(&found, &exit_info);
+    if (early == 0 && !exit_info.known) { /* Linux tells since 6.15 */
+        (void)wait_for_exit(&process);
         skip();
     }
     assert_int_equal(early, -EAGAIN);
-    (void)wait_end(&process);
-    assert_int_equal(registry_process_reap(&found, &end), 0);
-    assert_true(end.known && end.signalled);
-    assert_int_equal(end.code, SIGTERM);
+    (void)wait_for_exit(&process);
+    assert_int_equal(registry_process_reap(&found, &exit_info), 0);
+    assert_true(exit_info.known && exit_info.signalled);
+    assert_int_equal(exit_info.code, SIGTERM);
 }
 
 /* The leader is dead and not yet reaped, or reaped: its group is ended all the same. */
-static void group(void **state)
+static void kills_group_after_leader_exit(void **state)
 {
-    int ends[2];
+    int pipe_fds[2];
     char byte;
 
     (void)state;
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
-    assert_int_equal(pipe(ends), 0);
-    struct registry_process process = start(lead_group, &ends[1]);
-    assert_int_equal(read(ends[0], &byte, 1), 1);
+    assert_int_equal(pipe(pipe_fds), 0);
+    struct registry_process process = start_process(start_process_group, &pipe_fds[1]);
+    assert_int_equal(read(pipe_fds[0], &byte, 1), 1);
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
-    struct pollfd asked = {.fd = process.pidfd, .events = POLLIN};
-    assert_int_equal(poll(&asked, 1, 10000), 1);
+    struct pollfd pfd = {.fd = process.pidfd, .events = POLLIN};
+    assert_int_equal(poll(&pfd, 1, 10000), 1);
     registry_process_signal_group(&process, SIGKILL);
-    (void)wait_end(&process);
+    (void)wait_for_exit(&process);
     assert_true(waitpid(-1, NULL, 0) > 0); /* the child, now ours */
-    close(ends[0]);
-    close(ends[1]);
+    close(pipe_fds[0]);
+    close(pipe_fds[1]);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(exits),       cmocka_unit_test(killed),
-        cmocka_unit_test(found_again), cmocka_unit_test(end_of_a_stranger),
-        cmocka_unit_test(group),
+        cmocka_unit_test(reports_exit_status),
+        cmocka_unit_test(reports_fatal_signal),
+        cmocka_unit_test(finds_process_by_pid_and_start_time),
+        cmocka_unit_test(reports_exit_of_adopted_process),
+        cmocka_unit_test(kills_group_after_leader_exit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -58,32 +58,32 @@ static const struct row rows[] = {
      "port 5000 is taken by x"},
 };
 
-static void sentences(void **state)
+static void describes_each_exit_cause(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         char text[REGISTRY_REPORT_BYTES];
         struct registry_fsm fsm;
 
         registry_fsm_init(&fsm);
-        fsm.state = rows[at].state;
+        fsm.state = rows[i].state;
         fsm.drain_ns = 30 * NS_PER_S;
         fsm.restart = (struct registry_restart){.budget = 5, .window_ns = 60 * NS_PER_S};
-        registry_report_format_exit(&rows[at].end, rows[at].files_error, &fsm, text);
-        assert_string_equal(text, rows[at].text);
+        registry_report_format_exit(&rows[i].end, rows[i].files_error, &fsm, text);
+        assert_string_equal(text, rows[i].text);
     }
 }
 
 /* Cut, never beyond the buffer, and the budget is still said. */
-static void long_words(void **state)
+static void truncates_long_message(void **state)
 {
-    char words[400], text[REGISTRY_REPORT_BYTES];
-    const struct registry_backend_exit end = {REGISTRY_CAUSE_REFUSED, 0, words, true};
+    char message[400], text[REGISTRY_REPORT_BYTES];
+    const struct registry_backend_exit end = {REGISTRY_CAUSE_REFUSED, 0, message, true};
     struct registry_fsm fsm;
 
     (void)state;
-    memset(words, 'w', sizeof(words));
-    words[sizeof(words) - 1] = '\0';
+    memset(message, 'w', sizeof(message));
+    message[sizeof(message) - 1] = '\0';
     registry_fsm_init(&fsm);
     fsm.state = REGISTRY_FAILED;
     fsm.restart = (struct registry_restart){.budget = UINT32_MAX, .window_ns = INT64_MAX};
@@ -94,7 +94,8 @@ static void long_words(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sentences), cmocka_unit_test(long_words)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(describes_each_exit_cause),
+                                       cmocka_unit_test(truncates_long_message)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,48 +14,52 @@
 #define END    INT64_C(-2)
 #define STEPS  8
 
-static const struct registry_restart usual = {5, 60 * SECOND, 100 * NS_PER_MS, SECOND};
-static const struct registry_restart none = {0, 60 * SECOND, 100 * NS_PER_MS, SECOND};
-static const struct registry_restart huge = {UINT32_MAX, INT64_MAX, INT64_MAX / 2, INT64_MAX};
+static const struct registry_restart default_params = {5, 60 * SECOND, 100 * NS_PER_MS, SECOND};
+static const struct registry_restart zero_budget_params = {0, 60 * SECOND, 100 * NS_PER_MS, SECOND};
+static const struct registry_restart huge_params = {UINT32_MAX, INT64_MAX, INT64_MAX / 2,
+                                                    INT64_MAX};
 
 struct row {
-    const char *rule;
+    const char *description;
     const struct registry_restart *params;
-    int64_t between_ns; /* from crash to crash */
+    int64_t crash_interval_ns; /* from crash to crash */
     int64_t waits_ns[STEPS];
 };
 
 static const struct row rows[] = {
     {"the first at once, then first, doubled up to max, then the budget is spent",
-     &usual,
+     &default_params,
      NS_PER_MS,
      {0, 100 * NS_PER_MS, 200 * NS_PER_MS, 400 * NS_PER_MS, 800 * NS_PER_MS, NEVER, NEVER, END}},
     {"crashes in different windows are at once each",
-     &usual,
+     &default_params,
      61 * SECOND,
      {0, 0, 0, 0, 0, 0, 0, END}},
     {"the window slides: the oldest makes room, the others still count",
-     &usual,
+     &default_params,
      20 * SECOND,
      {0, 100 * NS_PER_MS, 200 * NS_PER_MS, 400 * NS_PER_MS, 400 * NS_PER_MS, 400 * NS_PER_MS, END}},
-    {"a budget of none never restarts", &none, SECOND, {NEVER, NEVER, END}},
-    {"nothing overflows", &huge, 0, {0, INT64_MAX / 2, INT64_MAX - 1, INT64_MAX, INT64_MAX, END}},
+    {"a budget of none never restarts", &zero_budget_params, SECOND, {NEVER, NEVER, END}},
+    {"nothing overflows",
+     &huge_params,
+     0,
+     {0, INT64_MAX / 2, INT64_MAX - 1, INT64_MAX, INT64_MAX, END}},
 };
 
-static void waits(void **state)
+static void computes_backoff_delays(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct registry_restart_history history = {.count = 0};
         struct monotime now = {1000 * SECOND};
 
-        for (size_t step = 0; rows[at].waits_ns[step] != END; step++) {
-            const int64_t wait_ns = registry_restart_wait_ns(&history, rows[at].params, now);
+        for (size_t step = 0; rows[i].waits_ns[step] != END; step++) {
+            const int64_t wait_ns = registry_restart_wait_ns(&history, rows[i].params, now);
 
-            if (wait_ns != rows[at].waits_ns[step])
-                print_error("%s: step %zu\n", rows[at].rule, step);
-            assert_int_equal(wait_ns, rows[at].waits_ns[step]);
-            now = monotime_add(now, rows[at].between_ns);
+            if (wait_ns != rows[i].waits_ns[step])
+                print_error("%s: step %zu\n", rows[i].description, step);
+            assert_int_equal(wait_ns, rows[i].waits_ns[step]);
+            now = monotime_add(now, rows[i].crash_interval_ns);
         }
     }
 }
@@ -76,7 +80,7 @@ static void history_is_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(waits),
+        cmocka_unit_test(computes_backoff_delays),
         cmocka_unit_test(history_is_bounded),
     };
 

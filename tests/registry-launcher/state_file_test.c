@@ -13,23 +13,23 @@
 
 #include <cmocka.h>
 
-static char folder[] = "/tmp/regha-state-XXXXXX";
-static char path[sizeof(folder) + sizeof("/registry.state")];
+static char dir[] = "/tmp/regha-state-XXXXXX";
+static char path[sizeof(dir) + sizeof("/registry.state")];
 
-static int make_folder(void **unused)
+static int make_dir(void **unused)
 {
     (void)unused;
-    if (mkdtemp(folder) == NULL)
+    if (mkdtemp(dir) == NULL)
         return -1;
-    snprintf(path, sizeof(path), "%s/registry.state", folder);
+    snprintf(path, sizeof(path), "%s/registry.state", dir);
     return 0;
 }
 
-static int remove_folder(void **unused)
+static int remove_dir(void **unused)
 {
     (void)unused;
     (void)unlink(path);
-    return rmdir(folder);
+    return rmdir(dir);
 }
 
 static struct registry_goal sample_goal(void)
@@ -45,7 +45,7 @@ static struct registry_goal sample_goal(void)
                                   .restart_serial = 3};
 }
 
-static struct registry_state_file sample(void)
+static struct registry_state_file sample_state(void)
 {
     struct registry_state_file state = {
         .pid = 4711,
@@ -64,10 +64,10 @@ static struct registry_state_file sample(void)
 static struct registry_state_file write_sample(void)
 {
     const struct registry_goal goal = sample_goal();
-    struct registry_state_file state = sample();
+    struct registry_state_file state = sample_state();
     struct err err;
 
-    assert_int_equal(registry_state_file_write(folder, &state, &goal, &err), 0);
+    assert_int_equal(registry_state_file_write(dir, &state, &goal, &err), 0);
     return state;
 }
 
@@ -76,36 +76,36 @@ static int read_back(const char *name, struct registry_state_file *ret_state,
 {
     struct err err;
 
-    return registry_state_file_read(folder, name, ret_state, ret_goal, &err);
+    return registry_state_file_read(dir, name, ret_state, ret_goal, &err);
 }
 
-static void comes_back(void **unused)
+static void state_survives_round_trip(void **unused)
 {
     const struct registry_state_file state = write_sample();
-    struct registry_state_file back;
+    struct registry_state_file loaded;
     struct registry_goal goal;
     char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES];
-    struct stat stat_of;
+    struct stat st;
 
     (void)unused;
-    assert_int_equal(stat(path, &stat_of), 0);
-    assert_int_equal(stat_of.st_mode & 0777, 0600); /* it holds secrets */
-    assert_int_equal(registry_state_file_list(folder, names), 1);
+    assert_int_equal(stat(path, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0600); /* it holds secrets */
+    assert_int_equal(registry_state_file_list(dir, names), 1);
     assert_string_equal(names[0], "registry");
-    assert_int_equal(read_back("registry", &back, &goal), 0);
-    assert_true(back.has_goal);
+    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_true(loaded.has_goal);
     assert_string_equal(goal.params.environment, "SECRET=x");
     assert_int_equal(goal.restart_serial, 3);
     assert_true(goal.run);
-    assert_int_equal(back.pid, state.pid);
-    assert_int_equal(back.start_ticks, state.start_ticks);
-    assert_int_equal(back.started_ns, state.started_ns);
-    assert_int_equal(back.backend, state.backend);
-    assert_string_equal(back.digest, state.digest);
-    assert_string_equal(back.cgroup, state.cgroup);
-    assert_true(back.second_unit);
-    registry_state_file_remove(folder, "registry");
-    assert_int_equal(read_back("registry", &back, &goal), -ENOENT);
+    assert_int_equal(loaded.pid, state.pid);
+    assert_int_equal(loaded.start_ticks, state.start_ticks);
+    assert_int_equal(loaded.started_ns, state.started_ns);
+    assert_int_equal(loaded.backend, state.backend);
+    assert_string_equal(loaded.digest, state.digest);
+    assert_string_equal(loaded.cgroup, state.cgroup);
+    assert_true(loaded.second_unit);
+    registry_state_file_remove(dir, "registry");
+    assert_int_equal(read_back("registry", &loaded, &goal), -ENOENT);
 }
 
 static size_t read_record(uint8_t *bytes, size_t size_bytes)
@@ -136,10 +136,10 @@ static void expect_no_goal(const struct registry_state_file *state,
 }
 
 /* A cut head is none; a cut goal is none either, but the process is found. */
-static void every_cut_is_seen(void **unused)
+static void detects_every_truncation(void **unused)
 {
     const struct registry_state_file state = write_sample();
-    struct registry_state_file back;
+    struct registry_state_file loaded;
     struct registry_goal goal;
     uint8_t bytes[8192];
 
@@ -147,14 +147,14 @@ static void every_cut_is_seen(void **unused)
     const size_t length = read_record(bytes, sizeof(bytes));
     const size_t head = 2 + (size_t)bytes[0] + ((size_t)bytes[1] << 8);
     assert_true(head < length);
-    for (size_t cut = 0; cut < length; cut++) {
-        write_record(bytes, cut);
-        const int failed = read_back("registry", &back, &goal);
-        assert_int_equal(failed, cut < head ? -EPROTO : 0);
-        if (cut < head)
+    for (size_t truncated_bytes = 0; truncated_bytes < length; truncated_bytes++) {
+        write_record(bytes, truncated_bytes);
+        const int failed = read_back("registry", &loaded, &goal);
+        assert_int_equal(failed, truncated_bytes < head ? -EPROTO : 0);
+        if (truncated_bytes < head)
             continue;
-        expect_no_goal(&back, &goal);
-        assert_int_equal(back.pid, state.pid);
+        expect_no_goal(&loaded, &goal);
+        assert_int_equal(loaded.pid, state.pid);
     }
 }
 
@@ -169,49 +169,50 @@ static void every_cut_is_seen(void **unused)
     "\x01\0d\0\0\x02\0/c"                        /* digest, bundle, cgroup */                      \
     "\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"       /* the one that leaves: pid, start time */        \
     "\x03\0\0\0\0\0\0\0\x02\0/l"                 /* its deadline, its cgroup */
-#define OTHER_GOAL "\x06\0\x20\xff\x02\0xx"      /* of version 255 */
+#define UNKNOWN_VERSION_GOAL "\x06\0\x20\xff\x02\0xx" /* of version 255 */
 
 #define SECOND_UNIT "\x01"
 #define NO_CACHE    "\x01"
 
 static void expect_found(const char *bytes, size_t length_bytes, bool second_unit)
 {
-    struct registry_state_file back;
+    struct registry_state_file loaded;
     struct registry_goal goal;
 
     write_record((const uint8_t *)bytes, length_bytes);
-    assert_int_equal(read_back("registry", &back, &goal), 0);
-    expect_no_goal(&back, &goal);
-    assert_int_equal(back.pid, 4711);
-    assert_int_equal(back.start_ticks, 12345678);
-    assert_int_equal(back.started_ns, 99);
-    assert_int_equal(back.backend, REGISTRY_BACKEND_SYSTEMD);
-    assert_true(back.readonly);
-    assert_false(back.no_purging);
-    assert_string_equal(back.digest, "d");
-    assert_string_equal(back.cgroup, "/c");
-    assert_int_equal(back.draining.pid, 1);
-    assert_int_equal(back.draining.start_ticks, 2);
-    assert_int_equal(back.draining.deadline_ns, 3);
-    assert_string_equal(back.draining.cgroup, "/l");
-    assert_int_equal(back.second_unit, second_unit);
+    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    expect_no_goal(&loaded, &goal);
+    assert_int_equal(loaded.pid, 4711);
+    assert_int_equal(loaded.start_ticks, 12345678);
+    assert_int_equal(loaded.started_ns, 99);
+    assert_int_equal(loaded.backend, REGISTRY_BACKEND_SYSTEMD);
+    assert_true(loaded.readonly);
+    assert_false(loaded.no_purging);
+    assert_string_equal(loaded.digest, "d");
+    assert_string_equal(loaded.cgroup, "/c");
+    assert_int_equal(loaded.draining.pid, 1);
+    assert_int_equal(loaded.draining.start_ticks, 2);
+    assert_int_equal(loaded.draining.deadline_ns, 3);
+    assert_string_equal(loaded.draining.cgroup, "/l");
+    assert_int_equal(loaded.second_unit, second_unit);
 }
 
-static void other_versions_are_found(void **unused)
+static void reads_older_and_newer_versions(void **unused)
 {
-    static const char former[] = "\x4a\0\x01\x03\x46\0" HEAD OTHER_GOAL;
-    static const char present[] = "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT OTHER_GOAL;
-    static const char later[] = "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" OTHER_GOAL;
+    static const char older[] = "\x4a\0\x01\x03\x46\0" HEAD UNKNOWN_VERSION_GOAL;
+    static const char current[] = "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT UNKNOWN_VERSION_GOAL;
+    static const char newer[] =
+        "\x4d\0\x01\x03\x49\0" HEAD SECOND_UNIT NO_CACHE "?" UNKNOWN_VERSION_GOAL;
 
     (void)unused;
-    expect_found(former, sizeof(former) - 1, false);
-    expect_found(present, sizeof(present) - 1, true);
-    expect_found(later, sizeof(later) - 1, true);
+    expect_found(older, sizeof(older) - 1, false);
+    expect_found(current, sizeof(current) - 1, true);
+    expect_found(newer, sizeof(newer) - 1, true);
 }
 
-static void another_boot_is_told(void **unused)
+static void detects_file_from_previous_boot(void **unused)
 {
-    struct registry_state_file back;
+    struct registry_state_file loaded;
     struct registry_goal goal;
     uint8_t bytes[8192];
 
@@ -219,34 +220,34 @@ static void another_boot_is_told(void **unused)
     (void)write_sample();
     const size_t length = read_record(bytes, sizeof(bytes));
     bytes[10] ^= 1; /* in the boot's number, behind length, header and the text's length */
-    assert_int_equal(read_back("registry", &back, &goal), 0);
-    assert_false(back.is_other_boot);
+    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_false(loaded.is_other_boot);
     write_record(bytes, length);
-    assert_int_equal(read_back("registry", &back, &goal), 0);
-    assert_true(back.is_other_boot);
+    assert_int_equal(read_back("registry", &loaded, &goal), 0);
+    assert_true(loaded.is_other_boot);
 }
 
-static void only_its_own(void **unused)
+static void rejects_unsafe_mode_and_name(void **unused)
 {
-    struct registry_state_file back;
+    struct registry_state_file loaded;
     struct registry_goal goal;
 
     (void)unused;
     (void)write_sample();
     assert_int_equal(chmod(path, 0644), 0);
-    assert_int_equal(read_back("registry", &back, &goal), -EACCES);
-    assert_int_equal(read_back("../registry", &back, &goal), -EINVAL);
+    assert_int_equal(read_back("registry", &loaded, &goal), -EACCES);
+    assert_int_equal(read_back("../registry", &loaded, &goal), -EINVAL);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(comes_back),
-        cmocka_unit_test(every_cut_is_seen),
-        cmocka_unit_test(other_versions_are_found),
-        cmocka_unit_test(another_boot_is_told),
-        cmocka_unit_test(only_its_own),
+        cmocka_unit_test(state_survives_round_trip),
+        cmocka_unit_test(detects_every_truncation),
+        cmocka_unit_test(reads_older_and_newer_versions),
+        cmocka_unit_test(detects_file_from_previous_boot),
+        cmocka_unit_test(rejects_unsafe_mode_and_name),
     };
 
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

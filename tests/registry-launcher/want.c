@@ -34,9 +34,9 @@ static void set_list(char *list, uint16_t *used, const char *value)
     if (length == 0 || length >= REGISTRY_LIST_BYTES)
         return;
     memcpy(list, value, length + 1);
-    for (size_t at = 0; at < length; at++)
-        if (list[at] == '|')
-            list[at] = '\0';
+    for (size_t i = 0; i < length; i++)
+        if (list[i] == '|')
+            list[i] = '\0';
     *used = (uint16_t)(length + 1);
 }
 
@@ -45,7 +45,7 @@ static void set_text(char *text, size_t size_bytes, const char *value)
     snprintf(text, size_bytes, "%s", value);
 }
 
-static void set(struct registry_goal *goal, const char *key, const char *value)
+static void set_goal_field(struct registry_goal *goal, const char *key, const char *value)
 {
     struct registry_params *params = &goal->params;
     const long long number = strtoll(value, NULL, 10);
@@ -106,24 +106,24 @@ static void send_goal(struct program *program, char *fields)
         if (equals == NULL)
             continue;
         *equals = '\0';
-        set(&goal, field, equals + 1);
+        set_goal_field(&goal, field, equals + 1);
     }
-    const int failed = channel_client_send_goal(program->client, &registry_message_goal, &goal);
-    if (failed < 0)
-        printf("error\ttext=%s\n", strerror(-failed));
+    const int r = channel_client_send_goal(program->client, &registry_message_goal, &goal);
+    if (r < 0)
+        printf("error\ttext=%s\n", strerror(-r));
 }
 
-static void send_programs(struct program *program, const struct wire_layout *layout,
-                          const void *goal)
+static void send_message(struct program *program, const struct wire_layout *layout,
+                         const void *goal)
 {
-    const int failed = channel_client_send_goal(program->client, layout, goal);
+    const int r = channel_client_send_goal(program->client, layout, goal);
 
-    if (failed < 0)
-        printf("error\ttext=%s\n", strerror(-failed));
+    if (r < 0)
+        printf("error\ttext=%s\n", strerror(-r));
 }
 
 /* "hook NAME STATE SINCE TIMEOUT_MS PROGRAM|PROGRAM" */
-static void send_hook(struct program *program, const char *words)
+static void send_hook(struct program *program, const char *args)
 {
     struct registry_hook_goal goal = {.vrid = 51,
                                       .priority = 150,
@@ -135,35 +135,35 @@ static void send_hook(struct program *program, const char *words)
     unsigned state = 0;
     long long since = 0, timeout_ms = 0;
 
-    sscanf(words, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
+    sscanf(args, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
     goal.state = (uint8_t)state;
     goal.is_registry = state >= REGISTRY_HOOK_REGISTRY;
     goal.since_ns = since;
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.programs, &goal.programs_bytes, programs);
-    send_programs(program, &registry_message_hook_goal, &goal);
+    send_message(program, &registry_message_hook_goal, &goal);
 }
 
 /* "read NAME SERIAL" */
-static void send_read(struct program *program, const char *words)
+static void send_read(struct program *program, const char *args)
 {
     struct registry_read_goal goal = {.serial = 0};
 
-    sscanf(words, "%31s %u", goal.name, &goal.serial);
-    send_programs(program, &registry_message_read_goal, &goal);
+    sscanf(args, "%31s %u", goal.name, &goal.serial);
+    send_message(program, &registry_message_read_goal, &goal);
 }
 
 /* "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV" */
-static void send_exec(struct program *program, const char *words)
+static void send_exec(struct program *program, const char *args)
 {
     struct registry_exec_goal goal = {.serial = 0};
     char argv[REGISTRY_LIST_BYTES] = "";
     long long timeout_ms = 0;
 
-    sscanf(words, "%31s %u %lld %1000[^\n]", goal.name, &goal.serial, &timeout_ms, argv);
+    sscanf(args, "%31s %u %lld %1000[^\n]", goal.name, &goal.serial, &timeout_ms, argv);
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.argv, &goal.argv_bytes, argv);
-    send_programs(program, &registry_message_exec_goal, &goal);
+    send_message(program, &registry_message_exec_goal, &goal);
 }
 
 static void handle_line(struct program *program, char *line)
@@ -234,8 +234,8 @@ static void print_capture(struct channel_message *state)
         printf("what was captured is no bundle\n");
     printf("capture\tname=%s\tpath=%s\tdigest=%s\twritable=%d\ttext=", capture->name, capture->path,
            capture->digest, writable);
-    for (size_t at = 0; bundle.count > 0 && at < bundle_config(&bundle)->data_bytes; at++)
-        printf("%02x", (unsigned char)bundle_config(&bundle)->data[at]);
+    for (size_t i = 0; bundle.count > 0 && i < bundle_config(&bundle)->data_bytes; i++)
+        printf("%02x", (unsigned char)bundle_config(&bundle)->data[i]);
     printf("\n");
     free(bytes);
 }

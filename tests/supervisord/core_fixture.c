@@ -28,12 +28,12 @@ void core_fixture_init(void)
     core_fixture.core.world = core_fixture.world.world;
 }
 
-void core_fixture_agree(void)
+void core_fixture_make_peers_eligible(void)
 {
     const uint8_t vrid = core_fixture.world.routers[0].settings.params.vrid;
 
-    for (size_t at = 0; at < core_fixture.core.world.node_count; at++) {
-        struct world_node *node = &core_fixture.world.peers[at];
+    for (size_t i = 0; i < core_fixture.core.world.node_count; i++) {
+        struct world_node *node = &core_fixture.world.peers[i];
 
         node->status.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
         node->status_at = core_fixture.world.now;
@@ -72,10 +72,10 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-void __wrap_maint_query_start(struct maint_query *ask, const struct settings *settings,
+void __wrap_maint_query_start(struct maint_query *query, const struct settings *settings,
                               struct monotime now)
 {
-    (void)ask;
+    (void)query;
     (void)settings;
     (void)now;
     core_fixture.core.world.maint_result.kind = MAINT_RESULT_PENDING;
@@ -120,22 +120,23 @@ int __wrap_bundle_publish_diff(const struct world_registry *registry, FILE *out,
     return 0;
 }
 
-int __wrap_requests_send(struct requests *requests, const struct requests_outgoing *question)
+int __wrap_requests_send(struct requests *requests, const struct requests_outgoing *request)
 {
     (void)requests;
-    core_fixture.asked++;
-    core_fixture.last = *question;
-    snprintf(core_fixture.question, sizeof(core_fixture.question), "%.*s",
-             (int)question->body_bytes, (const char *)question->body);
+    core_fixture.requests_sent++;
+    core_fixture.last_request = *request;
+    snprintf(core_fixture.request_body, sizeof(core_fixture.request_body), "%.*s",
+             (int)request->body_bytes, (const char *)request->body);
     return core_fixture.result;
 }
 
 void core_fixture_reply(int32_t result, const char *text)
 {
-    const struct requests_reply reply = {.node = core_fixture.last.node,
+    const struct requests_reply reply = {.node = core_fixture.last_request.node,
                                          .result = result,
                                          .body = (const uint8_t *)text,
                                          .body_bytes = strlen(text)};
 
-    core_fixture.last.on_reply(core_fixture.last.owner, &reply, core_fixture.world.now);
+    core_fixture.last_request.on_reply(core_fixture.last_request.owner, &reply,
+                                       core_fixture.world.now);
 }

@@ -15,10 +15,10 @@ struct core_fixture {
     struct world_fixture world;
     struct core core;
     int result; /* 0 or a negative errno */
-    int reloads, checks, handovers, published, diffs, asked;
+    int reloads, checks, handovers, published, diffs, requests_sent;
     uint32_t read_serial;
-    char question[128]; /* to another node */
-    struct requests_outgoing last;
+    char request_body[128]; /* to another node */
+    struct requests_outgoing last_request;
 };
 
 /* There is one, for functions that are replaced have no owner. */
@@ -28,7 +28,7 @@ extern struct core_fixture core_fixture;
 void core_fixture_init(void);
 
 /* Each node that is heard could take over what this one holds; at first none says so. */
-void core_fixture_agree(void);
+void core_fixture_make_peers_eligible(void);
 
 /* The other node answers the last question. */
 void core_fixture_reply(int32_t result, const char *text);

@@ -22,9 +22,9 @@ static int find_address(void *owner, const struct address *address, char interfa
     const struct host_fixture *fixture = owner;
     char text[ADDRESS_TEXT_BYTES];
 
-    for (size_t at = fixture->is_no_node ? 1 : 0; at < 3; at++) {
-        if (strcmp(address_format_host(address, text), links[at].address) == 0) {
-            snprintf(interface, IFNAMSIZ, "%s", links[at].interface);
+    for (size_t i = fixture->lacks_node_address ? 1 : 0; i < 3; i++) {
+        if (strcmp(address_format_host(address, text), links[i].address) == 0) {
+            snprintf(interface, IFNAMSIZ, "%s", links[i].interface);
             return 0;
         }
     }
@@ -34,9 +34,9 @@ static int find_address(void *owner, const struct address *address, char interfa
 static int find_prefix(void *owner, const struct address *address, char interface[IFNAMSIZ])
 {
     (void)owner;
-    for (size_t at = 0; at < 2; at++) {
-        if (memcmp(address->bytes, links[at].network, 3) == 0) {
-            snprintf(interface, IFNAMSIZ, "%s", links[at].interface);
+    for (size_t i = 0; i < 2; i++) {
+        if (memcmp(address->bytes, links[i].network, 3) == 0) {
+            snprintf(interface, IFNAMSIZ, "%s", links[i].interface);
             return 0;
         }
     }
@@ -49,11 +49,11 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
     static const char *const names[][2] = {{"eth0", "eth0"}, {"eth1", "eth1"}, {"enp7s0", "eth1"}};
 
     (void)owner;
-    for (size_t at = 0; at < ARRAY_SIZE(names); at++) {
-        if (strcmp(name, names[at][0]) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (strcmp(name, names[i][0]) != 0)
             continue;
         memset(ret_name, 0, IFNAMSIZ);
-        memcpy(ret_name, names[at][1], strlen(names[at][1]));
+        memcpy(ret_name, names[i][1], strlen(names[i][1]));
         return 0;
     }
     return -ENODEV;
@@ -62,12 +62,12 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
 static int read_facts(struct host_fixture *fixture, const char *path, struct registry_facts *facts)
 {
     const char *name = strrchr(path, '/');
-    char found[256];
+    char golden_path[256];
     struct file file;
     struct err err;
 
-    snprintf(found, sizeof(found), "%s%s", fixture->folder, name ? name : "/none");
-    int result = file_read(found, REGISTRY_YAML_BYTES_MAX, &file, &err);
+    snprintf(golden_path, sizeof(golden_path), "%s%s", fixture->dir, name ? name : "/none");
+    int result = file_read(golden_path, REGISTRY_YAML_BYTES_MAX, &file, &err);
     if (result == 0) {
         result = registry_yaml_read(file.bytes, file.length_bytes, facts, &err);
         file_free(&file);
@@ -130,10 +130,10 @@ static int find_file(void *owner, const char *path, struct err *err)
 }
 
 /* A file's folder tells how it is found. */
-static int look_at(void *owner, const char *user, const char *path, int64_t *ret_left_s)
+static int inspect_file(void *owner, const char *user, const char *path, int64_t *ret_left_s)
 {
     static const struct {
-        const char *folder;
+        const char *dir;
         int result;
         int64_t left_s;
     } rows[] = {{"/lost/", -EACCES, 0},
@@ -144,11 +144,11 @@ static int look_at(void *owner, const char *user, const char *path, int64_t *ret
     (void)owner;
     (void)user;
     *ret_left_s = INT64_MAX;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        if (strncmp(path, rows[at].folder, strlen(rows[at].folder)) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        if (strncmp(path, rows[i].dir, strlen(rows[i].dir)) != 0)
             continue;
-        *ret_left_s = rows[at].left_s;
-        return rows[at].result;
+        *ret_left_s = rows[i].left_s;
+        return rows[i].result;
     }
     return 0;
 }
@@ -204,7 +204,7 @@ struct settings_host host_fixture_settings(struct host_fixture *fixture)
                                   .read_key = read_key,
                                   .read_password = read_password,
                                   .find_file = find_file,
-                                  .check_file_as_user = look_at,
+                                  .check_file_as_user = inspect_file,
                                   .find_user = find_user,
                                   .find_binary = find_binary,
                                   .find_release = find_release,

@@ -12,12 +12,12 @@
 #include "supervisord/settings/settings.h"
 
 struct host_fixture {
-    bool is_no_node;        /* none of its addresses is one of 10.0.0.0/24 */
-    bool facts_are_unknown; /* the launcher has not sent them yet */
-    int key_result;         /* 0, or why there is no key */
-    int release;            /* of every registry's program; 0: nobody can tell */
-    const char *folder;     /* of the YAML files */
-    const char *ca_file;    /* not NULL: the store has TLS, and the registry trusts this file */
+    bool lacks_node_address; /* none of its addresses is one of 10.0.0.0/24 */
+    bool facts_are_unknown;  /* the launcher has not sent them yet */
+    int key_result;          /* 0, or why there is no key */
+    int release;             /* of every registry's program; 0: nobody can tell */
+    const char *dir;         /* of the YAML files */
+    const char *ca_file;     /* not NULL: the store has TLS, and the registry trusts this file */
     size_t fact_count;
     struct registry_facts facts[4];
     char error[ERR_TEXT_BYTES];

@@ -10,7 +10,7 @@
 #include "base/macro.h"
 
 /* `pointers[n]` becomes the address of `objects[n]`; both are arrays of one length. */
-#define POINT_AT(pointers, objects)                                                                \
+#define FILL_POINTERS(pointers, objects)                                                           \
     for (size_t point = 0; point < ARRAY_SIZE(pointers); point++)                                  \
     (pointers)[point] = &(objects)[point]
 

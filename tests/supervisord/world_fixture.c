@@ -12,10 +12,10 @@
 
 #include <cmocka.h>
 
-#define AGO(seconds)      ((struct monotime){1000 * NS_PER_S - (int64_t)((seconds)*1e9)})
-#define WALL_NS           (INT64_C(1795360800) * NS_PER_S) /* 2026-11-22 15:20:00 UTC */
-#define NAME(field, text) snprintf(field, sizeof(field), "%s", text)
-#define DIGEST            "3f2a9c0de1b24f6788990a1b2c3d4e5f60718293a4b5c6d7e8f9010203040506"
+#define AGO(seconds)          ((struct monotime){1000 * NS_PER_S - (int64_t)((seconds)*1e9)})
+#define WALL_NS               (INT64_C(1795360800) * NS_PER_S) /* 2026-11-22 15:20:00 UTC */
+#define SET_TEXT(field, text) snprintf(field, sizeof(field), "%s", text)
+#define DIGEST                "3f2a9c0de1b24f6788990a1b2c3d4e5f60718293a4b5c6d7e8f9010203040506"
 
 REPLACE(probe_set_count);
 REPLACE(probe_set_state);
@@ -28,9 +28,9 @@ size_t __wrap_probe_set_count(const struct probe_set *set)
     return set->count;
 }
 
-const struct probe_state *__wrap_probe_set_state(const struct probe_set *set, size_t at)
+const struct probe_state *__wrap_probe_set_state(const struct probe_set *set, size_t probe_index)
 {
-    return &set->states[at];
+    return &set->states[probe_index];
 }
 
 const struct probe_state *__wrap_probe_set_find(const struct probe_set *set, const char *name)
@@ -52,7 +52,7 @@ void __wrap_settings_dump(const struct settings *settings, FILE *out)
     fprintf(out, "cluster = { name = \"%s\"; };  # regha.conf:1\n", settings->cluster.name);
 }
 
-static struct address address(const char *text)
+static struct address parse_address(const char *text)
 {
     struct address parsed = {0};
 
@@ -64,7 +64,7 @@ static void init_settings(struct world_fixture *fixture)
 {
     struct settings *settings = &fixture->settings;
 
-    NAME(settings->cluster.name, "registry-prod");
+    SET_TEXT(settings->cluster.name, "registry-prod");
     settings->self = 1;
     settings->node_count = 4;
     settings->nodes = fixture->nodes;
@@ -76,7 +76,7 @@ static void init_settings(struct world_fixture *fixture)
 
         snprintf(node->name, sizeof(node->name), "n%d", i + 1);
         snprintf(text, sizeof(text), "10.0.0.1%d", i + 1);
-        node->address = address(text);
+        node->address = parse_address(text);
         node->priority = 150 - 10 * i;
     }
 }
@@ -95,7 +95,7 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
     process->state.lag_counts[4] = 10;
     process->state.lag_count = 100;
     process->state.lag_sum_ns = 12 * NS_PER_MS;
-    NAME(process->state.version, REGHA_VERSION);
+    SET_TEXT(process->state.version, REGHA_VERSION);
 }
 
 static void init_router(struct world_router *router, const char *name, uint8_t vrid,
@@ -103,38 +103,38 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
 {
     struct vrrp_status *status = &router->status;
 
-    NAME(router->settings.params.name, name);
-    NAME(router->settings.params.interface, "eth0");
+    SET_TEXT(router->settings.params.name, name);
+    SET_TEXT(router->settings.params.interface, "eth0");
     router->settings.params.vrid = vrid;
     router->settings.params.family = AF_INET;
     router->settings.params.priority = 140;
     router->settings.params.address_count = 1;
-    router->settings.params.addresses[0] = address(vip);
+    router->settings.params.addresses[0] = parse_address(vip);
     router->is_reported = router->kernel_known = router->eligible = true;
-    NAME(status->name, name);
-    NAME(status->interface, "eth0");
+    SET_TEXT(status->name, name);
+    SET_TEXT(status->interface, "eth0");
     status->vrid = vrid;
     status->family = AF_INET;
     status->state = (uint8_t)state;
     status->priority = 140;
     status->candidate = status->kernel_ready = true;
     status->since_ns = AGO(192).ns;
-    status->active = address(state == VRRP_ACTIVE ? "10.0.0.12" : "10.0.0.11");
+    status->active = parse_address(state == VRRP_ACTIVE ? "10.0.0.12" : "10.0.0.11");
     status->active_priority = state == VRRP_ACTIVE ? 140 : 150;
     status->advert_interval_ns = 100 * NS_PER_MS;
     status->down_interval_ns = 345 * NS_PER_MS;
     router->counters.adverts_sent = state == VRRP_ACTIVE ? 1920 : 0;
     router->counters.adverts_received = 7011;
     router->transitions[VRRP_INITIALIZE][VRRP_BACKUP][VRRP_REASON_STARTUP] = 1;
-    NAME(router->kernel.name, name);
-    NAME(router->kernel.interface, "eth0");
-    NAME(router->kernel.device, "eth0");
+    SET_TEXT(router->kernel.name, name);
+    SET_TEXT(router->kernel.interface, "eth0");
+    SET_TEXT(router->kernel.device, "eth0");
     router->kernel.device_index = 2;
     router->kernel.vrid = vrid;
     router->kernel.family = AF_INET;
     router->kernel.hold = router->kernel.present[0] = state == VRRP_ACTIVE;
     router->kernel.address_count = 1;
-    router->kernel.addresses[0] = address(vip);
+    router->kernel.addresses[0] = parse_address(vip);
     router->kernel.settled = router->kernel.guarded = true;
     router->settings.params.guard_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
@@ -149,18 +149,18 @@ static void init_routers(struct world_fixture *fixture)
     active->transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT] = 1;
     active->counters.adverts_late = 2;
     active->counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 3;
-    NAME(active->settings.params.group, "edge");
+    SET_TEXT(active->settings.params.group, "edge");
     active->settings.require_count = 1;
-    NAME(active->settings.requires[0], "registry-read");
+    SET_TEXT(active->settings.requires[0], "registry-read");
     active->kernel.announcements = 8;
     active->kernel.restored = 1;
     histogram_add(&active->failover_times, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
     fixture->routers[1].left_active_at = AGO(192);
-    NAME(fixture->routers[1].kernel.device, "rg4-52-2");
+    SET_TEXT(fixture->routers[1].kernel.device, "rg4-52-2");
     fixture->world.router_count = 2;
-    POINT_AT(fixture->router_pointers, fixture->routers);
+    FILL_POINTERS(fixture->router_pointers, fixture->routers);
     fixture->world.routers = fixture->router_pointers;
 }
 
@@ -169,8 +169,8 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
 {
     struct probe_state *probe = &fixture->probes.states[fixture->probes.count++];
 
-    NAME(probe->params.name, name);
-    NAME(probe->params.url, url);
+    SET_TEXT(probe->params.name, name);
+    SET_TEXT(probe->params.url, url);
     probe->params.type = (uint8_t)type;
     probe->params.scope = (uint8_t)scope;
     probe->params.interval_ns = NS_PER_S;
@@ -187,7 +187,7 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     probe->success_started = AGO(0.4);
     probe->duration_ns = 2 * NS_PER_MS;
     probe->attempts = 900;
-    NAME(probe->text, "200 in 2 ms");
+    SET_TEXT(probe->text, "200 in 2 ms");
     histogram_add(&probe->durations, 2 * NS_PER_MS);
     memset(probe->history, PROBE_OUTCOME_SUCCESS, sizeof(probe->history));
     probe->history_count = PROBE_HISTORY;
@@ -214,15 +214,15 @@ static void init_probes(struct world_fixture *fixture)
     memset(probe->history + 20, PROBE_OUTCOME_FAILURE, 4);
     probe->history[24] = PROBE_OUTCOME_UNKNOWN;
     probe->history_next = 25;
-    NAME(probe->text, "503 in 2 ms");
+    SET_TEXT(probe->text, "503 in 2 ms");
     probe = init_probe(fixture, "minio-read", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
     probe->params.check = PROBE_CHECK_CLUSTER_READ;
     probe->read_quorum = 8;
     probe = init_probe(fixture, "registry-read", PROBE_TYPE_REGISTRY, PROBE_SCOPE_LOCAL,
                        "http://127.0.0.1:5000");
-    NAME(probe->params.read, "library/any:latest");
-    NAME(probe->params.depends, "minio-read");
-    NAME(probe->text, "404 MANIFEST_UNKNOWN in 2 ms");
+    SET_TEXT(probe->params.read, "library/any:latest");
+    SET_TEXT(probe->params.depends, "minio-read");
+    SET_TEXT(probe->text, "404 MANIFEST_UNKNOWN in 2 ms");
     histogram_add(&fixture->probes.lateness, 90 * NS_PER_US);
     fixture->world.probes = &fixture->probes;
 }
@@ -231,17 +231,17 @@ static void init_registry(struct world_fixture *fixture)
 {
     struct world_registry *registry = &fixture->registries[0];
 
-    NAME(registry->settings.params.name, "registry");
-    NAME(registry->settings.params.config, "/etc/docker/registry/config.yml");
-    NAME(registry->settings.params.listen, ":5000");
-    NAME(registry->settings.follows, "registry");
-    NAME(registry->settings.ready, "registry-read");
-    NAME(registry->settings.user, "docker-registry");
+    SET_TEXT(registry->settings.params.name, "registry");
+    SET_TEXT(registry->settings.params.config, "/etc/docker/registry/config.yml");
+    SET_TEXT(registry->settings.params.listen, ":5000");
+    SET_TEXT(registry->settings.follows, "registry");
+    SET_TEXT(registry->settings.ready, "registry-read");
+    SET_TEXT(registry->settings.user, "docker-registry");
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_ns = 30 * NS_PER_S;
     registry->is_reported = registry->should_run = registry->facts_known = true;
-    NAME(registry->reason, "registry is Active here");
-    NAME(registry->status.name, "registry");
+    SET_TEXT(registry->reason, "registry is Active here");
+    SET_TEXT(registry->status.name, "registry");
     registry->status.state = REGISTRY_RUNNING;
     registry->status.backend = REGISTRY_BACKEND_EXEC;
     registry->status.run = true;
@@ -251,12 +251,12 @@ static void init_registry(struct world_fixture *fixture)
     registry->status.exits[REGISTRY_CAUSE_SIGNALLED] = 1;
     registry->status.cause = REGISTRY_CAUSE_SIGNALLED;
     registry->status.code = 9;
-    NAME(registry->status.detail, "ended by signal 9 (Killed)");
-    NAME(registry->status.digest, DIGEST);
-    NAME(registry->status.captured_digest, DIGEST);
+    SET_TEXT(registry->status.detail, "ended by signal 9 (Killed)");
+    SET_TEXT(registry->status.digest, DIGEST);
+    SET_TEXT(registry->status.captured_digest, DIGEST);
     histogram_add(&registry->time_to_ready, 44 * NS_PER_MS);
     fixture->world.registry_count = 1;
-    POINT_AT(fixture->registry_pointers, fixture->registries);
+    FILL_POINTERS(fixture->registry_pointers, fixture->registries);
     fixture->world.registries = fixture->registry_pointers;
 }
 
@@ -269,14 +269,14 @@ static void init_peers(struct world_fixture *fixture)
         node->self = i == 1;
         node->reachable = i != 2;
         node->last_seen = i == 2 ? AGO(75) : AGO(0.1);
-        NAME(node->version, REGHA_VERSION);
+        SET_TEXT(node->version, REGHA_VERSION);
         node->role = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
-        NAME(node->digest, "3f2a9c0de1b2");
+        SET_TEXT(node->digest, "3f2a9c0de1b2");
         node->rejected[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] = i < 2;
     }
     fixture->world.node_count = 4;
-    POINT_AT(fixture->peer_pointers, fixture->peers);
+    FILL_POINTERS(fixture->peer_pointers, fixture->peers);
     fixture->world.nodes = fixture->peer_pointers;
 }
 
@@ -287,12 +287,12 @@ static void init_share(struct world_fixture *fixture)
     share->settings = (struct settings_share){"registry", AF_INET, 9000, "", "minio-here"};
     share->router = &fixture->routers[0];
     share->status.state = KERNEL_SHARE_INSTALLED;
-    for (size_t at = 0; at < fixture->world.node_count; at++) {
-        fixture->peers[at].settings.weight = 10;
+    for (size_t i = 0; i < fixture->world.node_count; i++) {
+        fixture->peers[i].settings.weight = 10;
         share->nodes[share->node_count++] = (struct world_share_node){
-            .node = &fixture->peers[at],
-            .report = {.connections = 400 + at,
-                       .sent_bytes = (9 + at) << 28,
+            .node = &fixture->peers[i],
+            .report = {.connections = 400 + i,
+                       .sent_bytes = (9 + i) << 28,
                        .received_bytes = 1 << 24,
                        .orphans_reset = 4},
             .report_at = AGO(1),
@@ -314,16 +314,16 @@ static void init_breakers(struct world_fixture *fixture)
     view->is_known = view->is_supported = true;
     view->limit = 1;
     view->peer_count = 3;
-    for (size_t at = 0; at < view->peer_count; at++) {
-        struct breaker_view_peer *peer = &view->peers[at];
+    for (size_t i = 0; i < view->peer_count; i++) {
+        struct breaker_view_peer *peer = &view->peers[i];
 
-        NAME(peer->label, labels[at]);
-        NAME(peer->node, nodes[at]);
+        SET_TEXT(peer->label, labels[i]);
+        SET_TEXT(peer->node, nodes[i]);
         peer->host = BREAKER_HOST_REACHABLE;
         peer->answered_at = AGO(0.4);
         peer->is_seen = true;
-        peer->seen.sockets = at < 2 ? 6 : 0;
-        peer->has_connected = at < 2;
+        peer->seen.sockets = i < 2 ? 6 : 0;
+        peer->has_connected = i < 2;
     }
     view->open_count = 1;
     view->peers[1].verdict = (struct breaker_peer_verdict){
@@ -348,8 +348,8 @@ struct world_event *world_fixture_event(struct world_fixture *fixture, enum worl
         .kind = kind,
     };
 
-    NAME(event.object, object);
-    NAME(event.text, text);
+    SET_TEXT(event.object, object);
+    SET_TEXT(event.text, text);
     return world_event_add(world, &event);
 }
 
@@ -359,18 +359,18 @@ static void init_events(struct world_fixture *fixture)
 
     fixture->world.events = fixture->events;
     event = world_fixture_event(fixture, WORLD_EVENT_ROUTER, "registry", "startup");
-    NAME(event->from, "initialize");
-    NAME(event->to, "backup");
+    SET_TEXT(event->from, "initialize");
+    SET_TEXT(event->to, "backup");
     event = world_fixture_event(fixture, WORLD_EVENT_PROBE, "minio-write", "503 in 2 ms");
-    NAME(event->from, "up");
-    NAME(event->to, "down");
+    SET_TEXT(event->from, "up");
+    SET_TEXT(event->to, "down");
     event = world_fixture_event(fixture, WORLD_EVENT_ROUTER, "registry",
                                 "timeout: n1 was last heard 345 ms ago");
-    NAME(event->from, "backup");
-    NAME(event->to, "active");
+    SET_TEXT(event->from, "backup");
+    SET_TEXT(event->to, "active");
     event = world_fixture_event(fixture, WORLD_EVENT_REGISTRY, "registry", "follows registry");
-    NAME(event->from, "stopped");
-    NAME(event->to, "running");
+    SET_TEXT(event->from, "stopped");
+    SET_TEXT(event->to, "running");
     (void)world_fixture_event(fixture, WORLD_EVENT_DECISION, "registry",
                               "run: router active, every required probe up");
 }
@@ -395,7 +395,7 @@ void world_fixture_init(struct world_fixture *fixture)
     world->processes[WORLD_NET].state.stalled_count = 1;
     world->processes[WORLD_NET].state.stalled[0] = (struct process_stalled){"netlink", 1};
     world->processes[WORLD_NET].state.worst_ns = 63 * NS_PER_MS;
-    NAME(world->processes[WORLD_NET].state.worst_name, "netlink");
+    SET_TEXT(world->processes[WORLD_NET].state.worst_name, "netlink");
     init_routers(fixture);
     init_probes(fixture);
     init_registry(fixture);
@@ -409,7 +409,7 @@ void world_fixture_init(struct world_fixture *fixture)
     fixture->requests.served[REQUESTS_COMMAND][REQUESTS_REPEATED] = 1;
     world->requests = &fixture->requests;
     world->stray_count = 1;
-    NAME(world->strays[0].interface, "eth0");
+    SET_TEXT(world->strays[0].interface, "eth0");
     world->strays[0].discarded[VRRP_DROP_VRID] = 17;
     world->reload.attempts = 1;
     world->reload.last_succeeded = true;
@@ -421,7 +421,7 @@ void world_fixture_init(struct world_fixture *fixture)
     world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE] = 1;
 }
 
-void world_fixture_init_well(struct world_fixture *fixture)
+void world_fixture_init_healthy(struct world_fixture *fixture)
 {
     world_fixture_init(fixture);
     fixture->peers[2].reachable = true;
@@ -451,7 +451,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].kernel.guarded = false;
     fixture->routers[0].eligible = false;
     fixture->routers[0].cause = ROLE_REQUIREMENT_DOWN;
-    NAME(fixture->routers[0].ineligible_reason, "probe registry-read is down");
+    SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
     fixture->routers[0].status.orphaned = true;
     fixture->routers[0].status.priority = 1;
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
@@ -460,23 +460,24 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[1].kernel.settled = false;
     fixture->routers[1].kernel.present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;
-    NAME(fixture->registries[0].status.capture_error, "permission denied");
-    NAME(fixture->registries[0].facts_error, "line 3: no mapping");
+    SET_TEXT(fixture->registries[0].status.capture_error, "permission denied");
+    SET_TEXT(fixture->registries[0].facts_error, "line 3: no mapping");
     fixture->registries[0].drifted = true;
-    NAME(fixture->registries[0].drift, "n1 runs 9c1b, this node 3f2a");
+    SET_TEXT(fixture->registries[0].drift, "n1 runs 9c1b, this node 3f2a");
     fixture->probes.states[2].health = PROBE_UNKNOWN;
-    NAME(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
+    SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
     fixture->probes.states[3].shallow = true;
     world->operator.probes[0] =(struct operator_probe){"minio-read",
                                                        world->wall_ns - 300 * NS_PER_S, 1000};
     world->operator.probe_count = 1;
 }
 
-void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_health health)
+void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,
+                                 enum probe_health health)
 {
-    struct world_node *node = &fixture->peers[at];
+    struct world_node *node = &fixture->peers[node_index];
 
-    NAME(fixture->registries[0].settings.vip_probe, "registry-vip");
+    SET_TEXT(fixture->registries[0].settings.vip_probe, "registry-vip");
     node->status_at = fixture->now;
     node->status.probe_count = 1;
     node->status.probes[0] =
@@ -484,15 +485,15 @@ void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_heal
 }
 
 /* Every `from` in `text` becomes `to`; heap. */
-static char *replace(const char *text, const char *from, const char *to)
+static char *replace_all(const char *text, const char *from, const char *to)
 {
     char *replaced = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&replaced, &bytes);
 
     assert_non_null(out);
-    for (const char *at; (at = strstr(text, from)) != NULL; text = at + strlen(from))
-        fprintf(out, "%.*s%s", (int)(at - text), text, to);
+    for (const char *match; (match = strstr(text, from)) != NULL; text = match + strlen(from))
+        fprintf(out, "%.*s%s", (int)(match - text), text, to);
     fputs(text, out);
     fclose(out);
     return replaced;
@@ -514,43 +515,43 @@ static char *read_file(const char *path)
 void golden_check(const char *name, const char *got)
 {
     char path[256];
-    char *shown = replace(got, REGHA_VERSION, "@VERSION@"), *want;
+    char *normalized = replace_all(got, REGHA_VERSION, "@VERSION@"), *want;
     FILE *out;
 
     snprintf(path, sizeof(path), GOLDEN_DIR "/%s", name);
     if (getenv("REGHA_WRITE_GOLDEN")) {
         out = fopen(path, "we");
         assert_non_null(out);
-        fputs(shown, out);
+        fputs(normalized, out);
         fclose(out);
     }
     want = read_file(path);
-    if (strcmp(shown, want) != 0)
-        print_error("tests/golden/%s differs, got:\n%s\n", name, shown);
-    assert_string_equal(shown, want);
-    free(shown);
+    if (strcmp(normalized, want) != 0)
+        print_error("tests/golden/%s differs, got:\n%s\n", name, normalized);
+    assert_string_equal(normalized, want);
+    free(normalized);
     free(want);
 }
 
-#define END "# EOF\n" /* of OpenMetrics, behind all parts */
+#define EOF_MARKER "# EOF\n" /* of OpenMetrics, behind all parts */
 
 /* Where the part ends that begins at `part`. */
 static const char *part_end(const char *part, const char *head)
 {
     const char *next = strstr(part + 1, head);
 
-    next = next ? next : strstr(part, END);
+    next = next ? next : strstr(part, EOF_MARKER);
     return next ? next : strchr(part, '\0');
 }
 
 /* The part of `text` with the same first line as `part`; NULL: there is none. */
-static const char *same_part(const char *text, const char *part, const char *head)
+static const char *find_matching_part(const char *text, const char *part, const char *head)
 {
     const size_t bytes = strcspn(part + strlen(head), " ") + strlen(head) + 1;
 
-    for (const char *at = strstr(text, head); at; at = strstr(at + 1, head))
-        if (strncmp(at, part, bytes) == 0)
-            return at;
+    for (const char *match = strstr(text, head); match; match = strstr(match + 1, head))
+        if (strncmp(match, part, bytes) == 0)
+            return match;
     return NULL;
 }
 
@@ -563,15 +564,15 @@ void golden_check_parts(const char *name, const char *got, const char *head)
     assert_non_null(out);
     snprintf(path, sizeof(path), GOLDEN_DIR "/%s", name);
     char *want = read_file(path);
-    for (const char *at = strstr(want, head); at; at = strstr(at + 1, head)) {
-        const char *part = same_part(got, at, head);
+    for (const char *match = strstr(want, head); match; match = strstr(match + 1, head)) {
+        const char *part = find_matching_part(got, match, head);
         if (part)
             fprintf(out, "%.*s", (int)(part_end(part, head) - part), part);
     }
-    for (const char *at = strstr(got, head); at; at = strstr(at + 1, head))
-        if (!same_part(want, at, head))
-            fprintf(out, "%.*s", (int)(part_end(at, head) - at), at);
-    fputs(strstr(got, END) ? END : "", out);
+    for (const char *match = strstr(got, head); match; match = strstr(match + 1, head))
+        if (!find_matching_part(want, match, head))
+            fprintf(out, "%.*s", (int)(part_end(match, head) - match), match);
+    fputs(strstr(got, EOF_MARKER) ? EOF_MARKER : "", out);
     fclose(out);
     golden_check(name, sorted);
     free(sorted);

@@ -41,13 +41,14 @@ struct world_fixture {
 void world_fixture_init(struct world_fixture *fixture);
 
 /* Nothing wrong: every node seen, every probe up. */
-void world_fixture_init_well(struct world_fixture *fixture);
+void world_fixture_init_healthy(struct world_fixture *fixture);
 
 /* Everything wrong that show health knows of. */
 void world_fixture_init_down(struct world_fixture *fixture);
 
 /* Node `at` has asked the registry at its virtual address, and tells how that went. */
-void world_fixture_ask(struct world_fixture *fixture, size_t at, enum probe_health health);
+void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,
+                                 enum probe_health health);
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,
                                         const char *object, const char *text);

@@ -10,46 +10,46 @@
 
 #define SECOND NS_PER_S
 
-static void test_merge(void **state)
+static void test_merges_group_conditions(void **state)
 {
-    const struct vrrp_conditions well = {.advert_interval_ns = SECOND,
-                                         .priority = 100,
-                                         .preempt = true,
-                                         .candidate = true,
-                                         .kernel_ready = true};
-    struct vrrp_conditions other = well;
+    const struct vrrp_conditions healthy = {.advert_interval_ns = SECOND,
+                                            .priority = 100,
+                                            .preempt = true,
+                                            .candidate = true,
+                                            .kernel_ready = true};
+    struct vrrp_conditions other = healthy;
 
     (void)state;
     other.candidate = false;
     other.yield = true;
     other.priority = 5;
-    struct vrrp_conditions both = vrrp_conditions_merge(&well, &other);
-    assert_true(!both.candidate && both.yield && both.priority == 5 && !both.successor);
+    struct vrrp_conditions merged = vrrp_conditions_merge(&healthy, &other);
+    assert_true(!merged.candidate && merged.yield && merged.priority == 5 && !merged.successor);
     other.yield = false;
-    assert_false(vrrp_conditions_merge(&other, &well).yield);
-    other = well;
+    assert_false(vrrp_conditions_merge(&other, &healthy).yield);
+    other = healthy;
     other.successor = true;
-    both = vrrp_conditions_merge(&well, &other);
-    assert_true(both.candidate && both.successor && both.preempt);
+    merged = vrrp_conditions_merge(&healthy, &other);
+    assert_true(merged.candidate && merged.successor && merged.preempt);
 }
 
 /* Whichever is merged first: nodes that skew otherwise would have another order of succession. */
-static void test_merge_versions(void **state)
+static void test_merge_picks_lowest_version(void **state)
 {
-    const struct vrrp_conditions old = {.version = 2, .advert_interval_ns = SECOND};
-    const struct vrrp_conditions new = {.version = 3, .advert_interval_ns = SECOND};
+    const struct vrrp_conditions version_2 = {.version = 2, .advert_interval_ns = SECOND};
+    const struct vrrp_conditions version_3 = {.version = 3, .advert_interval_ns = SECOND};
 
     (void)state;
-    assert_int_equal(vrrp_conditions_merge(&old, &new).version, 2);
-    assert_int_equal(vrrp_conditions_merge(&new, &old).version, 2);
-    assert_int_equal(vrrp_conditions_merge(&new, &new).version, 3);
+    assert_int_equal(vrrp_conditions_merge(&version_2, &version_3).version, 2);
+    assert_int_equal(vrrp_conditions_merge(&version_3, &version_2).version, 2);
+    assert_int_equal(vrrp_conditions_merge(&version_3, &version_3).version, 3);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_merge),
-        cmocka_unit_test(test_merge_versions),
+        cmocka_unit_test(test_merges_group_conditions),
+        cmocka_unit_test(test_merge_picks_lowest_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

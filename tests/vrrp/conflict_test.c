@@ -17,7 +17,7 @@
 
 /* The address is watched from time 0; claims come; the standing may change. */
 struct row {
-    const char *rule;
+    const char *description;
     int64_t guard_ns;
     int64_t claims_ms[CLAIMS]; /* NEVER: no further one */
     int64_t changes_ms;        /* it is not watched any more, or anew, from then on */
@@ -52,71 +52,72 @@ static const struct row rows[] = {
     {"but after them", 300 * MS, {5000, 16100, NEVER}, NO_CHANGE, true, 20000, 2},
 };
 
-static void change(struct vrrp_conflict_ownership *standing, const struct row *row, int64_t at_ms)
+static void apply_watch_change(struct vrrp_conflict_ownership *watch_state, const struct row *row,
+                               int64_t at_ms)
 {
     if (at_ms != row->changes_ms)
         return;
-    standing->watched = row->watched_after;
-    standing->since = (struct monotime){NS_PER_S + at_ms * MS};
+    watch_state->watched = row->watched_after;
+    watch_state->since = (struct monotime){NS_PER_S + at_ms * MS};
 }
 
-static void claims_count_as_ruled(void **state)
+static void counts_claims_only_in_steady_state(void **state)
 {
     static const struct vrrp_address_claim claim = {.address = {AF_INET, 32, {10, 0, 0, 100}}};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct vrrp_conflict_ownership standing = {true, true, {NS_PER_S}, rows[at].guard_ns};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct vrrp_conflict_ownership watch_state = {true, true, {NS_PER_S}, rows[i].guard_ns};
         struct vrrp_conflict conflict = {0};
         size_t claimed = 0;
-        uint64_t told = 0;
+        uint64_t reported = 0;
 
-        for (int64_t ms = 0; ms <= rows[at].until_ms; ms++) {
+        for (int64_t ms = 0; ms <= rows[i].until_ms; ms++) {
             const struct monotime now = {NS_PER_S + ms * MS};
 
-            change(&standing, &rows[at], ms);
-            if (claimed < CLAIMS && rows[at].claims_ms[claimed] == ms) {
-                vrrp_conflict_record_claim(&conflict, &standing, &claim, now, now);
+            apply_watch_change(&watch_state, &rows[i], ms);
+            if (claimed < CLAIMS && rows[i].claims_ms[claimed] == ms) {
+                vrrp_conflict_record_claim(&conflict, &watch_state, &claim, now, now);
                 claimed++;
             }
-            told += vrrp_conflict_evaluate(&conflict, &standing, now);
+            reported += vrrp_conflict_evaluate(&conflict, &watch_state, now);
         }
-        if (conflict.count != rows[at].count || told != rows[at].count)
-            fail_msg("%s: %lu times, told %lu", rows[at].rule, (unsigned long)conflict.count,
-                     (unsigned long)told);
+        if (conflict.count != rows[i].count || reported != rows[i].count)
+            fail_msg("%s: %lu times, told %lu", rows[i].description, (unsigned long)conflict.count,
+                     (unsigned long)reported);
     }
 }
 
-static void what_is_not_watched_never_counts(void **state)
+static void ignores_claims_for_unwatched_address(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_ownership standing = {.since = {NS_PER_S}};
+    const struct vrrp_conflict_ownership watch_state = {.since = {NS_PER_S}};
     const struct monotime now = {5 * NS_PER_S};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
-    vrrp_conflict_record_claim(&conflict, &standing, &claim, now, now);
+    vrrp_conflict_record_claim(&conflict, &watch_state, &claim, now, now);
     assert_false(conflict.pending);
 }
 
 /* Claims are read once a second: one may be as old as that, from when the address just moved. */
-static void a_claim_is_as_old_as_it_may_be(void **state)
+static void assumes_earliest_possible_claim_time(void **state)
 {
     static const struct vrrp_address_claim claim;
-    const struct vrrp_conflict_ownership standing = {true, true, {NS_PER_S}, 300 * MS};
+    const struct vrrp_conflict_ownership watch_state = {true, true, {NS_PER_S}, 300 * MS};
     struct vrrp_conflict conflict = {0};
 
     (void)state;
-    vrrp_conflict_record_claim(&conflict, &standing, &claim, (struct monotime){1900 * MS},
+    vrrp_conflict_record_claim(&conflict, &watch_state, &claim, (struct monotime){1900 * MS},
                                (struct monotime){2900 * MS});
     assert_false(conflict.pending);
-    vrrp_conflict_record_claim(&conflict, &standing, &claim, (struct monotime){2000 * MS},
+    vrrp_conflict_record_claim(&conflict, &watch_state, &claim, (struct monotime){2000 * MS},
                                (struct monotime){3000 * MS});
     assert_true(conflict.pending);
 }
 
 /* Once a minute; a host that was met is asked as soon as it would count again. */
-static void others_are_asked_again(void **state)
+static void probes_for_conflicts_periodically(void **state)
 {
     struct vrrp_conflict_watch watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
     struct vrrp_conflict conflict = {.pending = true, .claimed_at = {3 * NS_PER_S}};
@@ -138,10 +139,10 @@ static void others_are_asked_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(claims_count_as_ruled),
-        cmocka_unit_test(what_is_not_watched_never_counts),
-        cmocka_unit_test(a_claim_is_as_old_as_it_may_be),
-        cmocka_unit_test(others_are_asked_again),
+        cmocka_unit_test(counts_claims_only_in_steady_state),
+        cmocka_unit_test(ignores_claims_for_unwatched_address),
+        cmocka_unit_test(assumes_earliest_possible_claim_time),
+        cmocka_unit_test(probes_for_conflicts_periodically),
     };
 
     return cmocka_run_group_tests_name("vrrp/conflict", tests, NULL, NULL);

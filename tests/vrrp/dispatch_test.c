@@ -22,9 +22,9 @@ struct fixture {
     struct vrrp_router *router;
     struct vrrp_group *group;
     FILE *log; /* what stderr is meanwhile */
-    off_t read_at;
+    off_t log_offset;
     int stderr_fd;
-    char folder[32];
+    char dir[32];
 };
 
 static int setup(void **state)
@@ -37,10 +37,10 @@ static int setup(void **state)
     memset(&goal, 0, sizeof(goal));
     goal.params = packets_params();
     goal.priority = goal.params.priority;
-    memcpy(fixture->folder, "/tmp/vrrp-dispatch-XXXXXX", 26);
-    assert_non_null(mkdtemp(fixture->folder));
+    memcpy(fixture->dir, "/tmp/vrrp-dispatch-XXXXXX", 26);
+    assert_non_null(mkdtemp(fixture->dir));
     assert_int_equal(loop_new(NS_PER_S, &fixture->shared.loop, &err), 0);
-    fixture->shared.state_dir = fixture->folder;
+    fixture->shared.state_dir = fixture->dir;
     fixture->log = tmpfile();
     fixture->stderr_fd = dup(STDERR_FILENO);
     assert_non_null(fixture->log);
@@ -66,13 +66,13 @@ static int teardown(void **state)
     vrrp_group_free(fixture->group);
     vrrp_dispatch_free(fixture->dispatch);
     loop_free(fixture->shared.loop);
-    rmdir(fixture->folder);
+    rmdir(fixture->dir);
     free(fixture);
     return 0;
 }
 
-static enum vrrp_drop receive(struct fixture *fixture, const uint8_t *bytes, size_t length,
-                              struct monotime now)
+static enum vrrp_drop dispatch_bytes(struct fixture *fixture, const uint8_t *bytes, size_t length,
+                                     struct monotime now)
 {
     struct vrrp_datagram datagram = {.bytes = NULL};
 
@@ -82,42 +82,42 @@ static enum vrrp_drop receive(struct fixture *fixture, const uint8_t *bytes, siz
     return vrrp_dispatch_packet(fixture->dispatch, &datagram, now);
 }
 
-static enum vrrp_drop receive_row(struct fixture *fixture, const struct packets_row *row,
-                                  struct monotime now)
+static enum vrrp_drop dispatch_row(struct fixture *fixture, const struct packets_row *row,
+                                   struct monotime now)
 {
     uint8_t bytes[PACKETS_BYTES];
     const size_t length = packets_build(row, bytes);
 
-    return receive(fixture, bytes, length, now);
+    return dispatch_bytes(fixture, bytes, length, now);
 }
 
 /* What has been logged since the last call. */
-static const char *logged(struct fixture *fixture)
+static const char *read_new_log(struct fixture *fixture)
 {
     static char text[LOG_BYTES];
-    const ssize_t used = pread(fileno(fixture->log), text, sizeof(text) - 1, fixture->read_at);
+    const ssize_t used = pread(fileno(fixture->log), text, sizeof(text) - 1, fixture->log_offset);
 
     assert_true(used >= 0);
-    fixture->read_at += used;
+    fixture->log_offset += used;
     text[used] = '\0';
     return text;
 }
 
-static size_t count(const char *text, const char *word)
+static size_t count_occurrences(const char *text, const char *needle)
 {
     size_t found = 0;
 
-    for (; (text = strstr(text, word)); text += strlen(word))
+    for (; (text = strstr(text, needle)); text += strlen(needle))
         found++;
     return found;
 }
 
-static uint64_t sum(const uint64_t *discarded)
+static uint64_t sum_drops(const uint64_t *discarded)
 {
     uint64_t total = 0;
 
-    for (size_t at = 0; at < VRRP_DROP_REASONS; at++)
-        total += discarded[at];
+    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+        total += discarded[i];
     return total;
 }
 
@@ -133,64 +133,66 @@ static void test_every_reason_is_counted_and_logged(void **state)
     bool seen[VRRP_DROP_REASONS] = {false};
     char label[64];
 
-    for (size_t at = 0; at < PACKETS_ROWS; at++) {
-        const struct packets_row *row = &packets_rows[at];
-        const uint64_t strays = sum(fixture->dispatch->strays.discarded);
-        const uint64_t ours = sum(fixture->router->counters.discarded);
+    for (size_t i = 0; i < PACKETS_ROWS; i++) {
+        const struct packets_row *row = &packets_rows[i];
+        const uint64_t stray_drops = sum_drops(fixture->dispatch->strays.discarded);
+        const uint64_t router_drops = sum_drops(fixture->router->counters.discarded);
         const uint64_t received = fixture->router->counters.adverts_received;
 
         memset(&fixture->dispatch->discards, 0, sizeof(fixture->dispatch->discards));
-        (void)logged(fixture);
-        assert_int_equal(receive_row(fixture, row, start), row->want);
-        snprintf(label, sizeof(label), "reason=%s ", vrrp_message_drop_name(row->want));
-        const char *text = logged(fixture);
-        if (row->want == VRRP_ACCEPTED) {
-            assert_int_equal(count(text, "packet discarded"), 0);
+        (void)read_new_log(fixture);
+        assert_int_equal(dispatch_row(fixture, row, start), row->expected);
+        snprintf(label, sizeof(label), "reason=%s ", vrrp_message_drop_name(row->expected));
+        const char *text = read_new_log(fixture);
+        if (row->expected == VRRP_ACCEPTED) {
+            assert_int_equal(count_occurrences(text, "packet discarded"), 0);
             assert_int_equal(fixture->router->counters.adverts_received, received + 1);
             continue;
         }
-        seen[row->want] = true;
-        if (count(text, label) != 1)
-            fail_msg("%s: no line with %s", row->what, label);
-        assert_int_equal(sum(fixture->dispatch->strays.discarded), strays + is_stray(row->want));
-        assert_int_equal(sum(fixture->router->counters.discarded), ours + !is_stray(row->want));
+        seen[row->expected] = true;
+        if (count_occurrences(text, label) != 1)
+            fail_msg("%s: no line with %s", row->description, label);
+        assert_int_equal(sum_drops(fixture->dispatch->strays.discarded),
+                         stray_drops + is_stray(row->expected));
+        assert_int_equal(sum_drops(fixture->router->counters.discarded),
+                         router_drops + !is_stray(row->expected));
     }
-    for (size_t at = VRRP_ACCEPTED + 1; at < VRRP_DROP_REASONS; at++) {
-        const uint64_t *counters = is_stray((enum vrrp_drop)at)
+    for (size_t i = VRRP_ACCEPTED + 1; i < VRRP_DROP_REASONS; i++) {
+        const uint64_t *counters = is_stray((enum vrrp_drop)i)
                                        ? fixture->dispatch->strays.discarded
                                        : fixture->router->counters.discarded;
-        if (!packets_has_no_row((enum vrrp_drop)at) && (!seen[at] || counters[at] == 0))
-            fail_msg("%s is not counted", vrrp_message_drop_name((enum vrrp_drop)at));
+        if (!packets_has_no_row((enum vrrp_drop)i) && (!seen[i] || counters[i] == 0))
+            fail_msg("%s is not counted", vrrp_message_drop_name((enum vrrp_drop)i));
     }
 }
 
-static void test_lines_are_limited(void **state)
+static void test_drop_logging_is_rate_limited(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row ttl = {"", PACKETS_GOOD, "8:40", 0, false, VRRP_DROP_TTL};
 
-    for (int at = 0; at < 1000; at++)
-        receive_row(fixture, &ttl, monotime_add(start, at * NS_PER_MS));
-    assert_int_equal(count(logged(fixture), "packet discarded"), 1);
-    receive_row(fixture, &ttl, monotime_add(start, 40 * NS_PER_S));
-    assert_int_equal(count(logged(fixture), "suppressed=999"), 1);
+    for (int i = 0; i < 1000; i++)
+        dispatch_row(fixture, &ttl, monotime_add(start, i * NS_PER_MS));
+    assert_int_equal(count_occurrences(read_new_log(fixture), "packet discarded"), 1);
+    dispatch_row(fixture, &ttl, monotime_add(start, 40 * NS_PER_S));
+    assert_int_equal(count_occurrences(read_new_log(fixture), "suppressed=999"), 1);
     assert_int_equal(fixture->dispatch->strays.discarded[VRRP_DROP_TTL], 1001);
 }
 
 /* A virtual router of others: who it is is said once at the default level. */
-static void test_neighbours_are_named_once(void **state)
+static void test_foreign_vrid_is_logged_once(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row foreign = {"", PACKETS_GOOD, "21:02", 0, true, VRRP_DROP_VRID};
 
-    receive_row(fixture, &foreign, start);
-    assert_int_equal(count(logged(fixture), "info test: packet discarded"), 1);
-    receive_row(fixture, &foreign, monotime_add(start, 40 * NS_PER_S));
-    assert_int_equal(count(logged(fixture), "debug test: packet discarded"), 1);
+    dispatch_row(fixture, &foreign, start);
+    assert_int_equal(count_occurrences(read_new_log(fixture), "info test: packet discarded"), 1);
+    dispatch_row(fixture, &foreign, monotime_add(start, 40 * NS_PER_S));
+    assert_int_equal(count_occurrences(read_new_log(fixture), "debug test: packet discarded"), 1);
 }
 
 /* Whoever invents sources gets no more lines than the table has places. */
-static void test_invented_sources(void **state)
+static void test_spoofed_sources_cannot_flood_log(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row stray = {"", PACKETS_GOOD, "12:0a",
@@ -198,16 +200,17 @@ static void test_invented_sources(void **state)
     uint8_t bytes[PACKETS_BYTES];
     const size_t length = packets_build(&stray, bytes);
 
-    for (int at = 0; at < 1000; at++) {
-        bytes[14] = (uint8_t)(at >> 8);
-        bytes[15] = (uint8_t)at;
-        packets_put_sum(bytes, length);
-        assert_int_equal(receive(fixture, bytes, length, start), VRRP_DROP_FOREIGN_SOURCE);
+    for (int i = 0; i < 1000; i++) {
+        bytes[14] = (uint8_t)(i >> 8);
+        bytes[15] = (uint8_t)i;
+        packets_put_checksum(bytes, length);
+        assert_int_equal(dispatch_bytes(fixture, bytes, length, start), VRRP_DROP_FOREIGN_SOURCE);
     }
-    assert_int_equal(count(logged(fixture), "packet discarded"), VRRP_DISCARDS_SOURCES);
+    assert_int_equal(count_occurrences(read_new_log(fixture), "packet discarded"),
+                     VRRP_DISCARDS_SOURCES);
 }
 
-static void test_remarks(void **state)
+static void test_mismatches_are_counted_and_logged_once(void **state)
 {
     struct fixture *fixture = *state;
     static const struct packets_row rows[] = {
@@ -217,10 +220,10 @@ static void test_remarks(void **state)
     };
     const struct vrrp_counters *counters = &fixture->router->counters;
 
-    for (size_t at = 0; at < 3; at++) {
-        receive_row(fixture, &rows[at], start);
-        receive_row(fixture, &rows[at], start);
-        assert_int_equal(count(logged(fixture), rows[at].what), 1);
+    for (size_t i = 0; i < 3; i++) {
+        dispatch_row(fixture, &rows[i], start);
+        dispatch_row(fixture, &rows[i], start);
+        assert_int_equal(count_occurrences(read_new_log(fixture), rows[i].description), 1);
     }
     assert_int_equal(counters->interval_mismatches, 2);
     assert_int_equal(counters->address_mismatches, 2);
@@ -231,10 +234,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_every_reason_is_counted_and_logged, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_lines_are_limited, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_neighbours_are_named_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_invented_sources, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_remarks, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_drop_logging_is_rate_limited, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_foreign_vrid_is_logged_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_spoofed_sources_cannot_flood_log, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_mismatches_are_counted_and_logged_once, setup,
+                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,12 +8,12 @@
 
 #include "vrrp/protocol/election.h"
 
-#define SECOND     NS_PER_S
-#define NODES      4
-#define SEGMENTS   4
-#define FLYING     1024
-#define EPISODES   3000
-#define ARRIVES_NS (10 * NS_PER_MS) /* there and back */
+#define SECOND        NS_PER_S
+#define NODES         4
+#define SEGMENTS      4
+#define MAX_IN_FLIGHT 1024
+#define EPISODES      3000
+#define ROUND_TRIP_NS (10 * NS_PER_MS) /* there and back */
 
 static const char names[SEGMENTS][VRRP_PARAMS_NAME_BYTES] = {"a", "b", "c", "d"};
 
@@ -21,184 +21,191 @@ struct node {
     struct vrrp_election election;
     struct vrrp_election_member members[SEGMENTS];
     bool dead;
-    bool holds;
+    bool holds_addresses;
     struct monotime released; /* when its kernel has removed the addresses */
 };
 
 /* An advert on its way. */
-struct flying {
+struct packet {
     int from, to, segment;
     uint8_t priority;
     struct monotime due;
 };
 
-struct world {
+struct simulation {
     struct node nodes[NODES];
     int node_count, segment_count;
     uint8_t priorities[NODES];
     uint8_t hosts[SEGMENTS][NODES]; /* the last byte of each address: any order */
     int lost_percent[SEGMENTS];
-    bool cut[SEGMENTS][NODES]; /* neither sends nor hears there */
+    bool disconnected[SEGMENTS][NODES]; /* neither sends nor hears there */
     bool preempt;
-    struct flying flying[FLYING];
-    size_t flying_count;
+    struct packet in_flight[MAX_IN_FLIGHT];
+    size_t in_flight_count;
     struct monotime now;
     uint64_t random;
-    int moves;
+    int takeovers;
 };
 
 /* xorshift64: the same on every machine. */
-static unsigned dice(struct world *world, unsigned sides)
+static unsigned random_below(struct simulation *simulation, unsigned bound)
 {
-    world->random ^= world->random << 13;
-    world->random ^= world->random >> 7;
-    world->random ^= world->random << 17;
-    return (unsigned)(world->random >> 33) % sides;
+    simulation->random ^= simulation->random << 13;
+    simulation->random ^= simulation->random >> 7;
+    simulation->random ^= simulation->random << 17;
+    return (unsigned)(simulation->random >> 33) % bound;
 }
 
-static void send_one(struct world *world, const struct flying *flying)
+static void send_one(struct simulation *simulation, const struct packet *packet)
 {
-    if (world->cut[flying->segment][flying->from] || world->cut[flying->segment][flying->to] ||
-        (int)dice(world, 100) < world->lost_percent[flying->segment])
+    if (simulation->disconnected[packet->segment][packet->from] ||
+        simulation->disconnected[packet->segment][packet->to] ||
+        (int)random_below(simulation, 100) < simulation->lost_percent[packet->segment])
         return;
-    assert_true(world->flying_count < FLYING);
-    world->flying[world->flying_count] = *flying;
-    world->flying[world->flying_count++].due =
-        monotime_add(world->now, (1 + dice(world, 40)) * NS_PER_MS / 10);
+    assert_true(simulation->in_flight_count < MAX_IN_FLIGHT);
+    simulation->in_flight[simulation->in_flight_count] = *packet;
+    simulation->in_flight[simulation->in_flight_count++].due =
+        monotime_add(simulation->now, (1 + random_below(simulation, 40)) * NS_PER_MS / 10);
 }
 
-static void send_all(struct world *world, int from, uint8_t priority)
+static void send_all(struct simulation *simulation, int from, uint8_t priority)
 {
-    for (int segment = 0; segment < world->segment_count; segment++)
-        for (int to = 0; to < world->node_count; to++) {
-            const struct flying flying = {from, to, segment, priority, {0}};
+    for (int segment = 0; segment < simulation->segment_count; segment++)
+        for (int to = 0; to < simulation->node_count; to++) {
+            const struct packet packet = {from, to, segment, priority, {0}};
             if (to != from)
-                send_one(world, &flying);
+                send_one(simulation, &packet);
         }
 }
 
-static void perform(struct world *world, int at, unsigned actions)
+static void apply_actions(struct simulation *simulation, int node_index, unsigned actions)
 {
-    struct node *node = &world->nodes[at];
+    struct node *node = &simulation->nodes[node_index];
 
     if (actions & VRRP_SEND_ADVERT)
-        send_all(world, at, node->election.fsm.conditions.priority);
+        send_all(simulation, node_index, node->election.fsm.conditions.priority);
     if (actions & VRRP_SEND_RESIGNATION)
-        send_all(world, at, 0);
-    world->moves += (actions & VRRP_ADD_ADDRESSES) && !node->holds;
+        send_all(simulation, node_index, 0);
+    simulation->takeovers += (actions & VRRP_ADD_ADDRESSES) && !node->holds_addresses;
     if (actions & VRRP_ADD_ADDRESSES)
-        node->holds = true;
+        node->holds_addresses = true;
     if (actions & VRRP_REMOVE_ADDRESSES) {
-        node->holds = false;
-        node->released = monotime_add(world->now, (1 + dice(world, 30)) * NS_PER_MS / 10);
+        node->holds_addresses = false;
+        node->released =
+            monotime_add(simulation->now, (1 + random_below(simulation, 30)) * NS_PER_MS / 10);
     }
 }
 
-static void handle(struct world *world, int at, const struct vrrp_event *event)
+static void handle_event(struct simulation *simulation, int node_index,
+                         const struct vrrp_event *event)
 {
-    perform(world, at, vrrp_election_handle(&world->nodes[at].election, event, world->now));
+    apply_actions(
+        simulation, node_index,
+        vrrp_election_handle(&simulation->nodes[node_index].election, event, simulation->now));
 }
 
-static void land(struct world *world, size_t which)
+static void deliver_packet(struct simulation *simulation, size_t position)
 {
-    const struct flying flying = world->flying[which];
-    struct node *node = &world->nodes[flying.to];
-    const uint8_t *hosts = world->hosts[flying.segment];
+    const struct packet packet = simulation->in_flight[position];
+    struct node *node = &simulation->nodes[packet.to];
+    const uint8_t *hosts = simulation->hosts[packet.segment];
     const struct vrrp_advert advert = {
-        .sender = {AF_INET, 32, {10, 0, (uint8_t)flying.segment, hosts[flying.from]}},
-        .priority = flying.priority,
+        .sender = {AF_INET, 32, {10, 0, (uint8_t)packet.segment, hosts[packet.from]}},
+        .priority = packet.priority,
         .advert_interval_ns = SECOND,
-        .sender_is_greater = hosts[flying.from] > hosts[flying.to],
-        .received_at = world->now,
+        .sender_is_greater = hosts[packet.from] > hosts[packet.to],
+        .received_at = simulation->now,
     };
 
-    world->flying[which] = world->flying[--world->flying_count];
+    simulation->in_flight[position] = simulation->in_flight[--simulation->in_flight_count];
     if (!node->dead)
-        perform(world, flying.to,
-                vrrp_election_handle_advert(&node->election, &node->members[flying.segment],
-                                            &advert, world->now));
+        apply_actions(simulation, packet.to,
+                      vrrp_election_handle_advert(&node->election, &node->members[packet.segment],
+                                                  &advert, simulation->now));
 }
 
 /* Sets the clock to what is due first and does it; false: nothing before `end`. */
-static bool step(struct world *world, struct monotime end)
+static bool run_next_event(struct simulation *simulation, struct monotime end)
 {
     static const struct vrrp_event timer = {.kind = VRRP_EVENT_TIMER};
     static const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
     struct monotime first = end;
-    int timed = -1, freed = -1, landing = -1;
+    int timer_node = -1, released_node = -1, due_packet = -1;
 
-    for (int at = 0; at < world->node_count; at++) {
-        const struct node *node = &world->nodes[at];
+    for (int i = 0; i < simulation->node_count; i++) {
+        const struct node *node = &simulation->nodes[i];
         if (!node->dead && node->election.fsm.deadline.ns < first.ns) {
             first = node->election.fsm.deadline;
-            timed = at;
+            timer_node = i;
         }
         if (!node->dead && node->released.ns < first.ns) {
             first = node->released;
-            freed = at;
-            timed = -1;
+            released_node = i;
+            timer_node = -1;
         }
     }
-    for (size_t at = 0; at < world->flying_count; at++)
-        if (world->flying[at].due.ns < first.ns) {
-            first = world->flying[at].due;
-            landing = (int)at;
+    for (size_t i = 0; i < simulation->in_flight_count; i++)
+        if (simulation->in_flight[i].due.ns < first.ns) {
+            first = simulation->in_flight[i].due;
+            due_packet = (int)i;
         }
-    if (first.ns > world->now.ns)
-        world->now = first;
-    if (landing >= 0) {
-        land(world, (size_t)landing);
-    } else if (timed >= 0) {
-        handle(world, timed, &timer);
-    } else if (freed >= 0) {
-        world->nodes[freed].released = MONOTIME_NEVER;
-        handle(world, freed, &released);
+    if (first.ns > simulation->now.ns)
+        simulation->now = first;
+    if (due_packet >= 0) {
+        deliver_packet(simulation, (size_t)due_packet);
+    } else if (timer_node >= 0) {
+        handle_event(simulation, timer_node, &timer);
+    } else if (released_node >= 0) {
+        simulation->nodes[released_node].released = MONOTIME_NEVER;
+        handle_event(simulation, released_node, &released);
     }
-    return landing >= 0 || timed >= 0 || freed >= 0;
+    return due_packet >= 0 || timer_node >= 0 || released_node >= 0;
 }
 
-static int actives(const struct world *world)
+static int count_active(const struct simulation *simulation)
 {
     int count = 0;
 
-    for (int at = 0; at < world->node_count; at++)
-        count += !world->nodes[at].dead && world->nodes[at].election.fsm.state == VRRP_ACTIVE;
+    for (int i = 0; i < simulation->node_count; i++)
+        count +=
+            !simulation->nodes[i].dead && simulation->nodes[i].election.fsm.state == VRRP_ACTIVE;
     return count;
 }
 
 /* Runs for `span_ns`: there are `least` Actives at any time, and more than `most` no longer than
  * adverts take to arrive. */
-static void run_for(struct world *world, int64_t span_ns, int least, int most)
+static void run_for(struct simulation *simulation, int64_t duration_ns, int min_active,
+                    int max_active)
 {
-    const struct monotime end = monotime_add(world->now, span_ns);
+    const struct monotime end = monotime_add(simulation->now, duration_ns);
     struct monotime since = MONOTIME_NEVER; /* there have been too many */
 
-    while (step(world, end)) {
-        const int count = actives(world);
-        since = count > most ? monotime_earlier(since, world->now) : MONOTIME_NEVER;
-        if (count < least || monotime_since(since, world->now) > ARRIVES_NS)
+    while (run_next_event(simulation, end)) {
+        const int count = count_active(simulation);
+        since = count > max_active ? monotime_earlier(since, simulation->now) : MONOTIME_NEVER;
+        if (count < min_active || monotime_since(since, simulation->now) > ROUND_TRIP_NS)
             fail_msg("%d Actives of %d nodes on %d segments, %lld ms before the end", count,
-                     world->node_count, world->segment_count,
-                     (long long)(monotime_since(world->now, end) / NS_PER_MS));
+                     simulation->node_count, simulation->segment_count,
+                     (long long)(monotime_since(simulation->now, end) / NS_PER_MS));
     }
-    world->now = end;
+    simulation->now = end;
 }
 
-static void start(struct world *world, int at)
+static void start_node(struct simulation *simulation, int node_index)
 {
     static const struct vrrp_event startup = {.kind = VRRP_EVENT_STARTUP};
-    struct node *node = &world->nodes[at];
+    struct node *node = &simulation->nodes[node_index];
     const struct vrrp_conditions conditions = {
         .advert_interval_ns = SECOND,
-        .priority = world->priorities[at],
-        .preempt = world->preempt,
+        .priority = simulation->priorities[node_index],
+        .preempt = simulation->preempt,
         .candidate = true,
         .kernel_ready = true,
     };
 
     *node = (struct node){.released = MONOTIME_NEVER};
     vrrp_fsm_init(&node->election.fsm, &conditions);
-    for (int segment = world->segment_count - 1; segment >= 0; segment--) {
+    for (int segment = simulation->segment_count - 1; segment >= 0; segment--) {
         node->members[segment] = (struct vrrp_election_member){
             .vrid = (uint8_t)(segment + 1),
             .family = AF_INET,
@@ -207,179 +214,182 @@ static void start(struct world *world, int at)
         };
         vrrp_election_add(&node->election, &node->members[segment]);
     }
-    handle(world, at, &startup);
+    handle_event(simulation, node_index, &startup);
 }
 
-static void deal(struct world *world, uint64_t seed)
+static void init_random_cluster(struct simulation *simulation, uint64_t seed)
 {
     static const uint8_t priorities[] = {100, 100, 150, 254};
 
-    *world = (struct world){.random = seed * 0x9e3779b97f4a7c15, .now = {1000 * SECOND}};
-    world->node_count = 2 + (int)dice(world, NODES - 1);
-    world->segment_count = 1 + (int)dice(world, SEGMENTS);
-    world->preempt = dice(world, 2);
-    for (int at = 0; at < world->node_count; at++) {
-        world->priorities[at] = priorities[dice(world, sizeof(priorities))];
-        world->nodes[at].dead = true; /* until it starts */
+    *simulation = (struct simulation){.random = seed * 0x9e3779b97f4a7c15, .now = {1000 * SECOND}};
+    simulation->node_count = 2 + (int)random_below(simulation, NODES - 1);
+    simulation->segment_count = 1 + (int)random_below(simulation, SEGMENTS);
+    simulation->preempt = random_below(simulation, 2);
+    for (int i = 0; i < simulation->node_count; i++) {
+        simulation->priorities[i] = priorities[random_below(simulation, sizeof(priorities))];
+        simulation->nodes[i].dead = true; /* until it starts */
     }
-    for (int segment = 0; segment < world->segment_count; segment++)
-        for (int at = 0; at < world->node_count; at++) {
-            const int other = (int)dice(world, (unsigned)at + 1);
-            world->hosts[segment][at] = world->hosts[segment][other];
-            world->hosts[segment][other] = (uint8_t)(at + 1);
+    for (int segment = 0; segment < simulation->segment_count; segment++)
+        for (int i = 0; i < simulation->node_count; i++) {
+            const int other = (int)random_below(simulation, (unsigned)i + 1);
+            simulation->hosts[segment][i] = simulation->hosts[segment][other];
+            simulation->hosts[segment][other] = (uint8_t)(i + 1);
         }
-    for (int at = 0; at < world->node_count; at++) {
-        start(world, at);
-        run_for(world, dice(world, 1000) * NS_PER_MS, 0, NODES);
+    for (int i = 0; i < simulation->node_count; i++) {
+        start_node(simulation, i);
+        run_for(simulation, random_below(simulation, 1000) * NS_PER_MS, 0, NODES);
     }
-    run_for(world, 12 * SECOND, 0, NODES);
+    run_for(simulation, 12 * SECOND, 0, NODES);
 }
 
 /* Some segments lose many adverts or all, one segment loses none. */
-static void lose_some(struct world *world)
+static void add_packet_loss(struct simulation *simulation)
 {
-    const unsigned whole = dice(world, (unsigned)world->segment_count);
+    const unsigned intact_segment = random_below(simulation, (unsigned)simulation->segment_count);
 
-    for (unsigned segment = 0; segment < (unsigned)world->segment_count; segment++)
-        world->lost_percent[segment] = segment == whole ? 0 : (int)(50 * dice(world, 3));
+    for (unsigned segment = 0; segment < (unsigned)simulation->segment_count; segment++)
+        simulation->lost_percent[segment] =
+            segment == intact_segment ? 0 : (int)(50 * random_below(simulation, 3));
 }
 
-static void change(struct world *world, int at)
+static void randomize_conditions(struct simulation *simulation, int node_index)
 {
     static const uint8_t priorities[] = {1, 5, 100, 200};
     struct vrrp_event event = {
         .kind = VRRP_EVENT_CONDITIONS,
-        .conditions = world->nodes[at].election.fsm.conditions,
+        .conditions = simulation->nodes[node_index].election.fsm.conditions,
     };
 
-    event.conditions.candidate = dice(world, 2);
-    event.conditions.yield = dice(world, 2);
-    event.conditions.successor = !dice(world, 4);
-    event.conditions.priority = priorities[dice(world, 4)];
-    handle(world, at, &event);
+    event.conditions.candidate = random_below(simulation, 2);
+    event.conditions.yield = random_below(simulation, 2);
+    event.conditions.successor = !random_below(simulation, 4);
+    event.conditions.priority = priorities[random_below(simulation, 4)];
+    handle_event(simulation, node_index, &event);
 }
 
-static void befall(struct world *world)
+static void inject_random_fault(struct simulation *simulation)
 {
-    const int at = (int)dice(world, (unsigned)world->node_count);
-    const unsigned segment = dice(world, (unsigned)world->segment_count);
+    const int node_index = (int)random_below(simulation, (unsigned)simulation->node_count);
+    const unsigned segment = random_below(simulation, (unsigned)simulation->segment_count);
 
-    switch (dice(world, 6)) {
+    switch (random_below(simulation, 6)) {
     case 0:
-        world->nodes[at].dead = true;
+        simulation->nodes[node_index].dead = true;
         break;
     case 1:
-        start(world, at);
+        start_node(simulation, node_index);
         break;
     case 2:
-        if (!world->nodes[at].dead)
-            change(world, at);
+        if (!simulation->nodes[node_index].dead)
+            randomize_conditions(simulation, node_index);
         break;
     case 3:
-        world->lost_percent[segment] = (int)(25 * dice(world, 5));
+        simulation->lost_percent[segment] = (int)(25 * random_below(simulation, 5));
         break;
     default:
-        world->cut[segment][at] = dice(world, 3);
+        simulation->disconnected[segment][node_index] = random_below(simulation, 3);
         break;
     }
 }
 
-static void mend(struct world *world)
+static void repair_all_faults(struct simulation *simulation)
 {
-    for (int segment = 0; segment < world->segment_count; segment++) {
-        world->lost_percent[segment] = 0;
-        for (int at = 0; at < world->node_count; at++)
-            world->cut[segment][at] = false;
+    for (int segment = 0; segment < simulation->segment_count; segment++) {
+        simulation->lost_percent[segment] = 0;
+        for (int i = 0; i < simulation->node_count; i++)
+            simulation->disconnected[segment][i] = false;
     }
-    for (int at = 0; at < world->node_count; at++) {
+    for (int i = 0; i < simulation->node_count; i++) {
         struct vrrp_event event = {
             .kind = VRRP_EVENT_CONDITIONS,
-            .conditions = world->nodes[at].election.fsm.conditions,
+            .conditions = simulation->nodes[i].election.fsm.conditions,
         };
-        event.conditions.priority = world->priorities[at];
+        event.conditions.priority = simulation->priorities[i];
         event.conditions.candidate = true;
         event.conditions.yield = event.conditions.successor = false;
-        if (world->nodes[at].dead)
-            start(world, at);
+        if (simulation->nodes[i].dead)
+            start_node(simulation, i);
         else
-            handle(world, at, &event);
+            handle_event(simulation, i, &event);
     }
 }
 
 /* One holder for all, whichever segments fail while one is whole; after anything else, one again
  * within an interval, and then no more moves. */
-static void test_episodes(void **state)
+static void test_converges_after_random_faults(void **state)
 {
-    static struct world world;
+    static struct simulation simulation;
 
     (void)state;
     for (uint64_t seed = 1; seed <= EPISODES; seed++) {
-        deal(&world, seed);
-        lose_some(&world);
-        world.moves = 0;
-        run_for(&world, 20 * SECOND, 1, 1);
-        assert_int_equal(world.moves, 0);
+        init_random_cluster(&simulation, seed);
+        add_packet_loss(&simulation);
+        simulation.takeovers = 0;
+        run_for(&simulation, 20 * SECOND, 1, 1);
+        assert_int_equal(simulation.takeovers, 0);
         for (int faults = 0; faults < 12; faults++) {
-            befall(&world);
-            run_for(&world, dice(&world, 3000) * NS_PER_MS, 0, NODES);
+            inject_random_fault(&simulation);
+            run_for(&simulation, random_below(&simulation, 3000) * NS_PER_MS, 0, NODES);
         }
-        mend(&world);
-        run_for(&world, SECOND + 50 * NS_PER_MS, 0, NODES);
-        run_for(&world, 9 * SECOND, 0, 1);
-        world.moves = 0;
-        run_for(&world, 20 * SECOND, 1, 1);
-        assert_int_equal(world.moves, 0);
+        repair_all_faults(&simulation);
+        run_for(&simulation, SECOND + 50 * NS_PER_MS, 0, NODES);
+        run_for(&simulation, 9 * SECOND, 0, 1);
+        simulation.takeovers = 0;
+        run_for(&simulation, 20 * SECOND, 1, 1);
+        assert_int_equal(simulation.takeovers, 0);
     }
 }
 
-static struct world *two(uint8_t priority, uint8_t other)
+static struct simulation *init_two_nodes(uint8_t priority, uint8_t other_priority)
 {
-    static struct world world; /* its elections are linked */
+    static struct simulation simulation; /* its elections are linked */
 
-    world =
-        (struct world){.random = 1, .now = {1000 * SECOND}, .node_count = 2, .segment_count = 2};
-    world.priorities[0] = priority;
-    world.priorities[1] = other;
-    world.hosts[0][0] = world.hosts[1][1] = 1; /* the other way round on the other segment */
-    world.hosts[0][1] = world.hosts[1][0] = 2;
-    start(&world, 0);
-    start(&world, 1);
-    run_for(&world, 12 * SECOND, 0, 2);
-    return &world;
+    simulation = (struct simulation){
+        .random = 1, .now = {1000 * SECOND}, .node_count = 2, .segment_count = 2};
+    simulation.priorities[0] = priority;
+    simulation.priorities[1] = other_priority;
+    simulation.hosts[0][0] = simulation.hosts[1][1] =
+        1; /* the other way round on the other segment */
+    simulation.hosts[0][1] = simulation.hosts[1][0] = 2;
+    start_node(&simulation, 0);
+    start_node(&simulation, 1);
+    run_for(&simulation, 12 * SECOND, 0, 2);
+    return &simulation;
 }
 
 /* Two equal ones whose addresses contradict each other: the first segment decides. */
-static void test_contradicting_addresses(void **state)
+static void test_first_segment_breaks_ties(void **state)
 {
-    struct world *world = two(100, 100);
+    struct simulation *simulation = init_two_nodes(100, 100);
 
     (void)state;
-    assert_int_equal(world->nodes[1].election.fsm.state, VRRP_ACTIVE);
-    world->cut[0][0] = world->cut[1][0] = true;
-    run_for(world, 6 * SECOND, 1, 2);
-    assert_int_equal(actives(world), 2);
-    world->cut[1][0] = false; /* on the second alone: it takes the first's place in time */
-    run_for(world, 6 * SECOND, 1, 2);
-    assert_int_equal(actives(world), 1);
-    assert_int_equal(world->nodes[0].election.fsm.state, VRRP_ACTIVE);
+    assert_int_equal(simulation->nodes[1].election.fsm.state, VRRP_ACTIVE);
+    simulation->disconnected[0][0] = simulation->disconnected[1][0] = true;
+    run_for(simulation, 6 * SECOND, 1, 2);
+    assert_int_equal(count_active(simulation), 2);
+    simulation->disconnected[1][0] =
+        false; /* on the second alone: it takes the first's place in time */
+    run_for(simulation, 6 * SECOND, 1, 2);
+    assert_int_equal(count_active(simulation), 1);
+    assert_int_equal(simulation->nodes[0].election.fsm.state, VRRP_ACTIVE);
 }
 
-static struct vrrp_advert advert_of(uint8_t host, uint8_t priority, struct monotime at)
+static struct vrrp_advert make_advert(uint8_t host, uint8_t priority, struct monotime received)
 {
     return (struct vrrp_advert){
         .sender = {AF_INET, 32, {10, 0, 9, host}},
         .priority = priority,
         .advert_interval_ns = SECOND,
-        .received_at = at,
+        .received_at = received,
         .sender_is_listed = true,
     };
 }
 
 /* Between equal ones a later segment decides nothing while anything is heard on an earlier one. */
-static void test_earlier_segment_decides(void **state)
+static void test_later_segment_decides_only_on_silence(void **state)
 {
-    struct world *world = two(100, 100);
-    struct node *node = &world->nodes[1];
+    struct simulation *simulation = init_two_nodes(100, 100);
+    struct node *node = &simulation->nodes[1];
     struct vrrp_advert advert = {
         .sender = {AF_INET, 32, {10, 0, 1, 2}},
         .priority = 100,
@@ -389,70 +399,75 @@ static void test_earlier_segment_decides(void **state)
     };
 
     (void)state;
-    world->nodes[0].dead = true;
+    simulation->nodes[0].dead = true;
     for (int second = 0; second < 8; second++) { /* long enough to be no chance */
-        run_for(world, SECOND, 1, 1);
-        const struct vrrp_advert lesser = advert_of(9, 50, world->now);
-        advert.received_at = world->now;
-        (void)vrrp_election_handle_advert(&node->election, &node->members[0], &lesser, world->now);
-        (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
+        run_for(simulation, SECOND, 1, 1);
+        const struct vrrp_advert lower_priority = make_advert(9, 50, simulation->now);
+        advert.received_at = simulation->now;
+        (void)vrrp_election_handle_advert(&node->election, &node->members[0], &lower_priority,
+                                          simulation->now);
+        (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert,
+                                          simulation->now);
         assert_int_equal(node->election.fsm.state, VRRP_ACTIVE);
     }
-    run_for(world, 4 * SECOND, 1, 1); /* nothing is heard on the first one any more */
+    run_for(simulation, 4 * SECOND, 1, 1); /* nothing is heard on the first one any more */
     for (int second = 0; second < 8 && node->election.fsm.state == VRRP_ACTIVE; second++) {
-        advert.received_at = world->now;
-        perform(
-            world, 1,
-            vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now));
-        run_for(world, SECOND, 0, 1);
+        advert.received_at = simulation->now;
+        apply_actions(simulation, 1,
+                      vrrp_election_handle_advert(&node->election, &node->members[1], &advert,
+                                                  simulation->now));
+        run_for(simulation, SECOND, 0, 1);
     }
     assert_int_equal(node->election.fsm.state, VRRP_BACKUP);
 }
 
 /* A stranger that holds a part only: we give way everywhere, and say where nobody is. */
-static void test_gap(void **state)
+static void test_reports_segment_without_active_router(void **state)
 {
-    struct world *world = two(100, 90);
-    struct node *node = &world->nodes[0];
+    struct simulation *simulation = init_two_nodes(100, 90);
+    struct node *node = &simulation->nodes[0];
 
     (void)state;
-    world->nodes[1].dead = true;
-    run_for(world, SECOND, 1, 1);
+    simulation->nodes[1].dead = true;
+    run_for(simulation, SECOND, 1, 1);
     for (int second = 0; second < 20; second++) {
-        const struct vrrp_advert advert = advert_of(9, 200, world->now);
-        assert_true(second > 7 || !vrrp_election_find_silent_member(&node->election, world->now));
-        perform(
-            world, 0,
-            vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now));
-        run_for(world, SECOND, 0, 0);
+        const struct vrrp_advert advert = make_advert(9, 200, simulation->now);
+        assert_true(second > 7 ||
+                    !vrrp_election_find_silent_member(&node->election, simulation->now));
+        apply_actions(simulation, 0,
+                      vrrp_election_handle_advert(&node->election, &node->members[1], &advert,
+                                                  simulation->now));
+        run_for(simulation, SECOND, 0, 0);
     }
-    assert_ptr_equal(vrrp_election_find_silent_member(&node->election, world->now),
+    assert_ptr_equal(vrrp_election_find_silent_member(&node->election, simulation->now),
                      &node->members[0]);
-    node->members[0].joined_at = world->now; /* a new one: nobody can have been heard for it */
-    assert_null(vrrp_election_find_silent_member(&node->election, world->now));
+    node->members[0].joined_at = simulation->now; /* a new one: nobody can have been heard for it */
+    assert_null(vrrp_election_find_silent_member(&node->election, simulation->now));
 }
 
 /* One that resigns is believed on every segment where we have followed it, a stranger on none. */
-static void test_resignation_anywhere(void **state)
+static void test_accepts_resignation_on_any_segment(void **state)
 {
-    struct world *world = two(100, 90);
-    struct node *node = &world->nodes[1];
-    struct vrrp_advert advert = advert_of(9, 0, world->now);
+    struct simulation *simulation = init_two_nodes(100, 90);
+    struct node *node = &simulation->nodes[1];
+    struct vrrp_advert advert = make_advert(9, 0, simulation->now);
 
     (void)state;
-    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
+    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
     assert_int_equal(node->election.fsm.wait, VRRP_WAIT_DOWN);
     advert.sender = node->members[1].active;
-    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, world->now);
+    (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
     assert_int_equal(node->election.fsm.wait, VRRP_WAIT_SKEW);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_earlier_segment_decides), cmocka_unit_test(test_episodes),
-        cmocka_unit_test(test_contradicting_addresses), cmocka_unit_test(test_gap),
-        cmocka_unit_test(test_resignation_anywhere),
+        cmocka_unit_test(test_later_segment_decides_only_on_silence),
+        cmocka_unit_test(test_converges_after_random_faults),
+        cmocka_unit_test(test_first_segment_breaks_ties),
+        cmocka_unit_test(test_reports_segment_without_active_router),
+        cmocka_unit_test(test_accepts_resignation_on_any_segment),
 
     };
 

@@ -16,7 +16,7 @@
 #define PACKET_BYTES 128
 
 struct fixture {
-    int ours, theirs;
+    int receiver_fd, sender_fd;
 };
 
 static int setup(void **state)
@@ -34,8 +34,8 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    close(fixture->ours);
-    close(fixture->theirs);
+    close(fixture->receiver_fd);
+    close(fixture->sender_fd);
     return 0;
 }
 
@@ -46,7 +46,8 @@ static void attach(struct fixture *fixture, uint8_t family, const struct vrrp_fi
 
     assert_in_range(attached.len, 1, VRRP_FILTER_INSTRUCTIONS);
     assert_int_equal(
-        setsockopt(fixture->ours, SOL_SOCKET, SO_ATTACH_FILTER, &attached, sizeof(attached)), 0);
+        setsockopt(fixture->receiver_fd, SOL_SOCKET, SO_ATTACH_FILTER, &attached, sizeof(attached)),
+        0);
 }
 
 /* Whether a packet of that many bytes behind a header of so many gets through. */
@@ -56,12 +57,12 @@ static bool passes(struct fixture *fixture, size_t header, size_t length, uint8_
 
     bytes[0] = (uint8_t)(header > 0 ? 0x40 | header / 4 : 0x31);
     bytes[header + 1] = vrid;
-    (void)send(fixture->theirs, bytes, header + length, MSG_DONTWAIT);
-    return recv(fixture->ours, bytes, sizeof(bytes), MSG_DONTWAIT) >= 0;
+    (void)send(fixture->sender_fd, bytes, header + length, MSG_DONTWAIT);
+    return recv(fixture->receiver_fd, bytes, sizeof(bytes), MSG_DONTWAIT) >= 0;
 }
 
 static const struct row {
-    const char *what;
+    const char *description;
     uint8_t family;
     size_t header;
 } rows[] = {
@@ -72,33 +73,33 @@ static const struct row {
 
 #define ROWS ARRAY_SIZE(rows)
 
-static void test_ours_always_pass(void **state)
+static void test_own_vrids_always_pass(void **state)
 {
-    for (size_t at = 0; at < ROWS; at++)
+    for (size_t i = 0; i < ROWS; i++)
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid++) {
             struct vrrp_filter_vrids vrids = {{0}};
 
             vrrp_filter_add(&vrids, (uint8_t)vrid);
-            attach(*state, rows[at].family, &vrids);
-            for (int again = 0; again < 8; again++)
-                if (!passes(*state, rows[at].header, 12, (uint8_t)vrid))
-                    fail_msg("%s: VRID %u does not pass", rows[at].what, vrid);
+            attach(*state, rows[i].family, &vrids);
+            for (int attempt = 0; attempt < 8; attempt++)
+                if (!passes(*state, rows[i].header, 12, (uint8_t)vrid))
+                    fail_msg("%s: VRID %u does not pass", rows[i].description, vrid);
         }
 }
 
 /* Of each set all but one: so few of the others that they wake nobody, and yet some. */
-static void test_others_are_a_sample(void **state)
+static void test_foreign_vrids_are_sampled(void **state)
 {
-    for (size_t at = 0; at < ROWS; at++) {
+    for (size_t i = 0; i < ROWS; i++) {
         struct vrrp_filter_vrids vrids = {{0}};
         unsigned passed = 0;
 
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid += 2)
             vrrp_filter_add(&vrids, (uint8_t)vrid);
-        attach(*state, rows[at].family, &vrids);
-        for (unsigned again = 0; again < 16; again++)
+        attach(*state, rows[i].family, &vrids);
+        for (unsigned attempt = 0; attempt < 16; attempt++)
             for (unsigned vrid = 1; vrid < VRRP_FILTER_VRIDS; vrid += 2)
-                passed += passes(*state, rows[at].header, 12, (uint8_t)vrid);
+                passed += passes(*state, rows[i].header, 12, (uint8_t)vrid);
         /* 2048 packets, 128 expected; farther off than any luck. */
         assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_RATE / 3,
                         2048 / VRRP_FILTER_SAMPLE_RATE * 3);
@@ -109,11 +110,11 @@ static void test_too_short_passes_to_be_counted(void **state)
 {
     const struct vrrp_filter_vrids none = {{0}};
 
-    for (size_t at = 0; at < ROWS; at++)
-        for (size_t length = rows[at].header > 0 ? 0 : 1; length < 2; length++) {
-            attach(*state, rows[at].family, &none);
-            if (!passes(*state, rows[at].header, length, 0))
-                fail_msg("%s: %zu bytes do not pass", rows[at].what, length);
+    for (size_t i = 0; i < ROWS; i++)
+        for (size_t length = rows[i].header > 0 ? 0 : 1; length < 2; length++) {
+            attach(*state, rows[i].family, &none);
+            if (!passes(*state, rows[i].header, length, 0))
+                fail_msg("%s: %zu bytes do not pass", rows[i].description, length);
         }
 }
 
@@ -121,15 +122,15 @@ static void test_too_short_passes_to_be_counted(void **state)
 #define OFFSET  14
 
 /* Addresses: what passes, and how many steps it takes. Of linux/filter.h the few instructions there are. */
-static bool would_pass(const struct sock_filter *program, size_t length, uint32_t word,
-                       size_t *steps)
+static bool interpret_filter(const struct sock_filter *program, size_t length, uint32_t word,
+                             size_t *steps)
 {
     uint32_t accumulator = 0;
 
     *steps = 0;
-    for (size_t at = 0; at < length; at++) {
-        const struct sock_filter *instruction = &program[at];
-        bool truth;
+    for (size_t i = 0; i < length; i++) {
+        const struct sock_filter *instruction = &program[i];
+        bool is_taken;
 
         ++*steps;
         switch (instruction->code) {
@@ -138,13 +139,14 @@ static bool would_pass(const struct sock_filter *program, size_t length, uint32_
             accumulator = word;
             break;
         case BPF_JMP | BPF_JA:
-            at += instruction->k;
+            i += instruction->k;
             break;
         case BPF_JMP | BPF_JGE | BPF_K:
         case BPF_JMP | BPF_JGT | BPF_K:
-            truth = instruction->code == (BPF_JMP | BPF_JGE | BPF_K) ? accumulator >= instruction->k
-                                                                     : accumulator > instruction->k;
-            at += truth ? instruction->jt : instruction->jf;
+            is_taken = instruction->code == (BPF_JMP | BPF_JGE | BPF_K)
+                           ? accumulator >= instruction->k
+                           : accumulator > instruction->k;
+            i += is_taken ? instruction->jt : instruction->jf;
             break;
         case BPF_RET | BPF_K:
             return instruction->k != 0;
@@ -156,116 +158,122 @@ static bool would_pass(const struct sock_filter *program, size_t length, uint32_
     return false;
 }
 
-struct wanted {
+struct address_filter {
     uint32_t numbers[NUMBERS];
     struct vrrp_filter_range ranges[NUMBERS];
     struct sock_filter program[VRRP_FILTER_INSTRUCTIONS];
     size_t count, length;
 };
 
-static void make(struct wanted *wanted, size_t numbers)
+static void build_filter(struct address_filter *address_filter, size_t numbers)
 {
-    wanted->count = vrrp_filter_merge_ranges(wanted->numbers, numbers, wanted->ranges);
-    assert_in_range(wanted->count, 0, VRRP_FILTER_RANGES);
-    wanted->length =
-        vrrp_filter_build_ranges(wanted->ranges, wanted->count, OFFSET, wanted->program);
-    assert_in_range(wanted->length, 1, VRRP_FILTER_INSTRUCTIONS);
+    address_filter->count =
+        vrrp_filter_merge_ranges(address_filter->numbers, numbers, address_filter->ranges);
+    assert_in_range(address_filter->count, 0, VRRP_FILTER_RANGES);
+    address_filter->length = vrrp_filter_build_ranges(address_filter->ranges, address_filter->count,
+                                                      OFFSET, address_filter->program);
+    assert_in_range(address_filter->length, 1, VRRP_FILTER_INSTRUCTIONS);
 }
 
-static bool let(const struct wanted *wanted, uint32_t word)
+static bool filter_accepts(const struct address_filter *address_filter, uint32_t word)
 {
     size_t steps;
-    const bool passed = would_pass(wanted->program, wanted->length, word, &steps);
+    const bool passed =
+        interpret_filter(address_filter->program, address_filter->length, word, &steps);
 
     assert_in_range(steps, 1, 3 * 9);
     return passed;
 }
 
-static void nothing_passes_where_nothing_is_wanted(void **state)
+static void empty_filter_passes_nothing(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    make(&wanted, 0);
-    assert_false(let(&wanted, 0));
-    assert_false(let(&wanted, UINT32_MAX));
+    build_filter(&address_filter, 0);
+    assert_false(filter_accepts(&address_filter, 0));
+    assert_false(filter_accepts(&address_filter, UINT32_MAX));
 }
 
-static void one_number_passes_alone(void **state)
+static void single_address_matches_exactly(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    wanted.numbers[0] = 0x0a000064;
-    make(&wanted, 1);
-    assert_true(let(&wanted, 0x0a000064));
-    assert_false(let(&wanted, 0x0a000063));
-    assert_false(let(&wanted, 0x0a000065));
+    address_filter.numbers[0] = 0x0a000064;
+    build_filter(&address_filter, 1);
+    assert_true(filter_accepts(&address_filter, 0x0a000064));
+    assert_false(filter_accepts(&address_filter, 0x0a000063));
+    assert_false(filter_accepts(&address_filter, 0x0a000065));
 }
 
-static void the_ends_are_numbers_too(void **state)
+static void matches_lowest_and_highest_address(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    wanted.numbers[1] = UINT32_MAX;
-    make(&wanted, 2);
-    assert_true(let(&wanted, 0) && let(&wanted, UINT32_MAX));
-    assert_false(let(&wanted, 1) || let(&wanted, UINT32_MAX - 1) || let(&wanted, 0x80000000));
+    address_filter.numbers[1] = UINT32_MAX;
+    build_filter(&address_filter, 2);
+    assert_true(filter_accepts(&address_filter, 0) && filter_accepts(&address_filter, UINT32_MAX));
+    assert_false(filter_accepts(&address_filter, 1) ||
+                 filter_accepts(&address_filter, UINT32_MAX - 1) ||
+                 filter_accepts(&address_filter, 0x80000000));
 }
 
-static void thousands_in_a_row_are_one_range(void **state)
+static void consecutive_addresses_form_one_range(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    for (uint32_t at = 0; at < NUMBERS; at++)
-        wanted.numbers[at] = 0x0a0a0001 + at / 2; /* some of them twice */
-    make(&wanted, NUMBERS);
-    assert_int_equal(wanted.count, 1);
-    assert_true(let(&wanted, 0x0a0a0001) && let(&wanted, 0x0a0a0001 + (NUMBERS - 1) / 2));
-    assert_false(let(&wanted, 0x0a0a0000) || let(&wanted, 0x0a0a0001 + NUMBERS / 2));
+    for (uint32_t i = 0; i < NUMBERS; i++)
+        address_filter.numbers[i] = 0x0a0a0001 + i / 2; /* some of them twice */
+    build_filter(&address_filter, NUMBERS);
+    assert_int_equal(address_filter.count, 1);
+    assert_true(filter_accepts(&address_filter, 0x0a0a0001) &&
+                filter_accepts(&address_filter, 0x0a0a0001 + (NUMBERS - 1) / 2));
+    assert_false(filter_accepts(&address_filter, 0x0a0a0000) ||
+                 filter_accepts(&address_filter, 0x0a0a0001 + NUMBERS / 2));
 }
 
-static void as_many_ranges_as_fit_are_exact(void **state)
+static void filter_is_exact_up_to_range_limit(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    for (uint32_t at = 0; at < VRRP_FILTER_RANGES; at++)
-        wanted.numbers[at] = 1000 + 3 * at;
-    make(&wanted, VRRP_FILTER_RANGES);
-    assert_int_equal(wanted.count, VRRP_FILTER_RANGES);
+    for (uint32_t i = 0; i < VRRP_FILTER_RANGES; i++)
+        address_filter.numbers[i] = 1000 + 3 * i;
+    build_filter(&address_filter, VRRP_FILTER_RANGES);
+    assert_int_equal(address_filter.count, VRRP_FILTER_RANGES);
     for (uint32_t word = 900; word < 1000 + 3 * VRRP_FILTER_RANGES + 100; word++)
-        assert_int_equal(let(&wanted, word),
+        assert_int_equal(filter_accepts(&address_filter, word),
                          word >= 1000 && word % 3 == 1 && word < 1000 + 3 * VRRP_FILTER_RANGES);
 }
 
-static void what_is_scattered_passes_with_its_neighbours(void **state)
+static void scattered_addresses_all_pass(void **state)
 {
-    static struct wanted wanted;
+    static struct address_filter address_filter;
 
     (void)state;
-    for (uint32_t at = 0; at < NUMBERS; at++)
-        wanted.numbers[at] = at * 800000 + (at % 7) * 1000;
-    make(&wanted, NUMBERS);
-    for (uint32_t at = 0; at < NUMBERS; at++)
-        assert_true(let(&wanted, wanted.numbers[at]));
-    assert_false(let(&wanted, UINT32_MAX));
+    for (uint32_t i = 0; i < NUMBERS; i++)
+        address_filter.numbers[i] = i * 800000 + (i % 7) * 1000;
+    build_filter(&address_filter, NUMBERS);
+    for (uint32_t i = 0; i < NUMBERS; i++)
+        assert_true(filter_accepts(&address_filter, address_filter.numbers[i]));
+    assert_false(filter_accepts(&address_filter, UINT32_MAX));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_ours_always_pass, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_others_are_a_sample, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_own_vrids_always_pass, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_foreign_vrids_are_sampled, setup, teardown),
         cmocka_unit_test_setup_teardown(test_too_short_passes_to_be_counted, setup, teardown),
-        cmocka_unit_test(nothing_passes_where_nothing_is_wanted),
-        cmocka_unit_test(one_number_passes_alone),
-        cmocka_unit_test(the_ends_are_numbers_too),
-        cmocka_unit_test(thousands_in_a_row_are_one_range),
-        cmocka_unit_test(as_many_ranges_as_fit_are_exact),
-        cmocka_unit_test(what_is_scattered_passes_with_its_neighbours),
+        cmocka_unit_test(empty_filter_passes_nothing),
+        cmocka_unit_test(single_address_matches_exactly),
+        cmocka_unit_test(matches_lowest_and_highest_address),
+        cmocka_unit_test(consecutive_addresses_form_one_range),
+        cmocka_unit_test(filter_is_exact_up_to_range_limit),
+        cmocka_unit_test(scattered_addresses_all_pass),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,12 +15,12 @@
 #include "vrrp/group.h"
 #include "vrrp/net_client.h"
 
-#define SETS     16
-#define LIMIT_NS (20 * NS_PER_S)
-#define HEARD    64
+#define MAX_SETS        16
+#define TEST_TIMEOUT_NS (20 * NS_PER_S)
+#define MAX_RECEIVED    64
 
 /* A set of goals as regha-net got it. */
-struct set {
+struct goal_set {
     bool partial;
     size_t count;
     struct kernel_goal goals[4];
@@ -28,7 +28,7 @@ struct set {
 
 struct fixture {
     struct loop *loop;
-    char folder[32];
+    char dir[32];
     char path[2][64];
     struct vrrp_routers routers;
     struct vrrp_peers peers;
@@ -36,32 +36,32 @@ struct fixture {
     struct vrrp_net_client net;
     struct channel_server *net_server; /* plays regha-net */
     struct channel_client *reghad;     /* plays reghad */
-    struct set sets[SETS];
+    struct goal_set sets[MAX_SETS];
     size_t set_count;
-    uint8_t heard[HEARD]; /* types of messages, in order */
-    size_t heard_count;
-    size_t ready_after; /* messages of the snapshot; 0: not ready */
+    uint8_t received_types[MAX_RECEIVED]; /* types of messages, in order */
+    size_t received_count;
+    size_t snapshot_size; /* messages of the snapshot; 0: not ready */
     struct vrrp_status status;
     bool (*done)(const struct fixture *fixture);
-    struct loop_timer limit;
+    struct loop_timer timeout_timer;
 };
 
-static void wanted_of_net(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
-                          struct monotime now)
+static void net_handle_goals(void *owner, struct channel_peer *peer,
+                             const struct channel_goals *goals, struct monotime now)
 {
     struct fixture *fixture = owner;
-    struct set *set = &fixture->sets[fixture->set_count++];
+    struct goal_set *goal_set = &fixture->sets[fixture->set_count++];
 
     (void)peer;
     (void)now;
-    assert_true(fixture->set_count < SETS);
-    set->partial = goals->partial;
-    set->count = goals->count;
-    for (size_t at = 0; at < goals->count && at < 4; at++)
-        memcpy(&set->goals[at], goals->messages[at].value, sizeof(set->goals[at]));
+    assert_true(fixture->set_count < MAX_SETS);
+    goal_set->partial = goals->partial;
+    goal_set->count = goals->count;
+    for (size_t i = 0; i < goals->count && i < 4; i++)
+        memcpy(&goal_set->goals[i], goals->messages[i].value, sizeof(goal_set->goals[i]));
 }
 
-static void connected_to_net(void *owner, struct channel_peer *peer)
+static void net_handle_connected(void *owner, struct channel_peer *peer)
 {
     const struct kernel_link link = {.interface = "none0"};
 
@@ -69,32 +69,32 @@ static void connected_to_net(void *owner, struct channel_peer *peer)
     (void)channel_send(peer, &kernel_message_link, &link, -1);
 }
 
-static void received_by_reghad(void *owner, struct channel_message *state, struct monotime now)
+static void reghad_handle_state(void *owner, struct channel_message *state, struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)now;
-    if (fixture->heard_count < HEARD)
-        fixture->heard[fixture->heard_count++] = state->layout->type;
+    if (fixture->received_count < MAX_RECEIVED)
+        fixture->received_types[fixture->received_count++] = state->layout->type;
     if (state->layout == &vrrp_message_status)
         memcpy(&fixture->status, state->value, sizeof(fixture->status));
 }
 
-static void ready_for_reghad(void *owner, struct monotime now)
+static void reghad_handle_ready(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
 
     (void)now;
-    fixture->ready_after = fixture->heard_count;
+    fixture->snapshot_size = fixture->received_count;
 }
 
-static void lost_by_reghad(void *owner, struct monotime now)
+static void reghad_handle_lost(void *owner, struct monotime now)
 {
     (void)owner;
     (void)now;
 }
 
-static void applied(void *owner, struct monotime now)
+static void handle_applied(void *owner, struct monotime now)
 {
     (void)owner;
     (void)now;
@@ -111,7 +111,7 @@ static void handle_pass_end(void *owner, struct monotime now)
         loop_stop(fixture->loop, 0);
 }
 
-static void handle_limit(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
 
@@ -122,7 +122,8 @@ static void handle_limit(struct loop_timer *timer, struct monotime now)
 static void run_until(struct fixture *fixture, bool (*done)(const struct fixture *fixture))
 {
     fixture->done = done;
-    loop_timer_set(fixture->loop, &fixture->limit, monotime_add(monotime_now(), LIMIT_NS));
+    loop_timer_set(fixture->loop, &fixture->timeout_timer,
+                   monotime_add(monotime_now(), TEST_TIMEOUT_NS));
     assert_int_equal(loop_run(fixture->loop), 0);
 }
 
@@ -134,8 +135,8 @@ static void open_net(struct fixture *fixture)
         .group = (gid_t)-1,
         .goals = goals,
         .owner = fixture,
-        .connected = connected_to_net,
-        .goals_received = wanted_of_net,
+        .connected = net_handle_connected,
+        .goals_received = net_handle_goals,
     };
     struct err err;
 
@@ -158,13 +159,13 @@ static void open_reghad(struct fixture *fixture)
         .server_user = geteuid(),
         .states = states,
         .owner = fixture,
-        .received = received_by_reghad,
-        .ready = ready_for_reghad,
-        .lost = lost_by_reghad,
+        .received = reghad_handle_state,
+        .ready = reghad_handle_ready,
+        .lost = reghad_handle_lost,
     };
     struct err err;
 
-    fixture->heard_count = fixture->ready_after = 0;
+    fixture->received_count = fixture->snapshot_size = 0;
     assert_int_equal(channel_client_open(fixture->loop, &params, &fixture->reghad, &err), 0);
 }
 
@@ -174,19 +175,19 @@ static int setup(void **state)
     const struct vrrp_goals_access access = {fixture->path[0], geteuid(), (gid_t)-1};
     struct err err;
 
-    memcpy(fixture->folder, "/tmp/vrrp-goals-XXXXXX", 23);
-    assert_non_null(mkdtemp(fixture->folder));
-    for (int at = 0; at < 2; at++)
-        snprintf(fixture->path[at], sizeof(fixture->path[at]), "%s/%d.sock", fixture->folder, at);
+    memcpy(fixture->dir, "/tmp/vrrp-goals-XXXXXX", 23);
+    assert_non_null(mkdtemp(fixture->dir));
+    for (int i = 0; i < 2; i++)
+        snprintf(fixture->path[i], sizeof(fixture->path[i]), "%s/%d.sock", fixture->dir, i);
     log_open("test", LOG_LEVEL_ERR);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     loop_set_pass_end(fixture->loop, handle_pass_end, fixture);
-    loop_timer_init(&fixture->limit, "limit", handle_limit, fixture);
-    vrrp_routers_init(&fixture->routers, fixture->loop, fixture->folder);
+    loop_timer_init(&fixture->timeout_timer, "limit", handle_timeout, fixture);
+    vrrp_routers_init(&fixture->routers, fixture->loop, fixture->dir);
     assert_int_equal(vrrp_peers_init(&fixture->peers, &fixture->routers, &err), 0);
     fixture->goals.routers = &fixture->routers;
     fixture->goals.peers = &fixture->peers;
-    fixture->goals.applied = applied;
+    fixture->goals.applied = handle_applied;
     assert_int_equal(vrrp_goals_open(&fixture->goals, &access, &err), 0);
     assert_int_equal(
         vrrp_net_client_open(&fixture->net, &fixture->routers, fixture->path[1], geteuid(), &err),
@@ -209,11 +210,11 @@ static int teardown(void **state)
         vrrp_routers_set_goals(&fixture->routers, &none, 0, false, monotime_now());
     }
     vrrp_routers_fini(&fixture->routers);
-    loop_timer_cancel(fixture->loop, &fixture->limit);
+    loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
     loop_free(fixture->loop);
-    const int failed = rmdir(fixture->folder);
+    const int r = rmdir(fixture->dir);
     free(fixture);
-    return failed;
+    return r;
 }
 
 static struct vrrp_goal goal_for(uint8_t vrid)
@@ -238,7 +239,7 @@ static struct vrrp_goal goal_for(uint8_t vrid)
     return goal;
 }
 
-static void want(struct fixture *fixture, uint8_t first, uint8_t last, bool partial)
+static void send_goals(struct fixture *fixture, uint8_t first, uint8_t last, bool partial)
 {
     for (uint8_t vrid = first; vrid <= last; vrid++) {
         const struct vrrp_goal goal = goal_for(vrid);
@@ -249,22 +250,22 @@ static void want(struct fixture *fixture, uint8_t first, uint8_t last, bool part
 
 static bool both_ready(const struct fixture *fixture)
 {
-    return fixture->ready_after > 0 && fixture->routers.shared.kernel_ready;
+    return fixture->snapshot_size > 0 && fixture->routers.shared.kernel_ready;
 }
 
-static bool has_set(const struct fixture *fixture)
+static bool has_goal_set(const struct fixture *fixture)
 {
     return fixture->set_count > 0;
 }
 
-static bool has_orphan(const struct fixture *fixture)
+static bool is_orphaned(const struct fixture *fixture)
 {
     return fixture->routers.shared.orphaned;
 }
 
-static bool is_told(const struct fixture *fixture)
+static bool is_reghad_connected(const struct fixture *fixture)
 {
-    return !fixture->routers.shared.orphaned && fixture->ready_after > 0;
+    return !fixture->routers.shared.orphaned && fixture->snapshot_size > 0;
 }
 
 static bool is_net_lost(const struct fixture *fixture)
@@ -273,7 +274,7 @@ static bool is_net_lost(const struct fixture *fixture)
 }
 
 /* A set of nothing would take away what a former regha-vrrp has left us to resume. */
-static void test_nothing_before_goals(void **state)
+static void test_sends_nothing_before_first_goals(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -281,67 +282,67 @@ static void test_nothing_before_goals(void **state)
     open_reghad(fixture);
     run_until(fixture, both_ready);
     assert_int_equal(fixture->set_count, 0);
-    assert_int_equal(fixture->heard[0], PROCESS_STATE_TYPE);
-    want(fixture, 1, 2, false);
-    run_until(fixture, has_set);
+    assert_int_equal(fixture->received_types[0], PROCESS_STATE_TYPE);
+    send_goals(fixture, 1, 2, false);
+    run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
     assert_false(fixture->sets[0].goals[0].hold);
 }
 
 /* Goals that come before regha-net are kept for it. */
-static void test_net_comes_later(void **state)
+static void test_resends_goals_when_net_connects(void **state)
 {
     struct fixture *fixture = *state;
 
     open_reghad(fixture);
     fixture->done = NULL;
-    while (fixture->ready_after == 0)
-        run_until(fixture, is_told);
-    want(fixture, 1, 1, false);
+    while (fixture->snapshot_size == 0)
+        run_until(fixture, is_reghad_connected);
+    send_goals(fixture, 1, 1, false);
     open_net(fixture);
-    run_until(fixture, has_set);
+    run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 1);
     channel_server_close(fixture->net_server);
     fixture->net_server = NULL;
     run_until(fixture, is_net_lost);
     fixture->set_count = 0;
     open_net(fixture);
-    run_until(fixture, has_set); /* another regha-net hears all again */
+    run_until(fixture, has_goal_set); /* another regha-net hears all again */
     assert_int_equal(fixture->sets[0].count, 1);
     assert_false(fixture->sets[0].partial);
 }
 
-static void test_sets_are_differences(void **state)
+static void test_applies_partial_and_full_goal_sets(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_nothing_before_goals(state);
+    test_sends_nothing_before_first_goals(state);
     const struct vrrp_router *first = fixture->routers.first;
 
     fixture->set_count = 0;
-    want(fixture, 3, 3, true); /* one more */
-    run_until(fixture, has_set);
+    send_goals(fixture, 3, 3, true); /* one more */
+    run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 3);
     fixture->set_count = 0;
-    want(fixture, 1, 2, false); /* the third one is not named */
-    run_until(fixture, has_set);
+    send_goals(fixture, 1, 2, false); /* the third one is not named */
+    run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
     assert_ptr_equal(fixture->routers.first, first); /* it has not moved */
     fixture->set_count = 0;
-    want(fixture, 2, 1, false); /* none */
-    run_until(fixture, has_set);
+    send_goals(fixture, 2, 1, false); /* none */
+    run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 0);
     assert_null(fixture->routers.first);
 }
 
 /* regha-net would keep the address of the former name. */
-static void test_renamed(void **state)
+static void test_rename_sends_full_goal_set(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_nothing_before_goals(state);
+    test_sends_nothing_before_first_goals(state);
     const struct vrrp_router *first = fixture->routers.first;
     struct vrrp_goal goal = goal_for(1);
 
@@ -349,7 +350,7 @@ static void test_renamed(void **state)
     memcpy(goal.params.name, "another", sizeof("another"));
     assert_int_equal(channel_client_send_goal(fixture->reghad, &vrrp_message_goal, &goal), 0);
     assert_int_equal(channel_client_commit(fixture->reghad, true), 0);
-    run_until(fixture, has_set);
+    run_until(fixture, has_goal_set);
     assert_false(fixture->sets[0].partial);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_string_equal(fixture->sets[0].goals[0].name, "another");
@@ -361,27 +362,27 @@ static bool is_attended(const struct fixture *fixture)
     return !fixture->routers.shared.unsupervised;
 }
 
-static bool is_attended_not(const struct fixture *fixture)
+static bool is_unattended(const struct fixture *fixture)
 {
     return fixture->routers.shared.unsupervised;
 }
 
-static void test_orphaned(void **state)
+static void test_lowers_priority_without_reghad(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_nothing_before_goals(state);
+    test_sends_nothing_before_first_goals(state);
     channel_client_close(fixture->reghad);
-    run_until(fixture, has_orphan);
+    run_until(fixture, is_orphaned);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority,
                      VRRP_PRIORITY_ORPHANED);
     open_reghad(fixture);
     fixture->done = NULL;
-    while (fixture->ready_after == 0)
+    while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
     assert_true(fixture->status.orphaned); /* it is in the snapshot */
-    want(fixture, 1, 2, false);
-    run_until(fixture, is_told);
+    send_goals(fixture, 1, 2, false);
+    run_until(fixture, is_reghad_connected);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority, 150);
     assert_true(fixture->routers.first->group->election.fsm.conditions
                     .unsupervised); /* for as long again */
@@ -389,30 +390,30 @@ static void test_orphaned(void **state)
     assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
 }
 
-static void test_lost_for_a_moment(void **state)
+static void test_short_reghad_outage_does_not_orphan(void **state)
 {
     struct fixture *fixture = *state;
 
-    test_nothing_before_goals(state);
+    test_sends_nothing_before_first_goals(state);
     channel_client_close(fixture->reghad);
-    run_until(fixture, is_attended_not);
+    run_until(fixture, is_unattended);
     assert_false(fixture->routers.shared.orphaned);
     open_reghad(fixture);
     fixture->done = NULL;
-    while (fixture->ready_after == 0)
+    while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
-    want(fixture, 1, 2, false);
+    send_goals(fixture, 1, 2, false);
     run_until(fixture, is_attended);
     assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
 }
 
-static bool has_moved(const struct fixture *fixture)
+static bool has_transition(const struct fixture *fixture)
 {
     return fixture->routers.first->transition_count > 0;
 }
 
 /* It yields: what regha-net says of the addresses is what the resignation waits for. */
-static void test_released(void **state)
+static void test_resigns_after_addresses_are_released(void **state)
 {
     static const struct {
         bool hold, settled;
@@ -424,15 +425,15 @@ static void test_released(void **state)
     };
     struct fixture *fixture = *state;
 
-    test_nothing_before_goals(state);
+    test_sends_nothing_before_first_goals(state);
     struct vrrp_router *router = fixture->routers.first;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct kernel_status status = {
             .interface = "none0",
             .vrid = 1,
             .family = AF_INET,
-            .hold = rows[at].hold,
-            .settled = rows[at].settled,
+            .hold = rows[i].hold,
+            .settled = rows[i].settled,
         };
 
         router->goal.candidate = router->group->election.fsm.conditions.candidate = false;
@@ -443,21 +444,21 @@ static void test_released(void **state)
         router->member.joined = true;
         router->transition_count = router->transition_reported = 0;
         channel_broadcast(fixture->net_server, &kernel_message_status, &status);
-        run_until(fixture, has_moved);
-        assert_int_equal(router->transitions[0].reason, rows[at].reason);
+        run_until(fixture, has_transition);
+        assert_int_equal(router->transitions[0].reason, rows[i].reason);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_nothing_before_goals, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_net_comes_later, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_sets_are_differences, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_renamed, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_orphaned, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_lost_for_a_moment, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_released, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sends_nothing_before_first_goals, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_resends_goals_when_net_connects, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_applies_partial_and_full_goal_sets, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_rename_sends_full_goal_set, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_lowers_priority_without_reghad, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_short_reghad_outage_does_not_orphan, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_resigns_after_addresses_are_released, setup, teardown),
     };
 
     if (geteuid() != 0)

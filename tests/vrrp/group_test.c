@@ -15,19 +15,19 @@
 #include "vrrp/peers/peers.h"
 
 #define ROUTERS_MAX 4
-#define INDEX       7
+#define IFINDEX     7
 
-static const struct monotime start = {1000 * NS_PER_S};
-static const struct address own = {AF_INET, 32, {192, 0, 2, 9}};
-static const struct address other = {AF_INET, 32, {192, 0, 2, 2}};
+static const struct monotime start_time = {1000 * NS_PER_S};
+static const struct address own_address = {AF_INET, 32, {192, 0, 2, 9}};
+static const struct address other_address = {AF_INET, 32, {192, 0, 2, 2}};
 
 struct fixture {
     struct vrrp_routers routers;
     struct vrrp_goal goals[ROUTERS_MAX];
     size_t count;
     struct monotime now;
-    uint8_t deaf_vrid; /* no advert for it can be heard */
-    char folder[32];
+    uint8_t no_rx_vrid; /* no advert for it can be heard */
+    char dir[32];
 };
 
 /* A socket that leads nowhere, and is never opened or closed by senders. */
@@ -39,7 +39,7 @@ static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
     *socket = (struct vrrp_tx_socket){
         .fd = dup(STDERR_FILENO),
         .refcount = 1,
-        .ifindex = INDEX,
+        .ifindex = IFINDEX,
         .source = *source,
         .destination = vrrp_packet_multicast_group(AF_INET),
         .next = tx->first,
@@ -49,7 +49,7 @@ static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
 
 static void put_link(struct fixture *fixture, const char *interface, bool up)
 {
-    struct kernel_link link = {.ifindex = INDEX, .up = up, .ipv4 = own};
+    struct kernel_link link = {.ifindex = IFINDEX, .up = up, .ipv4 = own_address};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
     assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
@@ -68,7 +68,7 @@ static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interfac
         .priority = 150,
         .address_count = 1,
         .addresses = {{AF_INET, 32, {192, 0, 2, vrid}}},
-        .source = own,
+        .source = own_address,
         .advert_interval_ns = NS_PER_S,
     };
     snprintf(goal->params.name, sizeof(goal->params.name), "router%u", vrid);
@@ -83,29 +83,29 @@ static void reload(struct fixture *fixture)
 {
     const struct vrrp_goal *goals[ROUTERS_MAX];
 
-    for (size_t at = 0; at < fixture->count; at++)
-        goals[at] = &fixture->goals[at];
+    for (size_t i = 0; i < fixture->count; i++)
+        goals[i] = &fixture->goals[i];
     vrrp_routers_set_goals(&fixture->routers, goals, fixture->count, false, fixture->now);
 }
 
 static bool can_receive(void *owner, const struct vrrp_params *params)
 {
-    return params->vrid != ((const struct fixture *)owner)->deaf_vrid;
+    return params->vrid != ((const struct fixture *)owner)->no_rx_vrid;
 }
 
-static void begin(struct fixture *fixture, struct loop *loop)
+static void start_routers(struct fixture *fixture, struct loop *loop)
 {
-    vrrp_routers_init(&fixture->routers, loop, fixture->folder);
+    vrrp_routers_init(&fixture->routers, loop, fixture->dir);
     fixture->routers.shared.kernel_ready = true;
     fixture->routers.shared.drain = NULL; /* nothing arrives but what we say */
     fixture->routers.shared.can_receive = can_receive;
     fixture->routers.shared.rx = fixture;
-    make_tx_socket(&fixture->routers.tx, &own);
+    make_tx_socket(&fixture->routers.tx, &own_address);
     put_link(fixture, "lan", true);
     put_link(fixture, "wan", true);
 }
 
-static void end(struct fixture *fixture)
+static void stop_routers(struct fixture *fixture)
 {
     vrrp_routers_fini(&fixture->routers);
     while (fixture->routers.tx.first) {
@@ -124,11 +124,11 @@ static int setup(void **state)
     struct err err;
 
     assert_non_null(fixture);
-    memcpy(fixture->folder, "/tmp/vrrp-group-XXXXXX", 23);
-    assert_non_null(mkdtemp(fixture->folder));
+    memcpy(fixture->dir, "/tmp/vrrp-group-XXXXXX", 23);
+    assert_non_null(mkdtemp(fixture->dir));
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    begin(fixture, loop);
-    fixture->now = start;
+    start_routers(fixture, loop);
+    fixture->now = start_time;
     put_goal(fixture, 1, "lan", "edge");
     put_goal(fixture, 2, "wan", "edge");
     *state = fixture;
@@ -142,9 +142,9 @@ static int teardown(void **state)
 
     fixture->count = 0;
     reload(fixture); /* forgotten: nothing is left in the folder */
-    end(fixture);
+    stop_routers(fixture);
     loop_free(loop);
-    assert_int_equal(rmdir(fixture->folder), 0);
+    assert_int_equal(rmdir(fixture->dir), 0);
     free(fixture);
     return 0;
 }
@@ -165,10 +165,10 @@ static enum vrrp_state state_of(const struct fixture *fixture, uint8_t vrid)
     return vrrp_router_state(router_of(fixture, vrid));
 }
 
-static void hear(struct fixture *fixture, uint8_t vrid, uint8_t priority)
+static void receive_advert(struct fixture *fixture, uint8_t vrid, uint8_t priority)
 {
     const struct vrrp_advert advert = {
-        .sender = other,
+        .sender = other_address,
         .priority = priority,
         .advert_interval_ns = NS_PER_S,
         .received_at = fixture->now,
@@ -179,9 +179,9 @@ static void hear(struct fixture *fixture, uint8_t vrid, uint8_t priority)
 }
 
 /* So much later; timers that are due. */
-static void let_pass(struct fixture *fixture, int64_t span_ns)
+static void advance_time(struct fixture *fixture, int64_t duration_ns)
 {
-    fixture->now = monotime_add(fixture->now, span_ns);
+    fixture->now = monotime_add(fixture->now, duration_ns);
     for (struct vrrp_group *group = fixture->routers.groups; group; group = group->next)
         if (monotime_reached(group->timer.deadline, fixture->now))
             group->timer.handle(&group->timer, fixture->now);
@@ -191,52 +191,52 @@ static void let_pass(struct fixture *fixture, int64_t span_ns)
 static void become_active(struct fixture *fixture)
 {
     reload(fixture);
-    let_pass(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
-    for (size_t at = 0; at < fixture->count; at++)
-        assert_int_equal(state_of(fixture, fixture->goals[at].params.vrid), VRRP_ACTIVE);
+    advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
+    for (size_t i = 0; i < fixture->count; i++)
+        assert_int_equal(state_of(fixture, fixture->goals[i].params.vrid), VRRP_ACTIVE);
 }
 
 static bool has_resigned(const struct fixture *fixture, uint8_t vrid)
 {
     const struct vrrp_outbox *outbox = &fixture->routers.tx.outbox;
 
-    for (size_t at = 0; at < VRRP_OUTBOX_PACKETS; at++) /* what has left, too */
-        if (outbox->packets[at].bytes[1] == vrid && outbox->packets[at].bytes[2] == 0)
+    for (size_t i = 0; i < VRRP_OUTBOX_PACKETS; i++) /* what has left, too */
+        if (outbox->packets[i].bytes[1] == vrid && outbox->packets[i].bytes[2] == 0)
             return true;
     return false;
 }
 
-static void test_one_group(void **state)
+static void test_members_change_state_together(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
     assert_true(router_of(fixture, 1)->kernel_goal.hold && router_of(fixture, 2)->kernel_goal.hold);
-    hear(fixture, 2, 200); /* who loses anywhere loses everywhere */
+    receive_advert(fixture, 2, 200); /* who loses anywhere loses everywhere */
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
     assert_false(router_of(fixture, 1)->kernel_goal.hold);
 }
 
-static void test_join(void **state)
+static void test_new_member_joins_active_group(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
-    const uint64_t moves = router_of(fixture, 1)->transition_count;
+    const uint64_t transitions = router_of(fixture, 1)->transition_count;
     const int64_t deadline_ns = router_of(fixture, 1)->group->election.fsm.deadline.ns;
     put_goal(fixture, 3, "lan", "edge");
     reload(fixture);
     assert_int_equal(state_of(fixture, 3), VRRP_ACTIVE);
     assert_true(router_of(fixture, 3)->kernel_goal.hold);
     assert_int_equal(router_of(fixture, 3)->counters.adverts_sent, 1);
-    assert_int_equal(router_of(fixture, 1)->transition_count, moves);
+    assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.deadline.ns, deadline_ns);
 }
 
-static void expect(const struct fixture *fixture, enum vrrp_state first, enum vrrp_state second,
-                   enum vrrp_state third)
+static void assert_states(const struct fixture *fixture, enum vrrp_state first,
+                          enum vrrp_state second, enum vrrp_state third)
 {
     assert_int_equal(state_of(fixture, 1), first);
     assert_int_equal(state_of(fixture, 2), second);
@@ -244,7 +244,7 @@ static void expect(const struct fixture *fixture, enum vrrp_state first, enum vr
 }
 
 /* On a link that is down, as it would be on every node: the others go on, and do not wait for it. */
-static void test_join_without_link(void **state)
+static void test_new_member_without_link_is_ignored(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -252,24 +252,24 @@ static void test_join_without_link(void **state)
     put_link(fixture, "third", false);
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
-    expect(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
     assert_false(router_of(fixture, 3)->kernel_goal.hold);
     put_link(fixture, "wan", false);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    expect(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    expect(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_INITIALIZE);
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    expect(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_BACKUP);
+    assert_states(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_BACKUP);
     put_link(fixture, "third", false); /* now it is one of them */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    expect(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
 }
 
 /* A restart, as of an upgrade of all nodes, waits for it no more than its former life did. */
-static void test_join_without_link_and_restart(void **state)
+static void test_restart_remembers_unjoined_member(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -278,28 +278,28 @@ static void test_join_without_link_and_restart(void **state)
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
     struct loop *loop = fixture->routers.shared.loop;
-    end(fixture);
-    begin(fixture, loop);
+    stop_routers(fixture);
+    start_routers(fixture, loop);
     put_link(fixture, "third", false);
     reload(fixture);
-    expect(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_INITIALIZE);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_RESUMED);
     assert_false(router_of(fixture, 3)->kernel_goal.hold);
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    expect(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
-    end(fixture);
-    begin(fixture, loop);
+    assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
+    stop_routers(fixture);
+    start_routers(fixture, loop);
     put_link(fixture, "third", false); /* now it is one of them */
     reload(fixture);
-    expect(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
+    assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
 }
 
 /*
  * A family that a host has switched off, or a cable that is out on every node: after a while the others serve
  * without it, and a node that has all of them comes first.
  */
-static void test_what_can_be_had(void **state)
+static void test_runs_degraded_with_missing_link(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -311,7 +311,7 @@ static void test_what_can_be_had(void **state)
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_INITIALIZE);
-    let_pass(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
+    advance_time(fixture, router_of(fixture, 1)->group->election.fsm.deadline.ns - fixture->now.ns);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, VRRP_PRIORITY_DEGRADED_MAX);
     assert_false(router_of(fixture, 2)->kernel_goal.hold);
@@ -322,7 +322,7 @@ static void test_what_can_be_had(void **state)
 }
 
 /* Those that ran have gone: it is for the one that is left to say what can be had. */
-static void test_join_without_link_and_stay(void **state)
+static void test_unjoined_member_can_remain_alone(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -339,12 +339,12 @@ static void test_join_without_link_and_stay(void **state)
     assert_int_equal(state_of(fixture, 3), VRRP_BACKUP);
 }
 
-static void test_leave(void **state)
+static void test_member_leaves_without_resigning(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
-    const uint64_t moves = router_of(fixture, 1)->transition_count;
+    const uint64_t transitions = router_of(fixture, 1)->transition_count;
     /* Peers that are not reloaded yet would take it for the whole group's. */
     vrrp_group_retire(router_of(fixture, 2), VRRP_REASON_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
@@ -353,13 +353,13 @@ static void test_leave(void **state)
     reload(fixture);
     assert_null(fixture->routers.first->next);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
-    assert_int_equal(router_of(fixture, 1)->transition_count, moves);
+    assert_int_equal(router_of(fixture, 1)->transition_count, transitions);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 0);
     assert_null(router_of(fixture, 1)->group->election.first->next);
 }
 
 /* Not everybody who listens knows them as one. */
-static void test_remove_all(void **state)
+static void test_removing_group_resigns_all_members(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -370,12 +370,12 @@ static void test_remove_all(void **state)
     assert_true(has_resigned(fixture, 2));
 }
 
-static void test_change_keeps_state(void **state)
+static void test_regrouping_keeps_active_state(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
-    const uint64_t moves = router_of(fixture, 2)->transition_count;
+    const uint64_t transitions = router_of(fixture, 2)->transition_count;
     fixture->goals[1].params.group[0] = '\0'; /* alone */
     reload(fixture);
     assert_ptr_not_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
@@ -387,35 +387,35 @@ static void test_change_keeps_state(void **state)
     assert_null(fixture->routers.groups->next); /* empty ones are gone */
     for (uint8_t vrid = 1; vrid <= 2; vrid++) {
         assert_int_equal(state_of(fixture, vrid), VRRP_ACTIVE);
-        assert_int_equal(router_of(fixture, vrid)->transition_count, moves);
+        assert_int_equal(router_of(fixture, vrid)->transition_count, transitions);
         assert_int_equal(router_of(fixture, vrid)->counters.resignations_sent, 0);
     }
 }
 
 /* To a group that is in another state: it does as that one does. */
-static void test_change_to_backup(void **state)
+static void test_joining_backup_group_resigns(void **state)
 {
     struct fixture *fixture = *state;
 
     snprintf(fixture->goals[1].params.group, sizeof(fixture->goals[1].params.group), "new");
     reload(fixture);
     for (int second = 0; second < 6; second++) {
-        let_pass(fixture, NS_PER_S);
-        hear(fixture, 2, 200);
+        advance_time(fixture, NS_PER_S);
+        receive_advert(fixture, 2, 200);
     }
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
-    const uint64_t moves = router_of(fixture, 2)->transition_count;
+    const uint64_t transitions = router_of(fixture, 2)->transition_count;
     snprintf(fixture->goals[0].params.group, sizeof(fixture->goals[0].params.group), "new");
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     assert_false(router_of(fixture, 1)->kernel_goal.hold);
-    assert_int_equal(router_of(fixture, 2)->transition_count, moves);
+    assert_int_equal(router_of(fixture, 2)->transition_count, transitions);
 }
 
 /* One that gives up its addresses comes to a group that has its own: it has them again. */
-static void test_change_while_yielding(void **state)
+static void test_joining_active_group_cancels_handover(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -435,7 +435,7 @@ static void test_change_while_yielding(void **state)
 }
 
 /* Any link down counts for all of them, and each tells on its own link. */
-static void test_link_down(void **state)
+static void test_link_down_resigns_all_members(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -455,23 +455,23 @@ static void test_link_down(void **state)
 }
 
 /* Who hears nobody would think that nobody is there; but what serves goes on. */
-static void test_deaf(void **state)
+static void test_does_not_start_if_unable_to_receive(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->deaf_vrid = 2;
+    fixture->no_rx_vrid = 2;
     reload(fixture);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
     assert_true(fixture->routers.retry_timer.deadline.ns != MONOTIME_NEVER.ns);
-    fixture->deaf_vrid = 0;
+    fixture->no_rx_vrid = 0;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    fixture->deaf_vrid = 2;
+    fixture->no_rx_vrid = 2;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
-    fixture->deaf_vrid = 0;
+    fixture->no_rx_vrid = 0;
     become_active(fixture);
-    fixture->deaf_vrid = 2;
+    fixture->no_rx_vrid = 2;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
 }
@@ -488,122 +488,123 @@ static void put_status(struct fixture *fixture, bool present)
     assert_int_equal(vrrp_view_put_status(&fixture->routers.shared.view, &status), 0);
 }
 
-static void watch(struct fixture *fixture, int seconds)
+static void run_seconds(struct fixture *fixture, int seconds)
 {
     for (int second = 0; second < seconds; second++) {
-        let_pass(fixture, NS_PER_S);
+        advance_time(fixture, NS_PER_S);
         vrrp_routers_check_addresses(&fixture->routers, fixture->now);
     }
 }
 
 /* A restart of regha-net moves nothing; if it stays away, somebody else has to serve. */
-static void test_kernel_away(void **state)
+static void test_resigns_only_on_long_net_outage(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
     put_status(fixture, true); /* of a group that holds anything, the rest is no reason */
-    watch(fixture, 10);
+    run_seconds(fixture, 10);
     for (int restart = 0; restart < 3; restart++) {
         vrrp_view_forget_statuses(&fixture->routers.shared.view);
         fixture->routers.shared.kernel_ready = false;
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
-        watch(fixture, 3);
+        run_seconds(fixture, 3);
         fixture->routers.shared.kernel_ready = true;
         put_status(fixture, true);
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
-        watch(fixture, 1);
+        run_seconds(fixture, 1);
         assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     }
     vrrp_view_forget_statuses(&fixture->routers.shared.view);
     fixture->routers.shared.kernel_ready = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    watch(fixture, 5);
+    run_seconds(fixture, 5);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_NO_KERNEL);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
-    watch(fixture, 10);
+    run_seconds(fixture, 10);
     fixture->routers.shared.kernel_ready = true; /* and it may again, at once */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    watch(fixture, 1);
+    run_seconds(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
 /* It is there and cannot: the next attempt is a minute later. */
-static void test_kernel_refuses(void **state)
+static void test_retries_after_address_failure(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
     put_status(fixture, false);
-    watch(fixture, 5);
+    run_seconds(fixture, 5);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    watch(fixture, 50);
+    run_seconds(fixture, 50);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    watch(fixture, 12);
+    run_seconds(fixture, 12);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
 /* The others refuse adverts from where we do not say that they come from. */
-static void test_another_source(void **state)
+static void test_follows_source_address_change(void **state)
 {
-    struct kernel_link link = {.interface = "lan", .ifindex = INDEX, .up = true, .ipv4 = other};
+    struct kernel_link link = {
+        .interface = "lan", .ifindex = IFINDEX, .up = true, .ipv4 = other_address};
     struct fixture *fixture = *state;
 
     fixture->goals[0].params.source = (struct address){0};
     reload(fixture);
     struct vrrp_router *router = router_of(fixture, 1);
-    assert_true(address_is_same(&router->params.source, &own));
-    make_tx_socket(&fixture->routers.tx, &other);
+    assert_true(address_is_same(&router->params.source, &own_address));
+    make_tx_socket(&fixture->routers.tx, &other_address);
     assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
     router->status_dirty = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
-    assert_true(address_is_same(&router->params.source, &other));
+    assert_true(address_is_same(&router->params.source, &other_address));
     assert_true(router->status_dirty);
 }
 
 /* After a standstill regha-net has let the addresses end, and the first to notice may be the watch. */
-static void test_standstill(void **state)
+static void test_recovers_quickly_after_stall(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
     put_status(fixture, true);
-    watch(fixture, 5);
+    run_seconds(fixture, 5);
     fixture->now = monotime_add(fixture->now, 13 * NS_PER_S);
     put_status(fixture, false);
     vrrp_routers_check_addresses(&fixture->routers, fixture->now);
-    let_pass(fixture, 0);
+    advance_time(fixture, 0);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    watch(fixture, 2);
+    run_seconds(fixture, 2);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
 /* From its next failure on: how many seconds it leaves the addresses to whoever else is there. */
-static int pause_of(struct fixture *fixture, uint8_t other_priority)
+static int measure_pause(struct fixture *fixture, uint8_t other_priority)
 {
     int seconds = 0;
 
     while (state_of(fixture, 1) == VRRP_ACTIVE)
-        watch(fixture, 1);
+        run_seconds(fixture, 1);
     for (; state_of(fixture, 1) != VRRP_ACTIVE; seconds++) {
         if (other_priority > 0)
-            hear(fixture, 1, other_priority);
-        watch(fixture, 1);
+            receive_advert(fixture, 1, other_priority);
+        run_seconds(fixture, 1);
     }
     return seconds;
 }
 
-static void check_pause(struct fixture *fixture, uint8_t other_priority, int want)
+static void check_pause(struct fixture *fixture, uint8_t other_priority, int expected)
 {
-    const int seconds = pause_of(fixture, other_priority);
+    const int seconds = measure_pause(fixture, other_priority);
 
-    if (seconds < want || seconds > want + 5) /* it listens, too */
-        fail_msg("away for %d s, want %d", seconds, want);
+    if (seconds < expected || seconds > expected + 5) /* it listens, too */
+        fail_msg("away for %d s, want %d", seconds, expected);
 }
 
 /* Each attempt takes the addresses from whom we preempt: the more have failed, the fewer there are. */
-static void test_kernel_refuses_again(void **state)
+static void test_backs_off_on_repeated_address_failure(void **state)
 {
     static const int pauses[] = {60, 120, 240, 480, 960, 1920, 1920};
     struct fixture *fixture = *state;
@@ -611,15 +612,15 @@ static void test_kernel_refuses_again(void **state)
     fixture->goals[0].params.preempt = fixture->goals[1].params.preempt = true;
     become_active(fixture);
     put_status(fixture, false);
-    for (size_t at = 0; at < ARRAY_SIZE(pauses); at++)
-        check_pause(fixture, 100, pauses[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(pauses); i++)
+        check_pause(fixture, 100, pauses[i]);
     check_pause(fixture, 0, 60); /* nobody has them: nothing is lost */
     check_pause(fixture, 1, 60); /* nor where the other one is not well */
     put_status(fixture, true);
-    watch(fixture, 1);
+    run_seconds(fixture, 1);
     put_status(fixture, false);
     check_pause(fixture, 100, 60);
-    watch(fixture, 5);
+    run_seconds(fixture, 5);
     fixture->routers.shared.kernel_ready = false; /* another regha-net may be able to */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     fixture->routers.shared.kernel_ready = true;
@@ -628,7 +629,7 @@ static void test_kernel_refuses_again(void **state)
 }
 
 /* Those that resigned come first in a frame, with priority 0. */
-static void test_resigned_in_frame(void **state)
+static void test_frame_lists_resigned_routers_first(void **state)
 {
     struct fixture *fixture = *state;
     struct vrrp_peer_frame frame = {0};
@@ -649,7 +650,7 @@ static void test_resigned_in_frame(void **state)
     assert_int_equal(frame.routers[1].state, VRRP_ACTIVE);
 }
 
-static void test_peer_resigned(void **state)
+static void test_peer_resignation_shortens_timer(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -657,30 +658,30 @@ static void test_peer_resigned(void **state)
     struct vrrp_group *group = router_of(fixture, 1)->group;
     vrrp_group_peer_resigned(group, fixture->now); /* nobody was followed */
     assert_int_equal(group->election.fsm.wait, VRRP_WAIT_DOWN);
-    hear(fixture, 1, 200);
+    receive_advert(fixture, 1, 200);
     vrrp_group_peer_resigned(group, fixture->now);
     assert_int_equal(group->election.fsm.wait, VRRP_WAIT_SKEW);
     const int64_t deadline_ns = group->timer.deadline.ns;
     assert_int_equal(deadline_ns, fixture->now.ns + vrrp_fsm_skew_ns(&group->election.fsm));
     vrrp_group_peer_resigned(group, monotime_add(fixture->now, NS_PER_MS)); /* of another member */
     assert_int_equal(group->timer.deadline.ns, deadline_ns);
-    let_pass(fixture, NS_PER_S);
+    advance_time(fixture, NS_PER_S);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
     assert_int_equal(group->election.fsm.reason, VRRP_REASON_PEER_RESIGNED);
 }
 
 /* Told of the one that hears nobody, until it does. */
-static void test_gap(void **state)
+static void test_reports_member_without_adverts(void **state)
 {
     struct fixture *fixture = *state;
     struct vrrp_status status;
 
     reload(fixture);
     for (int second = 0; second < 30; second++) {
-        let_pass(fixture, NS_PER_S);
-        hear(fixture, 1, 200);
+        advance_time(fixture, NS_PER_S);
+        receive_advert(fixture, 1, 200);
         if (second >= 15)
-            hear(fixture, 2, 200);
+            receive_advert(fixture, 2, 200);
         vrrp_router_status(router_of(fixture, 1), &status);
         assert_false(status.gap);
         vrrp_router_status(router_of(fixture, 2), &status);
@@ -692,7 +693,7 @@ static void test_gap(void **state)
 }
 
 /* One that is not waited for has no say: its link is down on all nodes, maybe. */
-static void test_gap_besides_one_without_link(void **state)
+static void test_gap_check_skips_unjoined_member(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -701,20 +702,20 @@ static void test_gap_besides_one_without_link(void **state)
     put_goal(fixture, 3, "third", "edge");
     reload(fixture);
     for (int second = 0; second < 15; second++) {
-        let_pass(fixture, NS_PER_S);
-        hear(fixture, 1, 200);
+        advance_time(fixture, NS_PER_S);
+        receive_advert(fixture, 1, 200);
     }
     assert_true(router_of(fixture, 2)->gap);
     for (int second = 0; second < 15; second++) {
-        let_pass(fixture, NS_PER_S);
-        hear(fixture, 1, 200);
-        hear(fixture, 2, 200);
+        advance_time(fixture, NS_PER_S);
+        receive_advert(fixture, 1, 200);
+        receive_advert(fixture, 2, 200);
     }
     assert_false(router_of(fixture, 1)->gap || router_of(fixture, 2)->gap);
 }
 
 static const struct {
-    const char *rule;
+    const char *description;
     struct vrrp_peer_router before[2], now[2];
     bool is_resigned;
 } resignations[] = {
@@ -734,22 +735,23 @@ static const struct {
      false},
 };
 
-static void test_resignation_rows(void **state)
+static void test_detects_resignation_between_frames(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(resignations); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(resignations); i++) {
         struct vrrp_peer_frame before = {.router_count = 2};
         struct vrrp_peer_frame frame = {.router_count = 2};
-        memcpy(before.routers, resignations[at].before, sizeof(resignations[at].before));
-        memcpy(frame.routers, resignations[at].now, sizeof(resignations[at].now));
-        const struct vrrp_peer_router *former = vrrp_peers_find_resigned(&before, &frame, 0);
-        if ((former != NULL) != resignations[at].is_resigned)
-            fail_msg("%s", resignations[at].rule);
+        memcpy(before.routers, resignations[i].before, sizeof(resignations[i].before));
+        memcpy(frame.routers, resignations[i].now, sizeof(resignations[i].now));
+        const struct vrrp_peer_router *resigned = vrrp_peers_find_resigned(&before, &frame, 0);
+        if ((resigned != NULL) != resignations[i].is_resigned)
+            fail_msg("%s", resignations[i].description);
     }
 }
 
 /* Two peers; the first one has lost its link. */
-static void hear_frame(struct fixture *fixture, uint8_t priority, enum vrrp_state third)
+static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
+                                    enum vrrp_state third_node_state)
 {
     struct vrrp_peers *peers = calloc(1, sizeof(*peers));
     struct err err;
@@ -757,14 +759,14 @@ static void hear_frame(struct fixture *fixture, uint8_t priority, enum vrrp_stat
     assert_non_null(peers);
     assert_int_equal(vrrp_peers_init(peers, &fixture->routers, &err), 0);
     peers->goal.node_count = 3;
-    for (int at = 1; at <= 2; at++) {
-        peers->nodes[at].last_frame.router_count = 1;
-        peers->nodes[at].last_frame.from = peers->nodes[at].peer.incarnation = 7;
+    for (int i = 1; i <= 2; i++) {
+        peers->nodes[i].last_frame.router_count = 1;
+        peers->nodes[i].last_frame.from = peers->nodes[i].peer.incarnation = 7;
     }
     peers->nodes[1].last_frame.routers[0] =
         (struct vrrp_peer_router){1, AF_INET, VRRP_ACTIVE, priority};
     peers->nodes[2].last_frame.routers[0] =
-        (struct vrrp_peer_router){1, AF_INET, (uint8_t)third, 100};
+        (struct vrrp_peer_router){1, AF_INET, (uint8_t)third_node_state, 100};
     const struct vrrp_peer_frame frame = {.from = 7,
                                           .to = peers->incarnation,
                                           .counter = 1,
@@ -776,48 +778,50 @@ static void hear_frame(struct fixture *fixture, uint8_t priority, enum vrrp_stat
     free(peers);
 }
 
-static void test_frame_of_the_active(void **state)
+static void test_only_active_peer_can_resign_by_frame(void **state)
 {
     struct fixture *fixture = *state;
 
     reload(fixture);
     const struct vrrp_fsm *fsm = &router_of(fixture, 1)->group->election.fsm;
-    hear(fixture, 1, 200);
-    hear_frame(fixture, 150, VRRP_BACKUP); /* it is somebody else */
+    receive_advert(fixture, 1, 200);
+    receive_link_loss_frame(fixture, 150, VRRP_BACKUP); /* it is somebody else */
     assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
-    hear_frame(fixture, 200, VRRP_ACTIVE); /* it may be the third one */
+    receive_link_loss_frame(fixture, 200, VRRP_ACTIVE); /* it may be the third one */
     assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
-    hear_frame(fixture, 200, VRRP_BACKUP);
+    receive_link_loss_frame(fixture, 200, VRRP_BACKUP);
     assert_int_equal(fsm->wait, VRRP_WAIT_SKEW);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_one_group, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_join, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_join_without_link, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_join_without_link_and_restart, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_join_without_link_and_stay, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_what_can_be_had, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_leave, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_remove_all, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_change_keeps_state, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_change_to_backup, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_change_while_yielding, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_link_down, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_deaf, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_kernel_away, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_kernel_refuses, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_standstill, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_another_source, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_kernel_refuses_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_resigned_in_frame, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_peer_resigned, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_gap, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_gap_besides_one_without_link, setup, teardown),
-        cmocka_unit_test(test_resignation_rows),
-        cmocka_unit_test_setup_teardown(test_frame_of_the_active, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_members_change_state_together, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_new_member_joins_active_group, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_new_member_without_link_is_ignored, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_restart_remembers_unjoined_member, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_unjoined_member_can_remain_alone, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_runs_degraded_with_missing_link, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_member_leaves_without_resigning, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_removing_group_resigns_all_members, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_regrouping_keeps_active_state, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_joining_backup_group_resigns, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_joining_active_group_cancels_handover, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_link_down_resigns_all_members, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_does_not_start_if_unable_to_receive, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_resigns_only_on_long_net_outage, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_retries_after_address_failure, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_recovers_quickly_after_stall, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_follows_source_address_change, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_backs_off_on_repeated_address_failure, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_frame_lists_resigned_routers_first, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_peer_resignation_shortens_timer, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_reports_member_without_adverts, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_gap_check_skips_unjoined_member, setup, teardown),
+        cmocka_unit_test(test_detects_resignation_between_frames),
+        cmocka_unit_test_setup_teardown(test_only_active_peer_can_resign_by_frame, setup, teardown),
     };
 
     log_open("test", LOG_LEVEL_ERR);

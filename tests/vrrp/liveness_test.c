@@ -13,17 +13,17 @@
 #include "base/macro.h"
 #include "vrrp/protocol/liveness.h"
 
-#define MS     NS_PER_MS
-#define START  (100 * NS_PER_S)
-#define FRAMES (200 * MS)
-#define DENSE  (100 * MS)
-#define SILENT (700 * MS)
-#define ADVERT (100 * MS)
+#define MS                     NS_PER_MS
+#define START_NS               (100 * NS_PER_S)
+#define FRAME_INTERVAL_NS      (200 * MS)
+#define FAST_FRAME_INTERVAL_NS (100 * MS)
+#define SILENCE_TIMEOUT_NS     (700 * MS)
+#define ADVERT_INTERVAL_NS     (100 * MS)
 
 /* All after START, in ms; -1: never. */
 static const struct row {
-    const char *rule;
-    int frame, advert, resigned, second_frame, dense, left;
+    const char *description;
+    int frame, advert, resigned, second_frame, fast_frame, departed;
     int now;
     int missed; /* 0: none is missing */
     bool silent;
@@ -52,56 +52,60 @@ static const struct row {
     {"back after silence", 0, -1, -1, 900, -1, -1, 910, 0, false, 1150},
 };
 
-static struct monotime at(int ms)
+static struct monotime time_at(int ms)
 {
-    return ms < 0 ? MONOTIME_NEVER : (struct monotime){START + ms * MS};
+    return ms < 0 ? MONOTIME_NEVER : (struct monotime){START_NS + ms * MS};
 }
 
-static void test_each_rule(void **unused)
+static void test_detects_overdue_and_silent_nodes(void **unused)
 {
     (void)unused;
-    for (size_t index = 0; index < ARRAY_SIZE(rows); index++) {
-        const struct row *row = &rows[index];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
         struct vrrp_liveness liveness = {0};
 
         if (row->frame >= 0)
-            vrrp_liveness_record_frame(&liveness, FRAMES, SILENT, at(row->frame));
+            vrrp_liveness_record_frame(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                       time_at(row->frame));
         if (row->advert >= 0)
-            vrrp_liveness_record_advert(&liveness, ADVERT, at(row->advert));
+            vrrp_liveness_record_advert(&liveness, ADVERT_INTERVAL_NS, time_at(row->advert));
         if (row->resigned >= 0)
-            vrrp_liveness_record_advert(&liveness, 0, at(row->resigned));
+            vrrp_liveness_record_advert(&liveness, 0, time_at(row->resigned));
         if (row->second_frame >= 0)
-            vrrp_liveness_record_frame(&liveness, FRAMES, SILENT, at(row->second_frame));
-        if (row->dense >= 0)
-            vrrp_liveness_record_frame(&liveness, DENSE, SILENT, at(row->dense));
-        if (row->left >= 0)
+            vrrp_liveness_record_frame(&liveness, FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                       time_at(row->second_frame));
+        if (row->fast_frame >= 0)
+            vrrp_liveness_record_frame(&liveness, FAST_FRAME_INTERVAL_NS, SILENCE_TIMEOUT_NS,
+                                       time_at(row->fast_frame));
+        if (row->departed >= 0)
             liveness = (struct vrrp_liveness){0};
-        const struct vrrp_liveness_view view = vrrp_liveness_evaluate(&liveness, at(row->now));
-        const struct monotime next = vrrp_liveness_deadline(&liveness, at(row->now));
-        if (view.missed_at.ns != (row->missed ? at(row->missed).ns : 0) ||
-            view.silent != row->silent || next.ns != at(row->next).ns)
-            fail_msg("%s: missed %lld, %s, next %lld", row->rule,
-                     (long long)(view.missed_at.ns ? (view.missed_at.ns - START) / MS : 0),
-                     view.silent ? "silent" : "heard", (long long)((next.ns - START) / MS));
+        const struct vrrp_liveness_view view = vrrp_liveness_evaluate(&liveness, time_at(row->now));
+        const struct monotime next = vrrp_liveness_deadline(&liveness, time_at(row->now));
+        if (view.missed_at.ns != (row->missed ? time_at(row->missed).ns : 0) ||
+            view.silent != row->silent || next.ns != time_at(row->next).ns)
+            fail_msg("%s: missed %lld, %s, next %lld", row->description,
+                     (long long)(view.missed_at.ns ? (view.missed_at.ns - START_NS) / MS : 0),
+                     view.silent ? "silent" : "heard", (long long)((next.ns - START_NS) / MS));
     }
 }
 
 /* News leave 1 ms before a beat: what is due is the beat, and it may be as late as any. */
-static void test_news_between_beats(void **unused)
+static void test_extra_frame_keeps_heartbeat_tolerance(void **unused)
 {
     struct vrrp_liveness liveness = {0};
 
     (void)unused;
-    vrrp_liveness_record_frame(&liveness, 1 * MS, SILENT, at(0));
-    assert_int_equal(vrrp_liveness_evaluate(&liveness, at(13)).missed_at.ns, 0);
-    assert_int_equal(vrrp_liveness_evaluate(&liveness, at(14)).missed_at.ns, at(1).ns);
-    assert_false(vrrp_liveness_evaluate(&liveness, at(699)).silent);
+    vrrp_liveness_record_frame(&liveness, 1 * MS, SILENCE_TIMEOUT_NS, time_at(0));
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(13)).missed_at.ns, 0);
+    assert_int_equal(vrrp_liveness_evaluate(&liveness, time_at(14)).missed_at.ns, time_at(1).ns);
+    assert_false(vrrp_liveness_evaluate(&liveness, time_at(699)).silent);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_rule),
-                                       cmocka_unit_test(test_news_between_beats)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_detects_overdue_and_silent_nodes),
+        cmocka_unit_test(test_extra_frame_keeps_heartbeat_tolerance)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,24 +19,24 @@ static const struct wire_layout *const layouts[] = {
 static void check_round_trip(const struct wire_layout *layout, const void *value)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    void *read = calloc(1, layout->struct_bytes);
+    void *decoded = calloc(1, layout->struct_bytes);
     const int length = wire_encode(layout, value, bytes, sizeof(bytes));
 
-    assert_non_null(read);
+    assert_non_null(decoded);
     assert_true(length > 0);
-    assert_int_equal(wire_decode(layout, bytes, (size_t)length, read, layout->struct_bytes), 0);
-    assert_memory_equal(read, value, layout->struct_bytes);
-    free(read);
+    assert_int_equal(wire_decode(layout, bytes, (size_t)length, decoded, layout->struct_bytes), 0);
+    assert_memory_equal(decoded, value, layout->struct_bytes);
+    free(decoded);
 }
 
 static void fill_addresses(struct address *addresses, size_t count)
 {
-    for (size_t at = 0; at < count; at++)
-        addresses[at] = (struct address){AF_INET6, 64, {(uint8_t)(at + 1), 7, 9}};
+    for (size_t i = 0; i < count; i++)
+        addresses[i] = (struct address){AF_INET6, 64, {(uint8_t)(i + 1), 7, 9}};
 }
 
 /* The greatest goal there can be must fit into one message. */
-static void test_goal_full(void **state)
+static void test_largest_goal_round_trip(void **state)
 {
     struct vrrp_goal goal;
     struct vrrp_params *params = &goal.params;
@@ -72,7 +72,7 @@ static void test_goal_full(void **state)
     check_round_trip(&vrrp_message_goal, &goal);
 }
 
-static void test_counters_full(void **state)
+static void test_counters_round_trip(void **state)
 {
     struct vrrp_counters counters;
     struct vrrp_strays strays;
@@ -84,15 +84,15 @@ static void test_counters_full(void **state)
     counters.family = AF_INET;
     counters.adverts_sent = UINT64_MAX;
     counters.send_errors = 3;
-    for (size_t at = 0; at < VRRP_DROP_REASONS; at++) {
-        counters.discarded[at] = at + 1;
-        strays.discarded[at] = at + 100;
+    for (size_t i = 0; i < VRRP_DROP_REASONS; i++) {
+        counters.discarded[i] = i + 1;
+        strays.discarded[i] = i + 100;
     }
     check_round_trip(&vrrp_message_counters, &counters);
     check_round_trip(&vrrp_message_strays, &strays);
 }
 
-static void test_status_and_transition(void **state)
+static void test_status_and_transition_round_trip(void **state)
 {
     struct vrrp_status status;
     struct vrrp_transition transition;
@@ -114,7 +114,7 @@ static void test_status_and_transition(void **state)
 }
 
 /* Full ones fit into a message as well. */
-static void test_cluster_and_peer(void **state)
+static void test_cluster_and_peer_round_trip(void **state)
 {
     struct vrrp_cluster_goal cluster;
     struct vrrp_peer_state peer;
@@ -128,10 +128,10 @@ static void test_cluster_and_peer(void **state)
     cluster.key_count = 2;
     memset(cluster.keys, 0xa5, sizeof(cluster.keys));
     cluster.node_count = VRRP_CLUSTER_NODES;
-    for (size_t at = 0; at < VRRP_CLUSTER_NODES; at++) {
-        memset(cluster.nodes[at].name, 'n', sizeof(cluster.nodes[at].name) - 1);
-        cluster.nodes[at].address = (struct address){AF_INET, 32, {10, 0, 0, (uint8_t)at}};
-        cluster.nodes[at].link_local = (struct address){AF_INET6, 128, {0xfe, 0x80, (uint8_t)at}};
+    for (size_t i = 0; i < VRRP_CLUSTER_NODES; i++) {
+        memset(cluster.nodes[i].name, 'n', sizeof(cluster.nodes[i].name) - 1);
+        cluster.nodes[i].address = (struct address){AF_INET, 32, {10, 0, 0, (uint8_t)i}};
+        cluster.nodes[i].link_local = (struct address){AF_INET6, 128, {0xfe, 0x80, (uint8_t)i}};
     }
     cluster.blob_bytes = VRRP_PEER_BLOB_BYTES;
     memset(cluster.blob, 0x5a, sizeof(cluster.blob));
@@ -140,16 +140,16 @@ static void test_cluster_and_peer(void **state)
     memset(peer.name, 'p', sizeof(peer.name) - 1);
     peer.reachable = true;
     peer.incarnation = UINT64_MAX;
-    for (size_t at = 0; at < VRRP_FRAME_DROPS; at++)
-        peer.rejected[at] = at + 1;
+    for (size_t i = 0; i < VRRP_FRAME_DROPS; i++)
+        peer.rejected[i] = i + 1;
     peer.router_count = VRRP_PEER_ROUTERS;
-    for (size_t at = 0; at < VRRP_PEER_ROUTERS; at++)
-        peer.routers[at] = (struct vrrp_peer_router){(uint8_t)at, AF_INET, VRRP_ACTIVE, 150};
+    for (size_t i = 0; i < VRRP_PEER_ROUTERS; i++)
+        peer.routers[i] = (struct vrrp_peer_router){(uint8_t)i, AF_INET, VRRP_ACTIVE, 150};
     peer.blob_bytes = VRRP_PEER_BLOB_BYTES;
     check_round_trip(&vrrp_message_peer, &peer);
 }
 
-static void test_types_differ(void **state)
+static void test_message_types_are_unique(void **state)
 {
     (void)state;
     for (size_t a = 0; a < ARRAY_SIZE(layouts); a++)
@@ -157,7 +157,7 @@ static void test_types_differ(void **state)
             assert_int_not_equal(layouts[a]->type, layouts[b]->type);
 }
 
-static void count_one(const struct wire_layout *layout, uint8_t *value)
+static void set_array_counts_to_one(const struct wire_layout *layout, uint8_t *value)
 {
     for (const struct wire_field *field = layout->fields; field->size != 0; field++)
         if (field->kind == WIRE_KIND_ARRAY)
@@ -168,7 +168,7 @@ static void count_one(const struct wire_layout *layout, uint8_t *value)
  * Of two processes of different age each refuses what the other means otherwise. So whoever changes
  * what a message is made of, and thereby its length, gives it another version.
  */
-static void test_versions(void **state)
+static void test_layout_change_requires_new_version(void **state)
 {
     static const struct {
         const struct wire_layout *layout;
@@ -182,19 +182,19 @@ static void test_versions(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct wire_layout *layout = rows[at].layout;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct wire_layout *layout = rows[i].layout;
         uint8_t bytes[WIRE_MESSAGE_BYTES];
         void *zeros = calloc(1, layout->struct_bytes);
 
         assert_non_null(zeros);
-        count_one(layout, zeros);
+        set_array_counts_to_one(layout, zeros);
         print_message("%s\n", layout->name);
-        assert_int_equal(wire_encode(layout, zeros, bytes, sizeof(bytes)), rows[at].bytes);
-        assert_int_equal(layout->version, rows[at].version);
+        assert_int_equal(wire_encode(layout, zeros, bytes, sizeof(bytes)), rows[i].bytes);
+        assert_int_equal(layout->version, rows[i].version);
         bytes[1]--;
         assert_int_equal(
-            wire_decode(layout, bytes, (size_t)rows[at].bytes, zeros, layout->struct_bytes),
+            wire_decode(layout, bytes, (size_t)rows[i].bytes, zeros, layout->struct_bytes),
             -EPROTONOSUPPORT);
         free(zeros);
     }
@@ -232,7 +232,7 @@ static const char *frame_drop_name(int value)
     return vrrp_message_frame_drop_name((enum vrrp_frame_drop)value);
 }
 
-static void test_names(void **state)
+static void test_enum_names_are_unique(void **state)
 {
     (void)state;
     check_names(state_name, VRRP_STATES);
@@ -244,13 +244,13 @@ static void test_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_goal_full),
-        cmocka_unit_test(test_counters_full),
-        cmocka_unit_test(test_status_and_transition),
-        cmocka_unit_test(test_cluster_and_peer),
-        cmocka_unit_test(test_types_differ),
-        cmocka_unit_test(test_versions),
-        cmocka_unit_test(test_names),
+        cmocka_unit_test(test_largest_goal_round_trip),
+        cmocka_unit_test(test_counters_round_trip),
+        cmocka_unit_test(test_status_and_transition_round_trip),
+        cmocka_unit_test(test_cluster_and_peer_round_trip),
+        cmocka_unit_test(test_message_types_are_unique),
+        cmocka_unit_test(test_layout_change_requires_new_version),
+        cmocka_unit_test(test_enum_names_are_unique),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,16 +14,16 @@
 
 #define FIN (SEGMENT_FIN | SEGMENT_ACK)
 
-static void test_steps(void **state)
+static void test_answers_orphans_with_fin_or_rst(void **state)
 {
     static const struct {
-        const char *what;
+        const char *description;
         uint16_t port;
         uint8_t flags;
-        uint32_t expects;
+        uint32_t ack_number;
         uint16_t data_bytes;
         enum vrrp_orphan_verdict verdict;
-        uint8_t answer;
+        uint8_t reply;
     } steps[] = {
         {"a client waits for data", 1, SEGMENT_ACK, 700, 0, VRRP_ORPHAN_FIRST, FIN},
         {"it had got further", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_AGAIN, FIN},
@@ -44,48 +44,48 @@ static void test_steps(void **state)
                               .sequence = 90};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(steps); at++) {
-        struct segment answer = {.flags = 0};
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        struct segment reply = {.flags = 0};
 
-        segment.from_port = steps[at].port;
-        segment.flags = steps[at].flags;
-        segment.acknowledged = steps[at].expects;
-        segment.data_bytes = steps[at].data_bytes;
-        if (vrrp_orphan_build_reply(&orphans, &segment, &answer) != steps[at].verdict ||
-            answer.flags != steps[at].answer)
-            fail_msg("%s: flags 0x%x", steps[at].what, answer.flags);
-        if (steps[at].verdict == VRRP_ORPHAN_IGNORE)
+        segment.from_port = steps[i].port;
+        segment.flags = steps[i].flags;
+        segment.acknowledged = steps[i].ack_number;
+        segment.data_bytes = steps[i].data_bytes;
+        if (vrrp_orphan_build_reply(&orphans, &segment, &reply) != steps[i].verdict ||
+            reply.flags != steps[i].reply)
+            fail_msg("%s: flags 0x%x", steps[i].description, reply.flags);
+        if (steps[i].verdict == VRRP_ORPHAN_IGNORE)
             continue;
-        assert_true(address_is_same(&answer.to, &segment.from) && answer.to_port == steps[at].port);
-        assert_int_equal(answer.sequence, steps[at].expects);
-        assert_int_equal(answer.acknowledged, answer.flags == FIN ? 90 + steps[at].data_bytes : 0);
+        assert_true(address_is_same(&reply.to, &segment.from) && reply.to_port == steps[i].port);
+        assert_int_equal(reply.sequence, steps[i].ack_number);
+        assert_int_equal(reply.acknowledged, reply.flags == FIN ? 90 + steps[i].data_bytes : 0);
     }
 }
 
 /* Each of these clients is in TIME-WAIT, and answers each FIN with the same ACK. */
-static void test_no_exchange_goes_on_for_ever(void **state)
+static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphans orphans;
-    static bool is_silent[2 * VRRP_ORPHANS];
-    struct segment answer, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
-                                      .flags = SEGMENT_ACK,
-                                      .acknowledged = 700};
+    static bool is_ignored[2 * VRRP_ORPHANS];
+    struct segment reply, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
+                                     .flags = SEGMENT_ACK,
+                                     .acknowledged = 700};
 
     (void)state;
     for (int round = 0; round < 100; round++)
         for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHANS; segment.from_port++)
-            if (!is_silent[segment.from_port])
-                is_silent[segment.from_port] =
-                    vrrp_orphan_build_reply(&orphans, &segment, &answer) == VRRP_ORPHAN_IGNORE;
-    for (size_t at = 0; at < 2 * VRRP_ORPHANS; at++)
-        assert_true(is_silent[at]);
-    assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &answer), VRRP_ORPHAN_IGNORE);
+            if (!is_ignored[segment.from_port])
+                is_ignored[segment.from_port] =
+                    vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE;
+    for (size_t i = 0; i < 2 * VRRP_ORPHANS; i++)
+        assert_true(is_ignored[i]);
+    assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &reply), VRRP_ORPHAN_IGNORE);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_steps),
-                                       cmocka_unit_test(test_no_exchange_goes_on_for_ever)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_answers_orphans_with_fin_or_rst),
+                                       cmocka_unit_test(test_stops_replying_to_repeated_acks)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

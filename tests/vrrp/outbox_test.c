@@ -15,7 +15,7 @@
 
 struct fixture {
     struct vrrp_outbox outbox;
-    int ours[PAIRS], theirs[PAIRS];
+    int sender_fds[PAIRS], receiver_fds[PAIRS];
     unsigned failures;
     int error;
 };
@@ -25,11 +25,11 @@ static int setup(void **state)
     struct fixture *fixture = calloc(1, sizeof(*fixture));
 
     assert_non_null(fixture);
-    for (int at = 0; at < PAIRS; at++) {
+    for (int i = 0; i < PAIRS; i++) {
         int pair[2];
         assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, pair), 0);
-        fixture->ours[at] = pair[0];
-        fixture->theirs[at] = pair[1];
+        fixture->sender_fds[i] = pair[0];
+        fixture->receiver_fds[i] = pair[1];
     }
     *state = fixture;
     return 0;
@@ -39,15 +39,15 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    for (int at = 0; at < PAIRS; at++) {
-        close(fixture->ours[at]);
-        close(fixture->theirs[at]);
+    for (int i = 0; i < PAIRS; i++) {
+        close(fixture->sender_fds[i]);
+        close(fixture->receiver_fds[i]);
     }
     free(fixture);
     return 0;
 }
 
-static void note_failure(void *owner, int error)
+static void record_failure(void *owner, int error)
 {
     struct fixture *fixture = owner;
 
@@ -55,119 +55,120 @@ static void note_failure(void *owner, int error)
     fixture->error = error;
 }
 
-static void put(struct fixture *fixture, int fd, uint8_t value)
+static void enqueue(struct fixture *fixture, int fd, uint8_t value)
 {
     struct vrrp_outbox_packet *packet = vrrp_outbox_next(&fixture->outbox);
 
     packet->fd = fd;
     packet->mark = 0;
     packet->to_bytes = 0; /* the pair is connected */
-    packet->on_error = note_failure;
+    packet->on_error = record_failure;
     packet->owner = fixture;
     packet->length_bytes = 1;
     packet->bytes[0] = value;
 }
 
 /* The value of the next packet, or -1. */
-static int take(const struct fixture *fixture, int pair)
+static int receive_value(const struct fixture *fixture, int pair)
 {
     uint8_t value;
 
-    return recv(fixture->theirs[pair], &value, sizeof(value), MSG_DONTWAIT) == 1 ? value : -1;
+    return recv(fixture->receiver_fds[pair], &value, sizeof(value), MSG_DONTWAIT) == 1 ? value : -1;
 }
 
-static void test_nothing_leaves_before_the_flush(void **state)
+static void test_sends_nothing_before_flush(void **state)
 {
     struct fixture *fixture = *state;
 
-    put(fixture, fixture->ours[0], 1);
-    assert_int_equal(take(fixture, 0), -1);
+    enqueue(fixture, fixture->sender_fds[0], 1);
+    assert_int_equal(receive_value(fixture, 0), -1);
     vrrp_outbox_flush(&fixture->outbox);
-    assert_int_equal(take(fixture, 0), 1);
+    assert_int_equal(receive_value(fixture, 0), 1);
     vrrp_outbox_flush(&fixture->outbox);
-    assert_int_equal(take(fixture, 0), -1);
+    assert_int_equal(receive_value(fixture, 0), -1);
 }
 
-static void test_sockets_may_alternate(void **state)
+static void test_keeps_order_across_sockets(void **state)
 {
     static const uint8_t pairs[] = {0, 1, 1, 0, 1, 0, 0, 1};
     struct fixture *fixture = *state;
     int last[PAIRS] = {-1, -1};
-    size_t taken = 0;
+    size_t received = 0;
 
-    for (uint8_t at = 0; at < sizeof(pairs); at++)
-        put(fixture, fixture->ours[pairs[at]], at);
+    for (uint8_t i = 0; i < sizeof(pairs); i++)
+        enqueue(fixture, fixture->sender_fds[pairs[i]], i);
     vrrp_outbox_flush(&fixture->outbox);
     for (int pair = 0; pair < PAIRS; pair++)
-        for (int value = take(fixture, pair); value >= 0; value = take(fixture, pair)) {
+        for (int value = receive_value(fixture, pair); value >= 0;
+             value = receive_value(fixture, pair)) {
             assert_int_equal(pairs[value], pair);
             assert_true(value > last[pair]);
             last[pair] = value;
-            taken++;
+            received++;
         }
-    assert_int_equal(taken, sizeof(pairs));
+    assert_int_equal(received, sizeof(pairs));
     assert_int_equal(fixture->failures, 0);
 }
 
-static void test_more_than_it_holds(void **state)
+static void test_flushes_when_full(void **state)
 {
     struct fixture *fixture = *state;
 
-    for (int at = 0; at <= VRRP_OUTBOX_PACKETS; at++) {
-        put(fixture, fixture->ours[0], (uint8_t)at);
-        if (at % 4 == 0) /* the kernel's queue of a local socket is short */
+    for (int i = 0; i <= VRRP_OUTBOX_PACKETS; i++) {
+        enqueue(fixture, fixture->sender_fds[0], (uint8_t)i);
+        if (i % 4 == 0) /* the kernel's queue of a local socket is short */
             vrrp_outbox_flush(&fixture->outbox);
-        while (at % 4 == 0 && take(fixture, 0) >= 0)
+        while (i % 4 == 0 && receive_value(fixture, 0) >= 0)
             continue;
     }
     assert_int_equal(fixture->failures, 0);
-    for (int at = 0; at <= VRRP_OUTBOX_PACKETS; at++)
-        put(fixture, -1, 0);
+    for (int i = 0; i <= VRRP_OUTBOX_PACKETS; i++)
+        enqueue(fixture, -1, 0);
     assert_int_equal(fixture->failures, VRRP_OUTBOX_PACKETS);
     assert_int_equal(fixture->outbox.count, 1);
 }
 
-static void test_one_that_fails_keeps_no_other(void **state)
+static void test_failed_packet_does_not_block_others(void **state)
 {
     struct fixture *fixture = *state;
 
-    put(fixture, fixture->ours[0], 1);
-    put(fixture, -1, 2);
-    put(fixture, -1, 3);
-    put(fixture, fixture->ours[0], 4);
+    enqueue(fixture, fixture->sender_fds[0], 1);
+    enqueue(fixture, -1, 2);
+    enqueue(fixture, -1, 3);
+    enqueue(fixture, fixture->sender_fds[0], 4);
     vrrp_outbox_flush(&fixture->outbox);
-    assert_int_equal(take(fixture, 0), 1);
-    assert_int_equal(take(fixture, 0), 4);
+    assert_int_equal(receive_value(fixture, 0), 1);
+    assert_int_equal(receive_value(fixture, 0), 4);
     assert_int_equal(fixture->failures, 2);
     assert_int_equal(fixture->error, EBADF);
 }
 
 /* A socket that is full: the old ones have left, the rest is refused and gone for good. */
-static void test_what_does_not_fit_is_dropped(void **state)
+static void test_drops_packets_if_socket_is_full(void **state)
 {
     struct fixture *fixture = *state;
-    int taken = 0;
+    int received = 0;
 
-    vrrp_socket_limit_queue(fixture->ours[0], 1);
-    for (int at = 0; at < VRRP_OUTBOX_PACKETS; at++)
-        put(fixture, fixture->ours[0], (uint8_t)at);
+    vrrp_socket_limit_queue(fixture->sender_fds[0], 1);
+    for (int i = 0; i < VRRP_OUTBOX_PACKETS; i++)
+        enqueue(fixture, fixture->sender_fds[0], (uint8_t)i);
     vrrp_outbox_flush(&fixture->outbox);
     assert_int_equal(fixture->error, EAGAIN);
-    while (take(fixture, 0) == taken)
-        taken++;
-    assert_int_equal(taken + (int)fixture->failures, VRRP_OUTBOX_PACKETS);
+    while (receive_value(fixture, 0) == received)
+        received++;
+    assert_int_equal(received + (int)fixture->failures, VRRP_OUTBOX_PACKETS);
     vrrp_outbox_flush(&fixture->outbox);
-    assert_int_equal(take(fixture, 0), -1);
+    assert_int_equal(receive_value(fixture, 0), -1);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_nothing_leaves_before_the_flush, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_sockets_may_alternate, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_more_than_it_holds, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_one_that_fails_keeps_no_other, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_what_does_not_fit_is_dropped, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sends_nothing_before_flush, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_keeps_order_across_sockets, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_flushes_when_full, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_failed_packet_does_not_block_others, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_drops_packets_if_socket_is_full, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

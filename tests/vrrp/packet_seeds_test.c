@@ -12,13 +12,13 @@
 
 #define SEEDS "../fuzz/corpus/vrrp_packet/*"
 
-struct seen {
+struct coverage {
     size_t seeds;
     bool reasons[VRRP_DROP_REASONS];
     bool accepted[4]; /* by kind */
 };
 
-static void judge_file(const char *path, struct seen *seen)
+static void validate_seed(const char *path, struct coverage *coverage)
 {
     struct vrrp_packet_input input;
     uint8_t bytes[INPUT_BYTES_MAX];
@@ -27,30 +27,30 @@ static void judge_file(const char *path, struct seen *seen)
     assert_non_null(file);
     const size_t size = fread(bytes, 1, sizeof(bytes), file);
     assert_int_equal(fclose(file), 0);
-    const enum vrrp_drop drop = vrrp_packet_input_judge(bytes, size, &input);
+    const enum vrrp_drop drop = vrrp_packet_input_validate(bytes, size, &input);
     free(input.bytes);
-    seen->seeds++;
-    seen->reasons[drop] = true;
+    coverage->seeds++;
+    coverage->reasons[drop] = true;
     if (drop == VRRP_ACCEPTED)
-        seen->accepted[(bytes[0] & INPUT_KIND) >> 3] = true;
+        coverage->accepted[(bytes[0] & INPUT_KIND_MASK) >> 3] = true;
 }
 
 static void test_seeds_reach_every_reason(void **state)
 {
-    struct seen seen = {0};
-    glob_t found;
+    struct coverage coverage = {0};
+    glob_t matches;
 
     (void)state;
-    assert_int_equal(glob(SEEDS, 0, NULL, &found), 0);
-    for (size_t at = 0; at < found.gl_pathc; at++)
-        judge_file(found.gl_pathv[at], &seen);
-    globfree(&found);
-    assert_true(seen.seeds >= VRRP_DROP_REASONS);
-    for (size_t at = 0; at < VRRP_DROP_REASONS; at++)
-        if (!seen.reasons[at])
-            fail_msg("no seed is judged %s", vrrp_message_drop_name((enum vrrp_drop)at));
+    assert_int_equal(glob(SEEDS, 0, NULL, &matches), 0);
+    for (size_t i = 0; i < matches.gl_pathc; i++)
+        validate_seed(matches.gl_pathv[i], &coverage);
+    globfree(&matches);
+    assert_true(coverage.seeds >= VRRP_DROP_REASONS);
+    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+        if (!coverage.reasons[i])
+            fail_msg("no seed is judged %s", vrrp_message_drop_name((enum vrrp_drop)i));
     for (size_t kind = 0; kind < 4; kind++)
-        if (!seen.accepted[kind])
+        if (!coverage.accepted[kind])
             fail_msg("no seed of kind %zu is accepted", kind);
 }
 

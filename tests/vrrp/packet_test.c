@@ -10,8 +10,9 @@
 #include "tests/vrrp/packets.h"
 
 /* As the dispatcher does it, with one virtual router. */
-static enum vrrp_drop judge(const uint8_t *bytes, size_t length, const struct vrrp_params *params,
-                            struct vrrp_advert *ret_packet)
+static enum vrrp_drop validate_packet(const uint8_t *bytes, size_t length,
+                                      const struct vrrp_params *params,
+                                      struct vrrp_advert *ret_packet)
 {
     struct vrrp_datagram datagram;
     uint8_t vrid;
@@ -27,7 +28,7 @@ static enum vrrp_drop judge(const uint8_t *bytes, size_t length, const struct vr
 }
 
 /* The packet is copied to memory of exactly its size, so that ASan sees one byte too far. */
-static enum vrrp_drop judge_row(const struct packets_row *row, struct vrrp_advert *ret_packet)
+static enum vrrp_drop validate_row(const struct packets_row *row, struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = packets_params();
     uint8_t bytes[PACKETS_BYTES];
@@ -35,23 +36,23 @@ static enum vrrp_drop judge_row(const struct packets_row *row, struct vrrp_adver
     uint8_t *exact = test_malloc(length + 1);
 
     memcpy(exact + 1, bytes, length);
-    const enum vrrp_drop drop = judge(exact + 1, length, &params, ret_packet);
+    const enum vrrp_drop drop = validate_packet(exact + 1, length, &params, ret_packet);
     test_free(exact);
     return drop;
 }
 
-static void test_rows(void **state)
+static void test_accepts_or_drops_each_packet(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < PACKETS_ROWS; at++) {
+    for (size_t i = 0; i < PACKETS_ROWS; i++) {
         struct vrrp_advert packet = {.priority = 77};
-        const enum vrrp_drop got = judge_row(&packets_rows[at], &packet);
+        const enum vrrp_drop got = validate_row(&packets_rows[i], &packet);
 
-        if (got != packets_rows[at].want)
-            fail_msg("%s: %s, want %s", packets_rows[at].what, vrrp_message_drop_name(got),
-                     vrrp_message_drop_name(packets_rows[at].want));
+        if (got != packets_rows[i].expected)
+            fail_msg("%s: %s, want %s", packets_rows[i].description, vrrp_message_drop_name(got),
+                     vrrp_message_drop_name(packets_rows[i].expected));
         if (got != VRRP_ACCEPTED && packet.priority != 77)
-            fail_msg("%s: dropped, yet the packet was touched", packets_rows[at].what);
+            fail_msg("%s: dropped, yet the packet was touched", packets_rows[i].description);
     }
 }
 
@@ -60,20 +61,20 @@ static void test_every_reason_has_a_packet(void **state)
     bool seen[VRRP_DROP_REASONS] = {false};
 
     (void)state;
-    for (size_t at = 0; at < PACKETS_ROWS; at++)
-        seen[packets_rows[at].want] = true;
-    for (size_t at = 0; at < VRRP_DROP_REASONS; at++)
-        if (!seen[at] && !packets_has_no_row((enum vrrp_drop)at))
-            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)at));
+    for (size_t i = 0; i < PACKETS_ROWS; i++)
+        seen[packets_rows[i].expected] = true;
+    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+        if (!seen[i] && !packets_has_no_row((enum vrrp_drop)i))
+            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)i));
 }
 
 /* Recorded from routers and computed by tools that know nothing of this code. */
 static const struct {
-    const char *what;
+    const char *description;
     const char *hex;
     uint8_t vrid, priority;
     int64_t interval_cs;
-    enum vrrp_checksum form;
+    enum vrrp_checksum checksum_form;
 } vectors[] = {
     {"V4 message only", "45c0002000000000ff701899c0000202e0000012310164010064a897c0000201", 1, 100,
      100, VRRP_CHECKSUM_RFC9568},
@@ -92,57 +93,57 @@ static const struct {
      VRRP_CHECKSUM_RFC5798},
 };
 
-static void test_vectors(void **state)
+static void test_decodes_reference_packets(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(vectors); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(vectors); i++) {
         struct vrrp_params params = packets_params();
         struct vrrp_advert packet;
         uint8_t bytes[PACKETS_BYTES];
-        const size_t length = packets_from_hex(vectors[at].hex, bytes);
+        const size_t length = packets_from_hex(vectors[i].hex, bytes);
 
-        params.vrid = vectors[at].vrid;
+        params.vrid = vectors[i].vrid;
         params.peer_count = params.foreign_count = 0;
-        if (judge(bytes, length, &params, &packet) != VRRP_ACCEPTED)
-            fail_msg("%s is not accepted", vectors[at].what);
-        assert_int_equal(packet.priority, vectors[at].priority);
-        assert_int_equal(packet.advert_interval_ns, vectors[at].interval_cs * NS_PER_CS);
-        assert_int_equal(packet.checksum, vectors[at].form);
+        if (validate_packet(bytes, length, &params, &packet) != VRRP_ACCEPTED)
+            fail_msg("%s is not accepted", vectors[i].description);
+        assert_int_equal(packet.priority, vectors[i].priority);
+        assert_int_equal(packet.advert_interval_ns, vectors[i].interval_cs * NS_PER_CS);
+        assert_int_equal(packet.checksum, vectors[i].checksum_form);
     }
 }
 
 /* The same vectors from the sender's side, byte by byte. */
-static void test_encode_vectors(void **state)
+static void test_encodes_reference_packets(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < 5; at++) {
+    for (size_t i = 0; i < 5; i++) {
         struct vrrp_params params = packets_params();
         struct vrrp_advert advert = {
-            .priority = vectors[at].priority,
-            .checksum = vectors[at].form,
+            .priority = vectors[i].priority,
+            .checksum = vectors[i].checksum_form,
         };
         const struct address group = vrrp_packet_multicast_group(AF_INET);
-        uint8_t want[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
-        const size_t length = packets_from_hex(vectors[at].hex, want);
+        uint8_t expected[PACKETS_BYTES], got[VRRP_PACKET_BYTES];
+        const size_t length = packets_from_hex(vectors[i].hex, expected);
 
-        params.vrid = vectors[at].vrid;
-        params.advert_interval_ns = vectors[at].interval_cs * NS_PER_CS;
-        memcpy(params.source.bytes, want + 12, ADDRESS_IPV4_BYTES);
-        params.address_count = want[23];
+        params.vrid = vectors[i].vrid;
+        params.advert_interval_ns = vectors[i].interval_cs * NS_PER_CS;
+        memcpy(params.source.bytes, expected + 12, ADDRESS_IPV4_BYTES);
+        params.address_count = expected[23];
         for (size_t n = 0; n < params.address_count; n++) {
             params.addresses[n] = (struct address){.family = AF_INET, .prefix_bits = 32};
-            memcpy(params.addresses[n].bytes, want + 28 + 4 * n, ADDRESS_IPV4_BYTES);
+            memcpy(params.addresses[n].bytes, expected + 28 + 4 * n, ADDRESS_IPV4_BYTES);
         }
         assert_int_equal(vrrp_packet_encode(&params, &advert, &group, got),
-                         length - PACKETS_VRRP_AT);
-        assert_memory_equal(got, want + PACKETS_VRRP_AT, length - PACKETS_VRRP_AT);
+                         length - PACKETS_VRRP_OFFSET);
+        assert_memory_equal(got, expected + PACKETS_VRRP_OFFSET, length - PACKETS_VRRP_OFFSET);
     }
 }
 
-static void test_differences_are_told(void **state)
+static void test_flags_interval_and_address_mismatch(void **state)
 {
     static const struct {
-        const char *what;
+        const char *description;
         struct packets_row row;
         bool interval, addresses, greater;
     } rows[] = {
@@ -157,19 +158,19 @@ static void test_differences_are_told(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct vrrp_advert packet;
 
-        assert_int_equal(judge_row(&rows[at].row, &packet), VRRP_ACCEPTED);
-        assert_int_equal(packet.interval_differs, rows[at].interval);
-        assert_int_equal(packet.addresses_differ, rows[at].addresses);
-        assert_int_equal(packet.sender_is_greater, rows[at].greater);
+        assert_int_equal(validate_row(&rows[i].row, &packet), VRRP_ACCEPTED);
+        assert_int_equal(packet.interval_differs, rows[i].interval);
+        assert_int_equal(packet.addresses_differ, rows[i].addresses);
+        assert_int_equal(packet.sender_is_greater, rows[i].greater);
         assert_true(packet.sender_is_listed);
     }
 }
 
 /* RFC 9568 section 6.4.3: unsigned, in network order: 192.0.2.200 is above 192.0.2.9. */
-static void test_sender_is_greater(void **state)
+static void test_compares_sender_address_unsigned(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "15:c8", 0, true, VRRP_ACCEPTED};
     struct vrrp_params params = packets_params();
@@ -179,16 +180,16 @@ static void test_sender_is_greater(void **state)
 
     (void)state;
     params.peer_count = params.foreign_count = 0;
-    assert_int_equal(judge(bytes, length, &params, &packet), VRRP_ACCEPTED);
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_ACCEPTED);
     assert_true(packet.sender_is_greater && !packet.sender_is_listed);
 }
 
-static void test_unicast(void **state)
+static void test_unicast_checks_source_and_destination(void **state)
 {
     static const struct {
-        const char *what;
+        const char *description;
         struct packets_row row;
-        enum vrrp_drop want;
+        enum vrrp_drop expected;
     } rows[] = {
         {"to another address of ours",
          {"", PACKETS_GOOD, "16:c6 17:33 18:64 19:09", 0, true, VRRP_ACCEPTED},
@@ -217,20 +218,20 @@ static void test_unicast(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct vrrp_params params = packets_params();
         struct vrrp_advert packet;
         uint8_t bytes[PACKETS_BYTES];
-        const size_t length = packets_build(&rows[at].row, bytes);
+        const size_t length = packets_build(&rows[i].row, bytes);
 
         params.transport = VRRP_TRANSPORT_UNICAST;
-        if (judge(bytes, length, &params, &packet) != rows[at].want)
-            fail_msg("%s", rows[at].what);
+        if (validate_packet(bytes, length, &params, &packet) != rows[i].expected)
+            fail_msg("%s", rows[i].description);
     }
 }
 
 /* Where everybody may speak to the group, nobody may behind its back. */
-static void test_multicast_without_peers(void **state)
+static void test_open_multicast_rejects_unicast(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "16:c0 17:00 18:02 19:09",
                                            0,  true,         VRRP_ACCEPTED};
@@ -241,11 +242,11 @@ static void test_multicast_without_peers(void **state)
 
     (void)state;
     params.peer_count = params.foreign_count = 0;
-    assert_int_equal(judge(bytes, length, &params, &packet), VRRP_DROP_DESTINATION);
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_DESTINATION);
 }
 
 /* A unicast router without peers must not believe everybody. */
-static void test_unicast_without_peers(void **state)
+static void test_unicast_without_peers_rejects_senders(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "16:c0 17:00 18:02 19:09",
                                            0,  true,         VRRP_ACCEPTED};
@@ -257,37 +258,37 @@ static void test_unicast_without_peers(void **state)
     (void)state;
     params.transport = VRRP_TRANSPORT_UNICAST;
     params.peer_count = params.foreign_count = 0;
-    assert_int_equal(judge(bytes, length, &params, &packet), VRRP_DROP_FOREIGN_SOURCE);
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_FOREIGN_SOURCE);
     params.accept_any_source = true; /* unless it is not known where theirs come from */
-    assert_int_equal(judge(bytes, length, &params, &packet), VRRP_ACCEPTED);
+    assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_ACCEPTED);
 }
 
-static void hear(struct vrrp_peer_quirks *quirks, enum vrrp_checksum form)
+static void receive_checksum_form(struct vrrp_peer_quirks *quirks, enum vrrp_checksum checksum_form)
 {
-    const struct vrrp_advert packet = {.checksum = form};
+    const struct vrrp_advert packet = {.checksum = checksum_form};
 
     vrrp_packet_update_quirks(quirks, &packet);
 }
 
 /* We mirror a peer that only speaks the other form, and go back at the first sign of ours. */
-static void test_checksum_quirk(void **state)
+static void test_adapts_to_peer_checksum_form(void **state)
 {
     struct vrrp_peer_quirks quirks = {0};
 
     (void)state;
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
                      VRRP_CHECKSUM_RFC5798);
-    hear(&quirks, VRRP_CHECKSUM_RFC9568);
-    hear(&quirks, VRRP_CHECKSUM_RFC9568);
+    receive_checksum_form(&quirks, VRRP_CHECKSUM_RFC9568);
+    receive_checksum_form(&quirks, VRRP_CHECKSUM_RFC9568);
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
                      VRRP_CHECKSUM_RFC5798);
-    for (int more = 0; more < 1000; more++)
-        hear(&quirks, VRRP_CHECKSUM_RFC9568);
+    for (int i = 0; i < 1000; i++)
+        receive_checksum_form(&quirks, VRRP_CHECKSUM_RFC9568);
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
                      VRRP_CHECKSUM_RFC9568);
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_RFC5798),
                      VRRP_CHECKSUM_RFC5798);
-    hear(&quirks, VRRP_CHECKSUM_RFC5798);
+    receive_checksum_form(&quirks, VRRP_CHECKSUM_RFC5798);
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_AUTO),
                      VRRP_CHECKSUM_RFC5798);
     assert_int_equal(vrrp_packet_choose_checksum(&quirks, VRRP_CHECKSUM_RFC9568),
@@ -297,16 +298,16 @@ static void test_checksum_quirk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
+        cmocka_unit_test(test_accepts_or_drops_each_packet),
         cmocka_unit_test(test_every_reason_has_a_packet),
-        cmocka_unit_test(test_vectors),
-        cmocka_unit_test(test_encode_vectors),
-        cmocka_unit_test(test_differences_are_told),
-        cmocka_unit_test(test_sender_is_greater),
-        cmocka_unit_test(test_unicast),
-        cmocka_unit_test(test_multicast_without_peers),
-        cmocka_unit_test(test_unicast_without_peers),
-        cmocka_unit_test(test_checksum_quirk),
+        cmocka_unit_test(test_decodes_reference_packets),
+        cmocka_unit_test(test_encodes_reference_packets),
+        cmocka_unit_test(test_flags_interval_and_address_mismatch),
+        cmocka_unit_test(test_compares_sender_address_unsigned),
+        cmocka_unit_test(test_unicast_checks_source_and_destination),
+        cmocka_unit_test(test_open_multicast_rejects_unicast),
+        cmocka_unit_test(test_unicast_without_peers_rejects_senders),
+        cmocka_unit_test(test_adapts_to_peer_checksum_form),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

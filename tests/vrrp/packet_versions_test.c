@@ -9,8 +9,8 @@
 #include "base/macro.h"
 #include "tests/vrrp/packets.h"
 
-#define MESSAGE_BYTES 256
-#define SUM_AT        6
+#define MESSAGE_BYTES   256
+#define CHECKSUM_OFFSET 6
 
 /* 192.0.2.2, VRID 1, priority 100, 1 s, 192.0.2.1. */
 #define V2_GOOD  "210164010001b8fac00002010000000000000000"
@@ -36,24 +36,24 @@ enum kind {
 };
 
 struct row {
-    const char *what;
+    const char *description;
     enum kind kind;    /* of the router it comes to */
     const char *hex;   /* the message */
     const char *edits; /* "OFFSET:BYTE ..." into the message, BYTE in hex */
     int grow_bytes;    /* zeros at the end, or so much less */
-    bool sum;          /* put the right checksum into it afterwards */
+    bool fix_checksum; /* put the right checksum into it afterwards */
     const char *source, *destination;
     int ttl;
-    enum vrrp_drop want;
+    enum vrrp_drop expected;
 };
 
-#define IPV4(what, kind, hex, edits, grow, sum, want)                                              \
+#define IPV4(description, kind, hex, edits, grow, sum, expected)                                   \
     {                                                                                              \
-        what, kind, hex, edits, grow, sum, "192.0.2.2", "224.0.0.18", 255, want                    \
+        description, kind, hex, edits, grow, sum, "192.0.2.2", "224.0.0.18", 255, expected         \
     }
-#define IPV6(what, kind, hex, edits, grow, sum, want)                                              \
+#define IPV6(description, kind, hex, edits, grow, sum, expected)                                   \
     {                                                                                              \
-        what, kind, hex, edits, grow, sum, "fe80::2", "ff02::12", 255, want                        \
+        description, kind, hex, edits, grow, sum, "fe80::2", "ff02::12", 255, expected             \
     }
 
 static const struct row rows[] = {
@@ -181,45 +181,45 @@ static struct vrrp_params params_of(enum kind kind)
 }
 
 /* By the book, bytewise; independent of what is tested. */
-static void put_sum(const struct row *row, uint8_t *bytes, size_t length)
+static void put_checksum(const struct row *row, uint8_t *bytes, size_t length)
 {
-    const struct address ends[] = {address_of(row->source), address_of(row->destination)};
+    const struct address endpoints[] = {address_of(row->source), address_of(row->destination)};
     const bool pseudo = bytes[0] >> 4 == 3;
     uint32_t sum = pseudo ? 112 + (uint32_t)length : 0;
 
-    bytes[SUM_AT] = bytes[SUM_AT + 1] = 0;
-    for (size_t at = 0; at < length; at++)
-        sum += (uint32_t)bytes[at] << (at % 2 ? 0 : 8);
-    for (size_t end = 0; pseudo && end < 2; end++)
-        for (size_t at = 0; at < address_bytes(&ends[end]); at++)
-            sum += (uint32_t)ends[end].bytes[at] << (at % 2 ? 0 : 8);
+    bytes[CHECKSUM_OFFSET] = bytes[CHECKSUM_OFFSET + 1] = 0;
+    for (size_t i = 0; i < length; i++)
+        sum += (uint32_t)bytes[i] << (i % 2 ? 0 : 8);
+    for (size_t j = 0; pseudo && j < 2; j++)
+        for (size_t i = 0; i < address_bytes(&endpoints[j]); i++)
+            sum += (uint32_t)endpoints[j].bytes[i] << (i % 2 ? 0 : 8);
     while (sum >> 16)
         sum = (sum & 0xffff) + (sum >> 16);
-    bytes[SUM_AT] = (uint8_t)(~sum >> 8);
-    bytes[SUM_AT + 1] = (uint8_t)~sum;
+    bytes[CHECKSUM_OFFSET] = (uint8_t)(~sum >> 8);
+    bytes[CHECKSUM_OFFSET + 1] = (uint8_t)~sum;
 }
 
-static size_t build(const struct row *row, uint8_t *bytes)
+static size_t build_message(const struct row *row, uint8_t *bytes)
 {
-    unsigned at, value;
+    unsigned offset, value;
     int used;
 
     memset(bytes, 0, MESSAGE_BYTES);
     const size_t length = (size_t)((int)packets_from_hex(row->hex, bytes) + row->grow_bytes);
-    for (const char *edits = row->edits; sscanf(edits, "%u:%x%n", &at, &value, &used) == 2;
+    for (const char *edits = row->edits; sscanf(edits, "%u:%x%n", &offset, &value, &used) == 2;
          edits += used)
-        bytes[at] = (uint8_t)value;
-    if (row->sum)
-        put_sum(row, bytes, length);
+        bytes[offset] = (uint8_t)value;
+    if (row->fix_checksum)
+        put_checksum(row, bytes, length);
     return length;
 }
 
 /* In memory of exactly its size, so that ASan sees one byte too far. */
-static enum vrrp_drop judge(const struct row *row, struct vrrp_advert *ret_packet)
+static enum vrrp_drop validate_row(const struct row *row, struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = params_of(row->kind);
     uint8_t bytes[MESSAGE_BYTES], vrid;
-    const size_t length = build(row, bytes);
+    const size_t length = build_message(row, bytes);
     uint8_t *exact = test_malloc(length);
     const struct vrrp_datagram datagram = {
         .source = address_of(row->source),
@@ -239,18 +239,18 @@ static enum vrrp_drop judge(const struct row *row, struct vrrp_advert *ret_packe
     return drop;
 }
 
-static void test_rows(void **state)
+static void test_accepts_or_drops_each_packet(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ROWS; at++) {
+    for (size_t i = 0; i < ROWS; i++) {
         struct vrrp_advert packet = {.priority = 77};
-        const enum vrrp_drop got = judge(&rows[at], &packet);
+        const enum vrrp_drop got = validate_row(&rows[i], &packet);
 
-        if (got != rows[at].want)
-            fail_msg("%s: %s, want %s", rows[at].what, vrrp_message_drop_name(got),
-                     vrrp_message_drop_name(rows[at].want));
+        if (got != rows[i].expected)
+            fail_msg("%s: %s, want %s", rows[i].description, vrrp_message_drop_name(got),
+                     vrrp_message_drop_name(rows[i].expected));
         if (got != VRRP_ACCEPTED && packet.priority != 77)
-            fail_msg("%s: dropped, yet the packet was touched", rows[at].what);
+            fail_msg("%s: dropped, yet the packet was touched", rows[i].description);
     }
 }
 
@@ -260,34 +260,34 @@ static void test_every_reason_has_a_packet(void **state)
     bool seen[VRRP_DROP_REASONS] = {[VRRP_DROP_IP_HEADER] = true};
 
     (void)state;
-    for (size_t at = 0; at < ROWS; at++)
-        seen[rows[at].want] = true;
-    for (size_t at = 0; at < VRRP_DROP_REASONS; at++)
-        if (!seen[at])
-            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)at));
+    for (size_t i = 0; i < ROWS; i++)
+        seen[rows[i].expected] = true;
+    for (size_t i = 0; i < VRRP_DROP_REASONS; i++)
+        if (!seen[i])
+            fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)i));
 }
 
-static void test_content(void **state)
+static void test_decodes_advert_fields(void **state)
 {
     struct vrrp_advert packet;
 
     (void)state;
-    assert_int_equal(judge(&rows[0], &packet), VRRP_ACCEPTED);
+    assert_int_equal(validate_row(&rows[0], &packet), VRRP_ACCEPTED);
     assert_int_equal(packet.priority, 100);
     assert_int_equal(packet.advert_interval_ns, NS_PER_S);
     assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798); /* nothing to remark */
     assert_false(packet.sender_is_greater || packet.interval_differs || packet.addresses_differ);
-    for (size_t at = 0; at < ROWS; at++) {
-        if (rows[at].want != VRRP_ACCEPTED)
+    for (size_t i = 0; i < ROWS; i++) {
+        if (rows[i].expected != VRRP_ACCEPTED)
             continue;
-        assert_int_equal(judge(&rows[at], &packet), VRRP_ACCEPTED);
+        assert_int_equal(validate_row(&rows[i], &packet), VRRP_ACCEPTED);
         assert_int_equal(packet.advert_interval_ns, NS_PER_S);
         assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798);
     }
 }
 
 /* Of 16 bytes: the last one decides, and unsigned. */
-static void test_sender_is_greater(void **state)
+static void test_compares_ipv6_sender_address(void **state)
 {
     struct row row = {"", V6, V6_GOOD, "", 0, true, "fe80::f0", "ff02::12", 255, VRRP_ACCEPTED};
     struct vrrp_params params = params_of(V6);
@@ -297,7 +297,7 @@ static void test_sender_is_greater(void **state)
         .source = address_of(row.source),
         .destination = address_of(row.destination),
         .ttl = 255,
-        .length_bytes = build(&row, bytes),
+        .length_bytes = build_message(&row, bytes),
         .bytes = bytes,
     };
 
@@ -312,7 +312,7 @@ static void test_sender_is_greater(void **state)
 
 /* Messages of keepalived 2.2.7 and computed by tools that know nothing of this code; both ways. */
 static const struct {
-    const char *what, *hex, *source;
+    const char *description, *hex, *source;
     uint8_t version, vrid, priority;
     int64_t interval_ns;
     size_t count;
@@ -376,50 +376,50 @@ static const struct {
      {"fe80::100", "2001:db8::100"}},
 };
 
-static struct vrrp_params params_of_vector(size_t at)
+static struct vrrp_params params_of_vector(size_t vector)
 {
     struct vrrp_params params = {
-        .vrid = vectors[at].vrid,
-        .version = vectors[at].version,
-        .source = address_of(vectors[at].source),
-        .advert_interval_ns = vectors[at].interval_ns,
-        .address_count = (uint8_t)vectors[at].count,
+        .vrid = vectors[vector].vrid,
+        .version = vectors[vector].version,
+        .source = address_of(vectors[vector].source),
+        .advert_interval_ns = vectors[vector].interval_ns,
+        .address_count = (uint8_t)vectors[vector].count,
     };
 
     params.family = params.source.family;
-    for (size_t which = 0; which < vectors[at].count; which++)
-        params.addresses[which] = address_of(vectors[at].addresses[which]);
+    for (size_t j = 0; j < vectors[vector].count; j++)
+        params.addresses[j] = address_of(vectors[vector].addresses[j]);
     return params;
 }
 
-static void test_vectors(void **state)
+static void test_encodes_and_decodes_reference_packets(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(vectors); at++) {
-        struct vrrp_params params = params_of_vector(at);
+    for (size_t i = 0; i < ARRAY_SIZE(vectors); i++) {
+        struct vrrp_params params = params_of_vector(i);
         const struct vrrp_advert advert = {
-            .priority = vectors[at].priority,
+            .priority = vectors[i].priority,
             .checksum = VRRP_CHECKSUM_RFC9568, /* says nothing here */
         };
         const struct address group = vrrp_packet_multicast_group(params.family);
-        uint8_t want[MESSAGE_BYTES], got[VRRP_PACKET_BYTES], vrid;
-        const size_t length = packets_from_hex(vectors[at].hex, want);
-        const struct vrrp_datagram datagram = {params.source, group, 255, want, length, {0}};
+        uint8_t expected[MESSAGE_BYTES], got[VRRP_PACKET_BYTES], vrid;
+        const size_t length = packets_from_hex(vectors[i].hex, expected);
+        const struct vrrp_datagram datagram = {params.source, group, 255, expected, length, {0}};
         struct vrrp_advert packet;
 
         assert_int_equal(vrrp_packet_encode(&params, &advert, &group, got), length);
-        assert_memory_equal(got, want, length);
+        assert_memory_equal(got, expected, length);
         params.source.bytes[3] ^= 1; /* somebody else hears it */
         if (vrrp_packet_peek(&datagram, &vrid) != VRRP_ACCEPTED ||
             vrrp_packet_decode(&datagram, &params, &packet) != VRRP_ACCEPTED)
-            fail_msg("%s is not accepted", vectors[at].what);
-        assert_int_equal(packet.priority, vectors[at].priority);
+            fail_msg("%s is not accepted", vectors[i].description);
+        assert_int_equal(packet.priority, vectors[i].priority);
         assert_false(packet.interval_differs || packet.addresses_differ);
     }
 }
 
 /* It drops adverts of more addresses than it has, so that whoever hears it does as it does. */
-static void test_link_local_is_left_out(void **state)
+static void test_omits_link_local_if_peer_does(void **state)
 {
     const struct vrrp_params params = params_of(V6);
     struct vrrp_peer_quirks quirks = {0};
@@ -428,22 +428,22 @@ static void test_link_local_is_left_out(void **state)
     struct vrrp_advert packet;
     uint8_t bytes[VRRP_PACKET_BYTES];
     const struct row global = IPV6("", V6, V6_GLOBAL_ONLY, "", 0, true, VRRP_ACCEPTED);
-    const struct row whole = IPV6("", V6, V6_GOOD, "", 0, false, VRRP_ACCEPTED);
+    const struct row with_link_local = IPV6("", V6, V6_GOOD, "", 0, false, VRRP_ACCEPTED);
 
     (void)state;
-    assert_int_equal(judge(&global, &packet), VRRP_ACCEPTED);
+    assert_int_equal(validate_row(&global, &packet), VRRP_ACCEPTED);
     vrrp_packet_update_quirks(&quirks, &packet);
     advert.lacks_link_local = quirks.lacks_link_local;
     assert_int_equal(vrrp_packet_encode(&params, &advert, &group, bytes), 24);
     assert_int_equal(bytes[3], 1);
     assert_memory_equal(bytes + 8, params.addresses[1].bytes, ADDRESS_IPV6_BYTES);
-    assert_int_equal(judge(&whole, &packet), VRRP_ACCEPTED);
+    assert_int_equal(validate_row(&with_link_local, &packet), VRRP_ACCEPTED);
     vrrp_packet_update_quirks(&quirks, &packet);
     assert_false(quirks.lacks_link_local);
 }
 
 /* A short password is filled up with zeros, as keepalived does it. */
-static void test_password_is_sent(void **state)
+static void test_sends_zero_padded_password(void **state)
 {
     struct vrrp_params params = params_of(V2);
     const struct vrrp_advert advert = {.priority = 100};
@@ -465,13 +465,13 @@ static void test_password_is_sent(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
+        cmocka_unit_test(test_accepts_or_drops_each_packet),
         cmocka_unit_test(test_every_reason_has_a_packet),
-        cmocka_unit_test(test_content),
-        cmocka_unit_test(test_sender_is_greater),
-        cmocka_unit_test(test_vectors),
-        cmocka_unit_test(test_password_is_sent),
-        cmocka_unit_test(test_link_local_is_left_out),
+        cmocka_unit_test(test_decodes_advert_fields),
+        cmocka_unit_test(test_compares_ipv6_sender_address),
+        cmocka_unit_test(test_encodes_and_decodes_reference_packets),
+        cmocka_unit_test(test_sends_zero_padded_password),
+        cmocka_unit_test(test_omits_link_local_if_peer_does),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,8 +12,8 @@
 #include "base/macro.h"
 #include "vrrp/protocol/packet.h"
 
-#define PACKETS_BYTES   512
-#define PACKETS_VRRP_AT 20
+#define PACKETS_BYTES       512
+#define PACKETS_VRRP_OFFSET 20
 
 /* 192.0.2.2 to 224.0.0.18, VRID 1, priority 100, 100 cs, 192.0.2.1; checksum of RFC 5798. */
 #define PACKETS_GOOD "45c0002000000000ff701899c0000202e00000123101640100640606c0000201"
@@ -24,12 +24,12 @@
     "000000000000000000000000000000000000000000000000000000000000"
 
 struct packets_row {
-    const char *what;
+    const char *description;
     const char *hex;
     const char *edits; /* "OFFSET:BYTE ..." into the IP packet, BYTE in hex */
     int grow_bytes;    /* zeros at the end, or so much less; IP's total length follows */
-    bool sum;          /* put a right checksum of RFC 5798 into it afterwards */
-    enum vrrp_drop want;
+    bool fix_checksum; /* put a right checksum of RFC 5798 into it afterwards */
+    enum vrrp_drop expected;
 };
 
 /* The router they are sent to. */
@@ -128,13 +128,13 @@ static inline size_t packets_from_hex(const char *hex, uint8_t *bytes)
     return length;
 }
 
-static inline void packets_put_sum(uint8_t *bytes, size_t length)
+static inline void packets_put_checksum(uint8_t *bytes, size_t length)
 {
-    uint32_t sum = VRRP_PACKET_PROTOCOL + (uint32_t)(length - PACKETS_VRRP_AT);
+    uint32_t sum = VRRP_PACKET_PROTOCOL + (uint32_t)(length - PACKETS_VRRP_OFFSET);
 
     bytes[26] = bytes[27] = 0;
-    for (size_t at = 12; at + 1 < length; at += 2)
-        sum += (uint32_t)(bytes[at] << 8 | bytes[at + 1]);
+    for (size_t i = 12; i + 1 < length; i += 2)
+        sum += (uint32_t)(bytes[i] << 8 | bytes[i + 1]);
     while (sum >> 16)
         sum = (sum & 0xffff) + (sum >> 16);
     bytes[26] = (uint8_t)(~sum >> 8);
@@ -145,7 +145,7 @@ static inline void packets_put_sum(uint8_t *bytes, size_t length)
 static inline size_t packets_build(const struct packets_row *row, uint8_t *bytes)
 {
     size_t length;
-    unsigned at, value;
+    unsigned offset, value;
     int used;
 
     memset(bytes, 0, PACKETS_BYTES);
@@ -153,11 +153,11 @@ static inline size_t packets_build(const struct packets_row *row, uint8_t *bytes
     length = (size_t)((int)length + row->grow_bytes);
     if (row->grow_bytes != 0)
         bytes[3] = (uint8_t)length;
-    for (const char *edits = row->edits; sscanf(edits, "%u:%x%n", &at, &value, &used) == 2;
+    for (const char *edits = row->edits; sscanf(edits, "%u:%x%n", &offset, &value, &used) == 2;
          edits += used)
-        bytes[at] = (uint8_t)value;
-    if (row->sum)
-        packets_put_sum(bytes, length);
+        bytes[offset] = (uint8_t)value;
+    if (row->fix_checksum)
+        packets_put_checksum(bytes, length);
     return length;
 }
 

@@ -12,7 +12,7 @@
 
 #define SEEDS "../fuzz/corpus/vrrp_peer_frame/*"
 
-static enum vrrp_frame_drop judge_file(const char *path)
+static enum vrrp_frame_drop validate_seed(const char *path)
 {
     const struct vrrp_peer_self self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
     struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
@@ -37,17 +37,16 @@ static void test_seeds_reach_every_reason(void **state)
         [VRRP_FRAME_LENGTH] = true,
         [VRRP_FRAME_AUTHENTICATION] = true,
     };
-    glob_t found;
+    glob_t matches;
 
     (void)state;
-    assert_int_equal(glob(SEEDS, 0, NULL, &found), 0);
-    for (size_t at = 0; at < found.gl_pathc; at++)
-        reasons[judge_file(found.gl_pathv[at])] = true;
-    globfree(&found);
-    for (size_t at = 0; at < VRRP_FRAME_DROPS; at++)
-        if (!reasons[at])
-            fail_msg("no seed is judged %s",
-                     vrrp_message_frame_drop_name((enum vrrp_frame_drop)at));
+    assert_int_equal(glob(SEEDS, 0, NULL, &matches), 0);
+    for (size_t i = 0; i < matches.gl_pathc; i++)
+        reasons[validate_seed(matches.gl_pathv[i])] = true;
+    globfree(&matches);
+    for (size_t i = 0; i < VRRP_FRAME_DROPS; i++)
+        if (!reasons[i])
+            fail_msg("no seed is judged %s", vrrp_message_frame_drop_name((enum vrrp_frame_drop)i));
 }
 
 int main(void)

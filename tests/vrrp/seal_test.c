@@ -17,62 +17,62 @@ static const struct vrrp_crypto_endpoints route = {
     .to = {AF_INET, 32, {10, 0, 0, 2}},
 };
 
-static int open_with(const uint8_t *sealed, size_t length, const struct vrrp_crypto_endpoints *way,
-                     size_t key_count)
+static int decrypt(const uint8_t *encrypted, size_t length,
+                   const struct vrrp_crypto_endpoints *claimed_route, size_t key_count)
 {
-    const struct vrrp_ciphertext wanted = {sealed, length, keys, key_count};
+    const struct vrrp_ciphertext input = {encrypted, length, keys, key_count};
     uint8_t plain[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];
-    const int plain_bytes = vrrp_crypto_decrypt(&wanted, way, plain);
+    const int plain_bytes = vrrp_crypto_decrypt(&input, claimed_route, plain);
 
     if (plain_bytes >= 0)
         assert_string_equal((char *)plain, TEXT);
     return plain_bytes;
 }
 
-static void test_seal(void **state)
+static void test_rejects_tampered_or_redirected_frames(void **state)
 {
-    uint8_t sealed[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];
+    uint8_t encrypted[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];
     const uint8_t text[] = TEXT;
-    const struct vrrp_crypto_endpoints back = {route.to, route.from};
-    struct vrrp_crypto_endpoints onward = route, foreign = route;
+    const struct vrrp_crypto_endpoints reflected = {route.to, route.from};
+    struct vrrp_crypto_endpoints forwarded = route, other_sender = route;
 
     (void)state;
-    onward.to.bytes[3] = 3;
-    foreign.from.bytes[3] = 3;
+    forwarded.to.bytes[3] = 3;
+    other_sender.from.bytes[3] = 3;
     assert_int_equal(vrrp_crypto_init(), 0);
-    assert_int_equal(vrrp_crypto_encrypt(&keys[0], &route, text, sizeof(text), sealed),
-                     sizeof(sealed));
-    assert_int_equal(open_with(sealed, sizeof(sealed), &route, 2), sizeof(text));
-    assert_int_equal(open_with(sealed, sizeof(sealed), &back, 2), -EBADMSG);
-    assert_int_equal(open_with(sealed, sizeof(sealed), &onward, 2), -EBADMSG);
-    assert_int_equal(open_with(sealed, sizeof(sealed), &foreign, 2), -EBADMSG);
-    assert_int_equal(open_with(sealed, sizeof(sealed), &route, 0), -EBADMSG);
-    for (size_t length = 0; length < sizeof(sealed); length++)
-        assert_int_equal(open_with(sealed, length, &route, 2), -EBADMSG);
-    for (size_t at = 0; at < sizeof(sealed); at++) {
-        sealed[at] ^= 0x10;
-        assert_int_equal(open_with(sealed, sizeof(sealed), &route, 2), -EBADMSG);
-        sealed[at] ^= 0x10;
+    assert_int_equal(vrrp_crypto_encrypt(&keys[0], &route, text, sizeof(text), encrypted),
+                     sizeof(encrypted));
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &route, 2), sizeof(text));
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &reflected, 2), -EBADMSG);
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &forwarded, 2), -EBADMSG);
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &other_sender, 2), -EBADMSG);
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &route, 0), -EBADMSG);
+    for (size_t length = 0; length < sizeof(encrypted); length++)
+        assert_int_equal(decrypt(encrypted, length, &route, 2), -EBADMSG);
+    for (size_t i = 0; i < sizeof(encrypted); i++) {
+        encrypted[i] ^= 0x10;
+        assert_int_equal(decrypt(encrypted, sizeof(encrypted), &route, 2), -EBADMSG);
+        encrypted[i] ^= 0x10;
     }
 }
 
 /* While keys are being changed, frames of the old one open as well. */
-static void test_second_key(void **state)
+static void test_accepts_second_key(void **state)
 {
-    uint8_t sealed[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];
+    uint8_t encrypted[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];
     const uint8_t text[] = TEXT;
 
     (void)state;
-    vrrp_crypto_encrypt(&keys[1], &route, text, sizeof(text), sealed);
-    assert_int_equal(open_with(sealed, sizeof(sealed), &route, 1), -EBADMSG);
-    assert_int_equal(open_with(sealed, sizeof(sealed), &route, 2), sizeof(text));
+    vrrp_crypto_encrypt(&keys[1], &route, text, sizeof(text), encrypted);
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &route, 1), -EBADMSG);
+    assert_int_equal(decrypt(encrypted, sizeof(encrypted), &route, 2), sizeof(text));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_seal),
-        cmocka_unit_test(test_second_key),
+        cmocka_unit_test(test_rejects_tampered_or_redirected_frames),
+        cmocka_unit_test(test_accepts_second_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

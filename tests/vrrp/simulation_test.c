@@ -13,98 +13,98 @@
 
 struct lan {
     struct vrrp_fsm routers[ROUTERS];
-    bool holds[ROUTERS]; /* the addresses */
-    bool cut[ROUTERS];   /* a cut router neither sends nor hears */
-    int deaf;            /* with its bit set, for the time being; a bit per router */
-    int moves;           /* how often somebody became Active */
-    int announced;       /* who was the last one to */
+    bool holds_addresses[ROUTERS]; /* the addresses */
+    bool disconnected[ROUTERS];    /* a cut router neither sends nor hears */
+    int rx_blocked_mask;           /* with its bit set, for the time being; a bit per router */
+    int takeovers;                 /* how often somebody became Active */
+    int last_announcer;            /* who was the last one to */
     int announcements;
     struct monotime now;
 };
 
 static void deliver(struct lan *lan, int from, uint8_t priority);
 
-static void handle(struct lan *lan, int at, const struct vrrp_event *event)
+static void handle_event(struct lan *lan, int router, const struct vrrp_event *event)
 {
-    struct vrrp_fsm *fsm = &lan->routers[at];
+    struct vrrp_fsm *fsm = &lan->routers[router];
     const unsigned actions = vrrp_fsm_handle(fsm, event, lan->now);
 
-    lan->moves += (actions & VRRP_ADD_ADDRESSES) != 0;
+    lan->takeovers += (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_REMOVE_ADDRESSES)
-        lan->holds[at] = false;
+        lan->holds_addresses[router] = false;
     if (actions & VRRP_SEND_ADVERT)
-        deliver(lan, at, fsm->conditions.priority);
+        deliver(lan, router, fsm->conditions.priority);
     if (actions & VRRP_SEND_RESIGNATION)
-        deliver(lan, at, 0);
+        deliver(lan, router, 0);
     if (actions & VRRP_ADD_ADDRESSES)
-        lan->holds[at] = true;
-    if ((actions & VRRP_ANNOUNCE) && !lan->cut[at]) {
-        lan->announced = at;
+        lan->holds_addresses[router] = true;
+    if ((actions & VRRP_ANNOUNCE) && !lan->disconnected[router]) {
+        lan->last_announcer = router;
         lan->announcements++;
     }
 }
 
 static void deliver(struct lan *lan, int from, uint8_t priority)
 {
-    if (lan->cut[from])
+    if (lan->disconnected[from])
         return;
-    for (int at = 0; at < ROUTERS; at++) {
+    for (int i = 0; i < ROUTERS; i++) {
         struct vrrp_event event = {
             .kind = VRRP_EVENT_ADVERT,
             .advert = {{AF_INET, 32, {10, 0, 0, (uint8_t)from}},
                        priority,
                        SECOND,
-                       from > at,
+                       from > i,
                        lan->now,
                        true},
         };
 
-        if (at != from && !lan->cut[at] && !(lan->deaf >> at & 1))
-            handle(lan, at, &event);
+        if (i != from && !lan->disconnected[i] && !(lan->rx_blocked_mask >> i & 1))
+            handle_event(lan, i, &event);
     }
 }
 
-static void run_for(struct lan *lan, int64_t span_ns)
+static void run_for(struct lan *lan, int64_t duration_ns)
 {
-    const struct monotime end = monotime_add(lan->now, span_ns);
+    const struct monotime end = monotime_add(lan->now, duration_ns);
     const struct vrrp_event timer = {.kind = VRRP_EVENT_TIMER};
 
     for (;;) {
         int next = 0;
-        for (int at = 1; at < ROUTERS; at++)
-            if (lan->routers[at].deadline.ns < lan->routers[next].deadline.ns)
-                next = at;
+        for (int i = 1; i < ROUTERS; i++)
+            if (lan->routers[i].deadline.ns < lan->routers[next].deadline.ns)
+                next = i;
         if (!monotime_reached(lan->routers[next].deadline, end))
             break;
         lan->now = lan->routers[next].deadline;
-        handle(lan, next, &timer);
+        handle_event(lan, next, &timer);
     }
     lan->now = end;
 }
 
-static void change(struct lan *lan, int at, uint8_t priority, bool candidate)
+static void set_conditions(struct lan *lan, int router, uint8_t priority, bool candidate)
 {
     struct vrrp_event event = {
         .kind = VRRP_EVENT_CONDITIONS,
-        .conditions = lan->routers[at].conditions,
+        .conditions = lan->routers[router].conditions,
     };
 
     event.conditions.priority = priority;
     event.conditions.candidate = candidate;
-    handle(lan, at, &event);
+    handle_event(lan, router, &event);
 }
 
 /* The only Active among those that can be heard, or -1. */
-static int active(const struct lan *lan)
+static int find_active(const struct lan *lan)
 {
     int found = -1;
 
-    for (int at = 0; at < ROUTERS; at++) {
-        if (lan->cut[at] || lan->routers[at].state != VRRP_ACTIVE)
+    for (int i = 0; i < ROUTERS; i++) {
+        if (lan->disconnected[i] || lan->routers[i].state != VRRP_ACTIVE)
             continue;
         if (found >= 0)
-            fail_msg("%d and %d are Active", found, at);
-        found = at;
+            fail_msg("%d and %d are Active", found, i);
+        found = i;
     }
     return found;
 }
@@ -115,152 +115,152 @@ static struct lan lan_new(bool preempt)
     const struct vrrp_event startup = {.kind = VRRP_EVENT_STARTUP};
     struct lan lan = {.now = {SECOND}};
 
-    for (int at = 0; at < ROUTERS; at++) {
+    for (int i = 0; i < ROUTERS; i++) {
         const struct vrrp_conditions conditions = {
             .advert_interval_ns = SECOND,
-            .priority = (uint8_t)(100 + 10 * at),
+            .priority = (uint8_t)(100 + 10 * i),
             .preempt = preempt,
             .candidate = true,
             .kernel_ready = true,
         };
-        vrrp_fsm_init(&lan.routers[at], &conditions);
-        handle(&lan, at, &startup);
+        vrrp_fsm_init(&lan.routers[i], &conditions);
+        handle_event(&lan, i, &startup);
     }
     run_for(&lan, 10 * SECOND);
-    assert_int_equal(active(&lan), 2);
-    lan.moves = 0;
+    assert_int_equal(find_active(&lan), 2);
+    lan.takeovers = 0;
     return lan;
 }
 
-static void test_partition_with_preempt(void **state)
+static void test_preempts_after_partition_heals(void **state)
 {
     struct lan lan = lan_new(true);
 
     (void)state;
-    lan.cut[2] = true;
+    lan.disconnected[2] = true;
     run_for(&lan, 4 * SECOND); /* < 3 adverts + skew of priority 110 */
-    assert_int_equal(active(&lan), 1);
-    lan.cut[2] = false;
+    assert_int_equal(find_active(&lan), 1);
+    lan.disconnected[2] = false;
     run_for(&lan, SECOND);
-    assert_int_equal(active(&lan), 2);
+    assert_int_equal(find_active(&lan), 2);
     run_for(&lan, 3600 * SECOND);
-    assert_int_equal(active(&lan), 2);
-    assert_int_equal(lan.moves, 1);
+    assert_int_equal(find_active(&lan), 2);
+    assert_int_equal(lan.takeovers, 1);
 }
 
 /* Without preemption the greater one comes back as Backup: no move. */
-static void test_return_without_preempt(void **state)
+static void test_no_failback_without_preempt(void **state)
 {
     const struct vrrp_event stop = {.kind = VRRP_EVENT_SHUTDOWN, .reason = VRRP_REASON_SHUTDOWN};
     const struct vrrp_event start = {.kind = VRRP_EVENT_STARTUP};
     struct lan lan = lan_new(false);
 
     (void)state;
-    handle(&lan, 2, &stop);
+    handle_event(&lan, 2, &stop);
     run_for(&lan, SECOND); /* priority 0: skew only */
-    assert_int_equal(active(&lan), 1);
-    handle(&lan, 2, &start);
+    assert_int_equal(find_active(&lan), 1);
+    handle_event(&lan, 2, &start);
     run_for(&lan, 3600 * SECOND);
-    assert_int_equal(active(&lan), 1);
-    assert_int_equal(lan.moves, 1);
+    assert_int_equal(find_active(&lan), 1);
+    assert_int_equal(lan.takeovers, 1);
 }
 
-static int holders(const struct lan *lan)
+static int count_holders(const struct lan *lan)
 {
     int count = 0;
 
-    for (int at = 0; at < ROUTERS; at++)
-        count += lan->holds[at];
+    for (int i = 0; i < ROUTERS; i++)
+        count += lan->holds_addresses[i];
     return count;
 }
 
 /* The Active gives it to `to`: up to where the kernel has removed the addresses. */
 static void yield_to(struct lan *lan, int to)
 {
-    struct vrrp_event named = {.kind = VRRP_EVENT_CONDITIONS,
-                               .conditions = lan->routers[to].conditions};
-    struct vrrp_event yields = {.kind = VRRP_EVENT_CONDITIONS,
-                                .conditions = lan->routers[2].conditions};
+    struct vrrp_event successor_event = {.kind = VRRP_EVENT_CONDITIONS,
+                                         .conditions = lan->routers[to].conditions};
+    struct vrrp_event yield_event = {.kind = VRRP_EVENT_CONDITIONS,
+                                     .conditions = lan->routers[2].conditions};
 
-    named.conditions.successor = true;
-    handle(lan, to, &named);
-    yields.conditions.yield = true;
-    yields.conditions.candidate = false;
-    handle(lan, 2, &yields);
-    assert_int_equal(active(lan), 2);
-    assert_int_equal(holders(lan), 0);
+    successor_event.conditions.successor = true;
+    handle_event(lan, to, &successor_event);
+    yield_event.conditions.yield = true;
+    yield_event.conditions.candidate = false;
+    handle_event(lan, 2, &yield_event);
+    assert_int_equal(find_active(lan), 2);
+    assert_int_equal(count_holders(lan), 0);
 }
 
 /* To the least of them, at once; the one between stays out of it, and nothing moves after. */
-static void test_hand_over(void **state)
+static void test_handover_to_successor_is_immediate(void **state)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
     struct lan lan = lan_new(false);
 
     (void)state;
     yield_to(&lan, 0);
-    handle(&lan, 2, &released);
-    assert_int_equal(active(&lan), 0); /* no time has passed */
-    assert_true(lan.holds[0] && holders(&lan) == 1);
-    change(&lan, 2, 120, true);
+    handle_event(&lan, 2, &released);
+    assert_int_equal(find_active(&lan), 0); /* no time has passed */
+    assert_true(lan.holds_addresses[0] && count_holders(&lan) == 1);
+    set_conditions(&lan, 2, 120, true);
     run_for(&lan, 3600 * SECOND);
-    assert_int_equal(active(&lan), 0);
-    assert_int_equal(holders(&lan), 1);
-    assert_int_equal(lan.moves, 1);
+    assert_int_equal(find_active(&lan), 0);
+    assert_int_equal(count_holders(&lan), 1);
+    assert_int_equal(lan.takeovers, 1);
 }
 
 /* The named one is gone in that very moment: the next one waits no longer than its skew. */
-static void test_hand_over_to_nobody(void **state)
+static void test_handover_survives_lost_successor(void **state)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
     struct lan lan = lan_new(false);
 
     (void)state;
     yield_to(&lan, 0);
-    lan.cut[0] = true;
-    handle(&lan, 2, &released);
-    assert_int_equal(active(&lan), -1);
+    lan.disconnected[0] = true;
+    handle_event(&lan, 2, &released);
+    assert_int_equal(find_active(&lan), -1);
     run_for(&lan, SECOND);
-    assert_int_equal(active(&lan), 1);
+    assert_int_equal(find_active(&lan), 1);
 }
 
 /* Health outranks stickiness, and one move is enough for three. */
-static void test_degraded_active(void **state)
+static void test_degraded_active_is_replaced_once(void **state)
 {
     struct lan lan = lan_new(false);
 
     (void)state;
-    change(&lan, 2, VRRP_PRIORITY_ORPHANED, true);
+    set_conditions(&lan, 2, VRRP_PRIORITY_ORPHANED, true);
     run_for(&lan, SECOND);
-    assert_int_equal(active(&lan), 1);
-    change(&lan, 2, 120, true);
+    assert_int_equal(find_active(&lan), 1);
+    set_conditions(&lan, 2, 120, true);
     run_for(&lan, 60 * SECOND);
-    assert_int_equal(active(&lan), 1);
-    assert_int_equal(lan.moves, 1);
+    assert_int_equal(find_active(&lan), 1);
+    assert_int_equal(lan.takeovers, 1);
 }
 
 /* A shared failure degrades all: the Active stays, whoever is the first to notice. */
-static void test_all_degraded(void **state)
+static void test_no_failover_if_all_are_degraded(void **state)
 {
     struct lan lan = lan_new(false);
 
     (void)state;
-    change(&lan, 0, 5, true);
-    change(&lan, 1, 6, true);
-    change(&lan, 2, 7, true);
+    set_conditions(&lan, 0, 5, true);
+    set_conditions(&lan, 1, 6, true);
+    set_conditions(&lan, 2, 7, true);
     run_for(&lan, 60 * SECOND);
-    assert_int_equal(active(&lan), 2);
-    assert_int_equal(lan.moves, 0);
+    assert_int_equal(find_active(&lan), 2);
+    assert_int_equal(lan.takeovers, 0);
 }
 
 /* Every kernel whose router lost has removed the addresses. */
-static void release(struct lan *lan)
+static void report_released(struct lan *lan)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
 
-    for (int at = 0; at < ROUTERS; at++)
-        if (!lan->holds[at])
-            handle(lan, at, &released);
+    for (int i = 0; i < ROUTERS; i++)
+        if (!lan->holds_addresses[i])
+            handle_event(lan, i, &released);
 }
 
 /*
@@ -268,98 +268,98 @@ static void release(struct lan *lan)
  * (`starts`: the others begin as Backup of nobody, so that a short cut is enough). Then all hear
  * each other, but whose advert comes first is up to `first`, a moment after the other.
  */
-static void check_heal(bool preempt, int64_t cut_ns, int first, int64_t apart_ns)
+static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t delay_ns)
 {
     struct lan lan = lan_new(preempt);
     const struct vrrp_event timer = {.kind = VRRP_EVENT_TIMER};
 
-    lan.cut[2] = true;
-    run_for(&lan, cut_ns);
+    lan.disconnected[2] = true;
+    run_for(&lan, partition_ns);
     if (lan.routers[1].state != VRRP_ACTIVE) { /* the last advert before the cut was long ago */
         lan.now = lan.routers[1].deadline;
         lan.routers[2].deadline = monotime_add(lan.now, SECOND / 2);
         lan.routers[2].last_sent = lan.now;
-        handle(&lan, 1, &timer);
+        handle_event(&lan, 1, &timer);
     }
-    assert_int_equal(holders(&lan), 2);
-    lan.cut[2] = false;
-    lan.announced = -1;
+    assert_int_equal(count_holders(&lan), 2);
+    lan.disconnected[2] = false;
+    lan.last_announcer = -1;
     lan.announcements = 0;
     const struct monotime healed = lan.now;
 
     /* whoever is first, sends on its own time; the other one's comes when it comes */
-    lan.routers[first].deadline = monotime_add(lan.now, apart_ns);
+    lan.routers[first].deadline = monotime_add(lan.now, delay_ns);
     lan.routers[3 - first].deadline = monotime_add(lan.now, SECOND);
-    run_for(&lan, apart_ns);
-    assert_int_equal(active(&lan), 2);
-    assert_int_equal(holders(&lan), 1);
-    release(&lan);
+    run_for(&lan, delay_ns);
+    assert_int_equal(find_active(&lan), 2);
+    assert_int_equal(count_holders(&lan), 1);
+    report_released(&lan);
     run_for(&lan, SECOND + SECOND / 4);
-    if (lan.announced != 2 || lan.announcements > 4)
-        fail_msg("%d announced last, of %d", lan.announced, lan.announcements);
+    if (lan.last_announcer != 2 || lan.announcements > 4)
+        fail_msg("%d announced last, of %d", lan.last_announcer, lan.announcements);
     assert_true(monotime_since(healed, lan.now) < 2 * SECOND + SECOND / 4);
     run_for(&lan, 3600 * SECOND);
-    assert_int_equal(active(&lan), 2);
-    assert_true(lan.announced == 2 && lan.announcements <= 4);
+    assert_int_equal(find_active(&lan), 2);
+    assert_true(lan.last_announcer == 2 && lan.announcements <= 4);
 }
 
 /* After a long partition and after a short cut, whichever node is heard first. */
-static void test_heal(void **state)
+static void test_split_brain_resolves_after_partition(void **state)
 {
     (void)state;
     for (int row = 0; row < 8; row++)
-        for (int64_t apart_ns = NS_PER_MS; apart_ns < SECOND; apart_ns += 37 * NS_PER_MS)
-            check_heal(row & 1, row & 2 ? 4 * SECOND : SECOND / 3, row & 4 ? 1 : 2, apart_ns);
+        for (int64_t delay_ns = NS_PER_MS; delay_ns < SECOND; delay_ns += 37 * NS_PER_MS)
+            check_heal(row & 1, row & 2 ? 4 * SECOND : SECOND / 3, row & 4 ? 1 : 2, delay_ns);
 }
 
 /* The winner is heard, its rival's first last words are not: the second ones do. */
-static void test_heal_with_one_loss(void **state)
+static void test_split_brain_resolves_despite_loss(void **state)
 {
     struct lan lan = lan_new(true);
 
     (void)state;
-    lan.cut[2] = true;
+    lan.disconnected[2] = true;
     run_for(&lan, 4 * SECOND);
-    lan.cut[2] = false;
-    lan.announced = -1;
-    lan.deaf = 1 << 2;
+    lan.disconnected[2] = false;
+    lan.last_announcer = -1;
+    lan.rx_blocked_mask = 1 << 2;
     run_for(&lan, SECOND);
-    lan.deaf = 0;
-    assert_int_equal(active(&lan), 2);
-    assert_int_equal(lan.announced, -1);
-    release(&lan);
-    assert_int_equal(lan.announced, 2);
+    lan.rx_blocked_mask = 0;
+    assert_int_equal(find_active(&lan), 2);
+    assert_int_equal(lan.last_announcer, -1);
+    report_released(&lan);
+    assert_int_equal(lan.last_announcer, 2);
 }
 
-static void test_candidacy(void **state)
+static void test_only_candidates_become_active(void **state)
 {
     struct lan lan = lan_new(false);
 
     (void)state;
-    change(&lan, 2, 120, false);
+    set_conditions(&lan, 2, 120, false);
     run_for(&lan, SECOND);
-    assert_int_equal(active(&lan), 1);
-    change(&lan, 0, 100, false);
-    change(&lan, 1, 110, false);
+    assert_int_equal(find_active(&lan), 1);
+    set_conditions(&lan, 0, 100, false);
+    set_conditions(&lan, 1, 110, false);
     run_for(&lan, 60 * SECOND);
-    assert_int_equal(active(&lan), -1);
-    change(&lan, 0, 100, true);
+    assert_int_equal(find_active(&lan), -1);
+    set_conditions(&lan, 0, 100, true);
     run_for(&lan, SECOND); /* all have been listened to already: skew only */
-    assert_int_equal(active(&lan), 0);
+    assert_int_equal(find_active(&lan), 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_partition_with_preempt),
-        cmocka_unit_test(test_return_without_preempt),
-        cmocka_unit_test(test_hand_over),
-        cmocka_unit_test(test_hand_over_to_nobody),
-        cmocka_unit_test(test_degraded_active),
-        cmocka_unit_test(test_all_degraded),
-        cmocka_unit_test(test_heal),
-        cmocka_unit_test(test_heal_with_one_loss),
-        cmocka_unit_test(test_candidacy),
+        cmocka_unit_test(test_preempts_after_partition_heals),
+        cmocka_unit_test(test_no_failback_without_preempt),
+        cmocka_unit_test(test_handover_to_successor_is_immediate),
+        cmocka_unit_test(test_handover_survives_lost_successor),
+        cmocka_unit_test(test_degraded_active_is_replaced_once),
+        cmocka_unit_test(test_no_failover_if_all_are_degraded),
+        cmocka_unit_test(test_split_brain_resolves_after_partition),
+        cmocka_unit_test(test_split_brain_resolves_despite_loss),
+        cmocka_unit_test(test_only_candidates_become_active),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,48 +22,48 @@ static const struct monotime now = {1000 * NS_PER_S};
 
 static int setup(void **state)
 {
-    char *folder = strdup("/tmp/vrrp-states-XXXXXX");
+    char *dir = strdup("/tmp/vrrp-states-XXXXXX");
 
-    *state = mkdtemp(folder);
+    *state = mkdtemp(dir);
     return *state ? 0 : -1;
 }
 
 static int teardown(void **state)
 {
-    const int failed = rmdir(*state);
+    const int r = rmdir(*state);
 
     free(*state);
-    return failed;
+    return r;
 }
 
-static struct vrrp_state_file open_in(const char *folder)
+static struct vrrp_state_file open_state_file(const char *dir)
 {
     struct vrrp_state_file file;
     struct err err;
 
-    assert_int_equal(vrrp_state_file_open(&file, folder, &params, &err), 0);
+    assert_int_equal(vrrp_state_file_open(&file, dir, &params, &err), 0);
     return file;
 }
 
-static void test_next_life(void **state)
+static void test_state_is_fresh_after_quick_restart(void **state)
 {
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
 
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_close(&file, false); /* as if killed: nothing is said */
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, NS_PER_S - 1)));
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, NS_PER_S)));
     vrrp_state_file_close(&file, true);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
 
 /* To write to a mapped page without room is SIGBUS, at each start anew. */
-static void test_full_file_system(void **state)
+static void test_survives_full_file_system(void **state)
 {
     struct vrrp_state_file file;
     char path[64];
@@ -81,17 +81,17 @@ static void test_full_file_system(void **state)
         const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
         if (posix_fallocate(fd, 0, 4096) != 0)
             _exit(2);
-        const int failed = vrrp_state_file_open(&file, *state, &params, &err);
+        const int r = vrrp_state_file_open(&file, *state, &params, &err);
         vrrp_state_file_record_advert(&file, now); /* it goes on without the file */
-        _exit(failed == -ENOSPC ? 0 : 3);
+        _exit(r == -ENOSPC ? 0 : 3);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
 }
 
-static void test_resigned(void **state)
+static void test_does_not_resume_after_resignation(void **state)
 {
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
 
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_record_inactive(&file);
@@ -99,14 +99,14 @@ static void test_resigned(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-static void test_waiting(void **state)
+static void test_persists_waiting_state(void **state)
 {
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
 
     assert_false(vrrp_state_file_is_waiting(&file));
     vrrp_state_file_record_waiting(&file);
     vrrp_state_file_close(&file, false);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_true(vrrp_state_file_is_waiting(&file));
     assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
     vrrp_state_file_record_inactive(&file);
@@ -114,36 +114,36 @@ static void test_waiting(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-static void test_quirks(void **state)
+static void test_persists_peer_quirks(void **state)
 {
     const struct vrrp_peer_quirks quirks = {.rfc9568_streak = 3, .lacks_link_local = true};
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
 
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_record_quirks(&file, &quirks);
     vrrp_state_file_close(&file, false);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 3);
     assert_true(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_int_equal(vrrp_state_file_quirks(&file).rfc9568_streak, 0);
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
 }
 
 /* An upgrade resumes, too: the file of who knew no quirks ends before them. */
-static void test_file_without_quirks(void **state)
+static void test_reads_file_of_older_release(void **state)
 {
     const struct vrrp_peer_quirks quirks = {.lacks_link_local = true};
-    const off_t former_bytes = 8 + 40 + 256 * 8;
-    struct vrrp_state_file file = open_in(*state);
+    const off_t old_format_bytes = 8 + 40 + 256 * 8;
+    struct vrrp_state_file file = open_state_file(*state);
 
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_record_quirks(&file, &quirks);
-    assert_int_equal(truncate(file.path, former_bytes), 0);
+    assert_int_equal(truncate(file.path, old_format_bytes), 0);
     vrrp_state_file_close(&file, false);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
@@ -151,9 +151,9 @@ static void test_file_without_quirks(void **state)
 
 /* The clock starts anew with each boot: a number of another one means nothing, nor does one that
  * is yet to come. */
-static void test_another_boot(void **state)
+static void test_ignores_state_from_previous_boot(void **state)
 {
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
     char path[128];
 
     vrrp_state_file_record_advert(&file, now);
@@ -166,43 +166,43 @@ static void test_another_boot(void **state)
     fseek(stream, 8, SEEK_SET); /* behind the mark */
     fputc('X', stream);
     fclose(stream);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
 
-static void test_garbage(void **state)
+static void test_ignores_corrupt_file(void **state)
 {
     char path[128];
-    struct vrrp_state_file file = open_in(*state);
+    struct vrrp_state_file file = open_state_file(*state);
 
     snprintf(path, sizeof(path), "%s", file.path);
     vrrp_state_file_close(&file, true);
     FILE *stream = fopen(path, "wb");
     assert_non_null(stream);
-    for (int at = 0; at < 9; at++)
+    for (int i = 0; i < 9; i++)
         fputc(0x7f, stream);
     fclose(stream);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);
 }
 
-static void test_nobody_else_reads_it(void **state)
+static void test_file_has_mode_0600(void **state)
 {
-    struct vrrp_state_file file = open_in(*state);
-    struct stat found;
+    struct vrrp_state_file file = open_state_file(*state);
+    struct stat st;
 
-    assert_int_equal(stat(file.path, &found), 0);
-    assert_int_equal(found.st_mode & 0777, 0600);
+    assert_int_equal(stat(file.path, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0600);
     vrrp_state_file_close(&file, true);
 }
 
 /* All virtual routers of an interface are in one file, which goes with the last one. */
-static void test_each_has_its_own(void **state)
+static void test_routers_have_separate_entries(void **state)
 {
     struct vrrp_params other_params = params;
-    struct vrrp_state_file file = open_in(*state), other;
+    struct vrrp_state_file file = open_state_file(*state), other;
     struct err err;
 
     other_params.vrid = 52;
@@ -214,7 +214,7 @@ static void test_each_has_its_own(void **state)
     vrrp_state_file_close(&file, true);
     assert_int_equal(access(other.path, F_OK), 0);
     vrrp_state_file_close(&other, false);
-    file = open_in(*state);
+    file = open_state_file(*state);
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
     assert_int_equal(vrrp_state_file_open(&other, *state, &other_params, &err), 0);
@@ -224,7 +224,7 @@ static void test_each_has_its_own(void **state)
 }
 
 /* Without a folder there is no file, and all goes on. */
-static void test_no_folder(void **state)
+static void test_works_without_directory(void **state)
 {
     struct vrrp_state_file file;
     struct err err;
@@ -242,17 +242,17 @@ static void test_no_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_next_life),
-        cmocka_unit_test(test_resigned),
-        cmocka_unit_test(test_full_file_system),
-        cmocka_unit_test(test_waiting),
-        cmocka_unit_test(test_another_boot),
-        cmocka_unit_test(test_garbage),
-        cmocka_unit_test(test_nobody_else_reads_it),
-        cmocka_unit_test(test_each_has_its_own),
-        cmocka_unit_test(test_no_folder),
-        cmocka_unit_test(test_quirks),
-        cmocka_unit_test(test_file_without_quirks),
+        cmocka_unit_test(test_state_is_fresh_after_quick_restart),
+        cmocka_unit_test(test_does_not_resume_after_resignation),
+        cmocka_unit_test(test_survives_full_file_system),
+        cmocka_unit_test(test_persists_waiting_state),
+        cmocka_unit_test(test_ignores_state_from_previous_boot),
+        cmocka_unit_test(test_ignores_corrupt_file),
+        cmocka_unit_test(test_file_has_mode_0600),
+        cmocka_unit_test(test_routers_have_separate_entries),
+        cmocka_unit_test(test_works_without_directory),
+        cmocka_unit_test(test_persists_peer_quirks),
+        cmocka_unit_test(test_reads_file_of_older_release),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

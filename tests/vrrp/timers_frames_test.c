@@ -10,18 +10,18 @@
 #include "base/macro.h"
 #include "vrrp/protocol/timers.h"
 
-#define US    NS_PER_US
-#define MS    NS_PER_MS
-#define START (1000 * NS_PER_S)
-#define BEAT  200
+#define US           NS_PER_US
+#define MS           NS_PER_MS
+#define START_NS     (1000 * NS_PER_S)
+#define HEARTBEAT_MS 200
 
 /* In ms; `advert` and `next` after START, which is now. */
 static const struct row {
-    const char *rule;
-    int every, advert;
-    int next;
+    const char *description;
+    int advert_interval_ms, next_advert_ms;
+    int next_frame_ms;
 } rows[] = {
-    {"Active of nothing: the heartbeat", 0, 0, BEAT},
+    {"Active of nothing: the heartbeat", 0, 0, HEARTBEAT_MS},
     {"adverts half as far apart: midway between them", 100, 50, 100},
     {"an advert is due soon", 100, 10, 60},
     {"an advert is due now", 100, 0, 50},
@@ -31,35 +31,38 @@ static const struct row {
     {"an advert that ought to have left", 100, -30, 20},
     {"one that leaves early, after a loss", 100, 3, 53},
     {"just fast enough for it", 198, 0, 99},
-    {"adverts as often as frames: no more than those", BEAT, 50, BEAT},
-    {"version 2", 1000, 50, BEAT},
+    {"adverts as often as frames: no more than those", HEARTBEAT_MS, 50, HEARTBEAT_MS},
+    {"version 2", 1000, 50, HEARTBEAT_MS},
     {"each 50 ms", 50, 20, 45},
-    {"adverts tell enough by themselves", 49, 20, BEAT},
-    {"10 ms", 10, 5, BEAT},
+    {"adverts tell enough by themselves", 49, 20, HEARTBEAT_MS},
+    {"10 ms", 10, 5, HEARTBEAT_MS},
 };
 
-static struct monotime at(int ms)
+static struct monotime time_at(int ms)
 {
-    return (struct monotime){START + ms * MS};
+    return (struct monotime){START_NS + ms * MS};
 }
 
-static void test_each_rule(void **unused)
+static void test_schedules_frames_between_adverts(void **unused)
 {
     (void)unused;
-    for (size_t index = 0; index < ARRAY_SIZE(rows); index++) {
-        const struct row *row = &rows[index];
-        const struct vrrp_advert_schedule adverts = {row->every * MS, at(row->advert)};
-        const struct monotime next = vrrp_timers_next_frame(BEAT * MS, &adverts, at(0));
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
+        const struct vrrp_advert_schedule adverts = {row->advert_interval_ms * MS,
+                                                     time_at(row->next_advert_ms)};
+        const struct monotime next =
+            vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, time_at(0));
 
-        if (next.ns != at(row->next).ns)
-            fail_msg("%s: next after %lld us", row->rule, (long long)((next.ns - START) / US));
+        if (next.ns != time_at(row->next_frame_ms).ns)
+            fail_msg("%s: next after %lld us", row->description,
+                     (long long)((next.ns - START_NS) / US));
     }
 }
 
 /* Whatever the adverts are, there is a next beat, and no later than without them. */
-static void test_beats_go_on(void **unused)
+static void test_heartbeat_is_never_delayed(void **unused)
 {
-    struct monotime now = at(0);
+    struct monotime now = time_at(0);
     uint32_t random = 1;
 
     (void)unused;
@@ -67,23 +70,23 @@ static void test_beats_go_on(void **unused)
         random = random * 1664525 + 1013904223;
         const struct vrrp_advert_schedule adverts = {
             (random >> 8) % 300 * MS, monotime_add(now, (random >> 16) % 300 * MS - 20 * MS)};
-        const struct monotime next = vrrp_timers_next_frame(BEAT * MS, &adverts, now);
+        const struct monotime next = vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, now);
 
         assert_true(next.ns > now.ns);
-        assert_true(monotime_since(now, next) <= BEAT * MS);
+        assert_true(monotime_since(now, next) <= HEARTBEAT_MS * MS);
         now = next;
     }
 }
 
 /* A host that dies at any moment has something due within half an interval; on average, a quarter. */
-static void test_something_is_due_twice_in_an_interval(void **unused)
+static void test_frames_stay_midway_between_adverts(void **unused)
 {
-    struct monotime frame = at(-37), advert = at(0);
+    struct monotime frame = time_at(-37), advert = time_at(0);
 
     (void)unused;
     for (int count = 0; count < 100; count++) {
         const struct vrrp_advert_schedule adverts = {100 * MS, monotime_add(advert, 100 * MS)};
-        frame = vrrp_timers_next_frame(BEAT * MS, &adverts, frame);
+        frame = vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, frame);
         /* The process wakes a little late, and that does not add up. */
         frame = monotime_add(frame, 300 * US);
         if (count > 0)
@@ -95,9 +98,9 @@ static void test_something_is_due_twice_in_an_interval(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_rule),
-        cmocka_unit_test(test_beats_go_on),
-        cmocka_unit_test(test_something_is_due_twice_in_an_interval),
+        cmocka_unit_test(test_schedules_frames_between_adverts),
+        cmocka_unit_test(test_heartbeat_is_never_delayed),
+        cmocka_unit_test(test_frames_stay_midway_between_adverts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 #include "vrrp/protocol/timers.h"
 
 #define ROUTERS 255
-#define MOMENTS 4
+#define PHASES  4
 
 static const int64_t intervals_ns[] = {
     VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS,
@@ -22,7 +22,7 @@ static const int64_t intervals_ns[] = {
 #define INTERVALS ARRAY_SIZE(intervals_ns)
 
 /* Moments that have nothing to do with each other. */
-static struct monotime moment(int64_t number)
+static struct monotime scattered_time(int64_t number)
 {
     return (struct monotime){1000 * NS_PER_S + number * number * INT64_C(7919333)};
 }
@@ -30,28 +30,28 @@ static struct monotime moment(int64_t number)
 static void test_second_advert_is_never_late(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < INTERVALS; at++)
+    for (size_t i = 0; i < INTERVALS; i++)
         for (int64_t router = 0; router < ROUTERS; router++) {
-            const struct monotime now = moment(router);
+            const struct monotime now = scattered_time(router);
             const int64_t wait_ns =
-                monotime_since(now, vrrp_timers_next_advert(intervals_ns[at], now));
-            assert_in_range(wait_ns, intervals_ns[at] - intervals_ns[at] / MOMENTS,
-                            intervals_ns[at]);
+                monotime_since(now, vrrp_timers_next_advert(intervals_ns[i], now));
+            assert_in_range(wait_ns, intervals_ns[i] - intervals_ns[i] / PHASES, intervals_ns[i]);
         }
 }
 
-static void test_few_moments_for_all(void **state)
+static void test_adverts_are_aligned_to_few_phases(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < INTERVALS; at++) {
-        bool seen[MOMENTS] = {false};
+    for (size_t i = 0; i < INTERVALS; i++) {
+        bool seen[PHASES] = {false};
         for (int64_t router = 0; router < ROUTERS; router++) {
-            const struct monotime due = vrrp_timers_next_advert(intervals_ns[at], moment(router));
-            const int64_t phase_ns = due.ns % intervals_ns[at];
-            assert_int_equal(phase_ns % (intervals_ns[at] / MOMENTS), 0);
-            seen[phase_ns / (intervals_ns[at] / MOMENTS)] = true;
+            const struct monotime due =
+                vrrp_timers_next_advert(intervals_ns[i], scattered_time(router));
+            const int64_t phase_ns = due.ns % intervals_ns[i];
+            assert_int_equal(phase_ns % (intervals_ns[i] / PHASES), 0);
+            seen[phase_ns / (intervals_ns[i] / PHASES)] = true;
         }
-        for (size_t phase = 0; phase < MOMENTS; phase++)
+        for (size_t phase = 0; phase < PHASES; phase++)
             assert_true(seen[phase]); /* and not in one burst */
     }
 }
@@ -60,7 +60,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_second_advert_is_never_late),
-        cmocka_unit_test(test_few_moments_for_all),
+        cmocka_unit_test(test_adverts_are_aligned_to_few_phases),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

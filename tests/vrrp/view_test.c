@@ -18,10 +18,10 @@ static const struct vrrp_params params = {
 };
 
 static const struct row {
-    const char *rule;
-    bool link_up, hold, settled, first, second;
+    const char *description;
+    bool link_up, hold, settled, first_present, second_present;
     uint8_t vrid;
-    bool held, gone;
+    bool held, removed;
 } rows[] = {
     {"all as it was", true, true, true, true, true, 51, true, false},
     {"not yet settled", true, true, false, true, true, 51, true, false},
@@ -33,11 +33,11 @@ static const struct row {
     {"another virtual router", true, true, true, true, true, 52, false, true},
 };
 
-static void test_rows(void **state)
+static void test_detects_held_and_removed_addresses(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
         const struct kernel_link link = {.interface = "eth0", .ifindex = 2, .up = row->link_up};
         const struct kernel_status status = {
             .interface = "eth0",
@@ -47,20 +47,20 @@ static void test_rows(void **state)
             .settled = row->settled,
             .address_count = 2,
             .addresses = {params.addresses[1], params.addresses[0]}, /* in another order */
-            .present = {row->second, row->first},
+            .present = {row->second_present, row->first_present},
         };
         struct vrrp_view view = {0};
 
         assert_int_equal(vrrp_view_put_link(&view, &link), 0);
         assert_int_equal(vrrp_view_put_status(&view, &status), 0);
         if (vrrp_view_holds(&view, &params) != row->held ||
-            vrrp_view_has_removed(&view, &params) != row->gone)
-            fail_msg("%s", row->rule);
+            vrrp_view_has_removed(&view, &params) != row->removed)
+            fail_msg("%s", row->description);
         vrrp_view_fini(&view);
     }
 }
 
-static void test_newest_word_counts(void **state)
+static void test_latest_link_state_wins(void **state)
 {
     struct kernel_link link = {.interface = "eth0", .ifindex = 2, .up = true};
     struct vrrp_view view = {0};
@@ -80,8 +80,8 @@ static void test_newest_word_counts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_newest_word_counts),
+        cmocka_unit_test(test_detects_held_and_removed_addresses),
+        cmocka_unit_test(test_latest_link_state_wins),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

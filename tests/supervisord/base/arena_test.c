@@ -11,28 +11,28 @@
 
 #include "base/arena.h"
 
-static void test_pieces(void **state)
+static void test_allocations_are_zeroed_and_disjoint(void **state)
 {
     struct arena *arena = arena_new();
-    unsigned char *pieces[2000];
+    unsigned char *blocks[2000];
 
     (void)state;
     assert_non_null(arena);
-    for (size_t at = 0; at < 2000; at++) {
-        pieces[at] = arena_allocate(arena, 1, at + 1);
-        assert_non_null(pieces[at]);
-        assert_int_equal((uintptr_t)pieces[at] % alignof(max_align_t), 0);
-        for (size_t byte = 0; byte <= at; byte++)
-            assert_int_equal(pieces[at][byte], 0);
-        memset(pieces[at], (int)(at % 255) + 1, at + 1);
+    for (size_t i = 0; i < 2000; i++) {
+        blocks[i] = arena_allocate(arena, 1, i + 1);
+        assert_non_null(blocks[i]);
+        assert_int_equal((uintptr_t)blocks[i] % alignof(max_align_t), 0);
+        for (size_t byte = 0; byte <= i; byte++)
+            assert_int_equal(blocks[i][byte], 0);
+        memset(blocks[i], (int)(i % 255) + 1, i + 1);
     }
-    for (size_t at = 0; at < 2000; at++)
-        assert_true(pieces[at][0] == at % 255 + 1 && pieces[at][at] == at % 255 + 1);
+    for (size_t i = 0; i < 2000; i++)
+        assert_true(blocks[i][0] == i % 255 + 1 && blocks[i][i] == i % 255 + 1);
     arena_free(arena);
     arena_free(NULL);
 }
 
-static void test_limits(void **state)
+static void test_rejects_overflowing_sizes(void **state)
 {
     struct arena *arena = arena_new();
 
@@ -47,8 +47,8 @@ static void test_limits(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_pieces),
-                                       cmocka_unit_test(test_limits)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_allocations_are_zeroed_and_disjoint),
+                                       cmocka_unit_test(test_rejects_overflowing_sizes)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,12 +34,12 @@ static const struct bundle_item items[] = {
 
 #define COUNT ARRAY_SIZE(items)
 
-static struct bundle sample(void)
+static struct bundle sample_bundle(void)
 {
     struct bundle bundle = {.count = 0};
 
-    for (size_t at = 0; at < COUNT; at++)
-        assert_true(bundle_add(&bundle, &items[at]));
+    for (size_t i = 0; i < COUNT; i++)
+        assert_true(bundle_add(&bundle, &items[i]));
     return bundle;
 }
 
@@ -52,53 +52,53 @@ static size_t encode(const struct bundle *bundle, uint8_t *bytes, size_t size_by
     return (size_t)length;
 }
 
-static void test_there_and_back(void **state)
+static void test_round_trip(void **state)
 {
-    const struct bundle bundle = sample();
-    uint8_t bytes[1024], again[1024];
+    const struct bundle bundle = sample_bundle();
+    uint8_t bytes[1024], reencoded[1024];
     struct bundle decoded;
 
     (void)state;
     const size_t length = encode(&bundle, bytes, sizeof(bytes));
     assert_int_equal(bundle_decode(bytes, length, &decoded), 0);
     assert_int_equal(decoded.count, COUNT);
-    for (size_t at = 0; at < COUNT; at++) {
-        assert_int_equal(decoded.items[at].kind, items[at].kind);
-        assert_string_equal(decoded.items[at].name, items[at].name);
-        assert_int_equal(decoded.items[at].data_bytes, items[at].data_bytes);
-        assert_memory_equal(decoded.items[at].data, items[at].data, items[at].data_bytes);
-        assert_int_equal(decoded.items[at].data[items[at].data_bytes], '\0');
+    for (size_t i = 0; i < COUNT; i++) {
+        assert_int_equal(decoded.items[i].kind, items[i].kind);
+        assert_string_equal(decoded.items[i].name, items[i].name);
+        assert_int_equal(decoded.items[i].data_bytes, items[i].data_bytes);
+        assert_memory_equal(decoded.items[i].data, items[i].data, items[i].data_bytes);
+        assert_int_equal(decoded.items[i].data[items[i].data_bytes], '\0');
     }
-    assert_int_equal(encode(&decoded, again, sizeof(again)), length);
-    assert_memory_equal(again, bytes, length);
+    assert_int_equal(encode(&decoded, reencoded, sizeof(reencoded)), length);
+    assert_memory_equal(reencoded, bytes, length);
     assert_int_equal(bundle_config(&decoded)->data_bytes, items[0].data_bytes);
     for (size_t size = 0; size < length; size++)
-        assert_int_equal(bundle_encode(&bundle, again, size), -EMSGSIZE);
+        assert_int_equal(bundle_encode(&bundle, reencoded, size), -EMSGSIZE);
 }
 
 /* Other nodes read their files and settings in another order. */
-static void test_sorted(void **state)
+static void test_sorting_makes_encoding_canonical(void **state)
 {
     static const size_t order[COUNT] = {9, 3, 4, 2, 5, 0, 6, 1, 7, 8};
-    const struct bundle bundle = sample();
+    const struct bundle bundle = sample_bundle();
     struct bundle other = {.count = 0};
-    uint8_t bytes[1024], again[1024];
+    uint8_t bytes[1024], reencoded[1024];
 
     (void)state;
-    for (size_t at = 0; at < COUNT; at++)
-        assert_true(bundle_add(&other, &items[order[at]]));
-    assert_int_equal(bundle_encode(&other, again, sizeof(again)), -EINVAL);
+    for (size_t i = 0; i < COUNT; i++)
+        assert_true(bundle_add(&other, &items[order[i]]));
+    assert_int_equal(bundle_encode(&other, reencoded, sizeof(reencoded)), -EINVAL);
     bundle_sort(&other);
     const size_t length = encode(&bundle, bytes, sizeof(bytes));
-    assert_int_equal(encode(&other, again, sizeof(again)), length);
-    assert_memory_equal(again, bytes, length);
+    assert_int_equal(encode(&other, reencoded, sizeof(reencoded)), length);
+    assert_memory_equal(reencoded, bytes, length);
 }
 
-static void test_not_canonical(void **state)
+static void test_rejects_non_canonical_items(void **state)
 {
     static const struct {
-        const char *rule;
-        size_t at;
+        const char *description;
+        size_t position;
         struct bundle_item item;
     } rows[] = {
         {"a configuration comes first", 0, ITEM(BUNDLE_FILE, "/a", "")},
@@ -121,44 +121,45 @@ static void test_not_canonical(void **state)
     uint8_t bytes[1024];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct bundle bundle = sample();
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct bundle bundle = sample_bundle();
 
-        bundle.items[rows[at].at] = rows[at].item;
+        bundle.items[rows[i].position] = rows[i].item;
         if (bundle_encode(&bundle, bytes, sizeof(bytes)) != -EINVAL)
-            fail_msg("%s", rows[at].rule);
+            fail_msg("%s", rows[i].description);
     }
-    const struct bundle without = {.count = 1, .items = {ITEM(BUNDLE_CONFIG, "", "")}};
-    assert_false(bundle_is_canonical(&without));
+    const struct bundle config_only = {.count = 1, .items = {ITEM(BUNDLE_CONFIG, "", "")}};
+    assert_false(bundle_is_canonical(&config_only));
 }
 
-static void test_wrong_bytes(void **state)
+static void test_rejects_corrupt_encoding(void **state)
 {
-    const struct bundle bundle = sample();
+    const struct bundle bundle = sample_bundle();
     uint8_t bytes[1024];
     struct bundle decoded;
 
     (void)state;
     const size_t length = encode(&bundle, bytes, sizeof(bytes));
-    for (size_t cut = 0; cut < length; cut++) {
-        uint8_t *part = malloc(cut > 0 ? cut : 1); /* so that a read beyond it is seen */
+    for (size_t truncated_bytes = 0; truncated_bytes < length; truncated_bytes++) {
+        uint8_t *part = malloc(truncated_bytes > 0 ? truncated_bytes
+                                                   : 1); /* so that a read beyond it is seen */
         assert_non_null(part);
-        memcpy(part, bytes, cut);
-        assert_int_equal(bundle_decode(part, cut, &decoded), -EPROTO);
+        memcpy(part, bytes, truncated_bytes);
+        assert_int_equal(bundle_decode(part, truncated_bytes, &decoded), -EPROTO);
         assert_int_equal(decoded.count, 0);
         free(part);
     }
     bytes[length] = 0;
     assert_int_equal(bundle_decode(bytes, length + 1, &decoded), -EPROTO);
-    for (size_t at = 0; at < 7; at++) { /* magic, version, count */
-        bytes[at] ^= 1;
+    for (size_t i = 0; i < 7; i++) { /* magic, version, count */
+        bytes[i] ^= 1;
         assert_int_equal(bundle_decode(bytes, length, &decoded), -EPROTO);
-        bytes[at] ^= 1;
+        bytes[i] ^= 1;
     }
     assert_int_equal(bundle_decode(bytes, length, &decoded), 0);
 }
 
-static void test_no_room(void **state)
+static void test_add_fails_when_full(void **state)
 {
     struct bundle bundle = {.count = BUNDLE_ITEMS_MAX};
 
@@ -166,7 +167,7 @@ static void test_no_room(void **state)
     assert_false(bundle_add(&bundle, &items[0]));
 }
 
-static void test_digest(void **state)
+static void test_digest_is_sha256_hex(void **state)
 {
     char text[DIGEST_TEXT_BYTES];
 
@@ -182,9 +183,12 @@ static void test_digest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_there_and_back), cmocka_unit_test(test_sorted),
-        cmocka_unit_test(test_not_canonical),  cmocka_unit_test(test_wrong_bytes),
-        cmocka_unit_test(test_no_room),        cmocka_unit_test(test_digest),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_sorting_makes_encoding_canonical),
+        cmocka_unit_test(test_rejects_non_canonical_items),
+        cmocka_unit_test(test_rejects_corrupt_encoding),
+        cmocka_unit_test(test_add_fails_when_full),
+        cmocka_unit_test(test_digest_is_sha256_hex),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

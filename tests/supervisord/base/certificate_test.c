@@ -15,37 +15,39 @@
 #define END   "-----END CERTIFICATE-----\n"
 
 /* Made by openssl req -x509, for CN=a. */
-static const char near[] = "-----BEGIN CERTIFICATE-----\n"
-                           "MIIBbDCCAROgAwIBAgIUCalc9/l59+nDb+9bO7PXfzsIN0owCgYIKoZIzj0EAwIw\n"
-                           "DDEKMAgGA1UEAwwBYTAeFw0yNjEyMjEyMzE1MjNaFw0yNzAxMjAyMzE1MjNaMAwx\n"
-                           "CjAIBgNVBAMMAWEwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAAQIM7I7ExnyEROv\n"
-                           "sjz6hMGGBdXFEXNVrKoc5LAEuq3vpR5VrpXc4zfg2J3YeRFPBwJtxi6gcdt76cSI\n"
-                           "QGpHDzPGo1MwUTAdBgNVHQ4EFgQURFOEHs0/mz41OzRSI6VwSte2604wHwYDVR0j\n"
-                           "BBgwFoAURFOEHs0/mz41OzRSI6VwSte2604wDwYDVR0TAQH/BAUwAwEB/zAKBggq\n"
-                           "hkjOPQQDAgNHADBEAiALwySygzuU/r+n7RIu+8IXP4/pXvo1CAgsIB6wBraZnwIg\n"
-                           "MubUIq1uEG4HpBVNSA3ImU+iB8qGtOfxbrjDzL1VsY8=\n"
-                           "-----END CERTIFICATE-----\n";
+static const char cert_until_2027[] =
+    "-----BEGIN CERTIFICATE-----\n"
+    "MIIBbDCCAROgAwIBAgIUCalc9/l59+nDb+9bO7PXfzsIN0owCgYIKoZIzj0EAwIw\n"
+    "DDEKMAgGA1UEAwwBYTAeFw0yNjEyMjEyMzE1MjNaFw0yNzAxMjAyMzE1MjNaMAwx\n"
+    "CjAIBgNVBAMMAWEwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAAQIM7I7ExnyEROv\n"
+    "sjz6hMGGBdXFEXNVrKoc5LAEuq3vpR5VrpXc4zfg2J3YeRFPBwJtxi6gcdt76cSI\n"
+    "QGpHDzPGo1MwUTAdBgNVHQ4EFgQURFOEHs0/mz41OzRSI6VwSte2604wHwYDVR0j\n"
+    "BBgwFoAURFOEHs0/mz41OzRSI6VwSte2604wDwYDVR0TAQH/BAUwAwEB/zAKBggq\n"
+    "hkjOPQQDAgNHADBEAiALwySygzuU/r+n7RIu+8IXP4/pXvo1CAgsIB6wBraZnwIg\n"
+    "MubUIq1uEG4HpBVNSA3ImU+iB8qGtOfxbrjDzL1VsY8=\n"
+    "-----END CERTIFICATE-----\n";
 
 /* The beginning of one that ends after 2049, behind a key and its beginning alone. */
-static const char far[] = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"
-                          "-----BEGIN CERTIFICATE-----\n"
-                          "MIIDgTCCAmmgAwIBAgIUcoVZurwJ2lQAJ+QEPh4R94qNYhowDQYJKoZIhvcNAQEL\n"
-                          "BQAwSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3JnYW5pemF0aW9uMR0w\n"
-                          "GwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzAgFw0yNjEyMjEyMzE1MjRaGA8y\n"
-                          "MDgxMDkyMzIzMTUyNFowSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3Jn\n"
-                          "YW5pemF0aW9uMR0wGwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzCCASIwDQYJ\n"
-                          "KoZIhvcNAQEBBQADggEPADCCAQoCggEBAIm1Ra4Ki+MRlYkLd1WTFoLvftas3y/Y\n"
-                          "VCI8B+RnzjcSdcEWUhhK8BJMmsqgsoggP7eELqD+YxaBWbwjmGZrTdBrx2IOJTNU\n"
-                          "0jhD5huGeBqP5N9ymSqMc2XnJRjUe3H3dTz52Epog1G6OeChikt2JgvWeW84Vmsg\n";
+static const char cert_until_2081[] =
+    "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"
+    "-----BEGIN CERTIFICATE-----\n"
+    "MIIDgTCCAmmgAwIBAgIUcoVZurwJ2lQAJ+QEPh4R94qNYhowDQYJKoZIhvcNAQEL\n"
+    "BQAwSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3JnYW5pemF0aW9uMR0w\n"
+    "GwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzAgFw0yNjEyMjEyMzE1MjRaGA8y\n"
+    "MDgxMDkyMzIzMTUyNFowSDELMAkGA1UEBhMCREUxGjAYBgNVBAoMEVNvbWUgT3Jn\n"
+    "YW5pemF0aW9uMR0wGwYDVQQDDBRyZWdpc3RyeS5leGFtcGxlLm9yZzCCASIwDQYJ\n"
+    "KoZIhvcNAQEBBQADggEPADCCAQoCggEBAIm1Ra4Ki+MRlYkLd1WTFoLvftas3y/Y\n"
+    "VCI8B+RnzjcSdcEWUhhK8BJMmsqgsoggP7eELqD+YxaBWbwjmGZrTdBrx2IOJTNU\n"
+    "0jhD5huGeBqP5N9ymSqMc2XnJRjUe3H3dTz52Epog1G6OeChikt2JgvWeW84Vmsg\n";
 
-static void test_ends(void **state)
+static void test_parses_expiry_time(void **state)
 {
     static const struct {
-        const char *rule, *text;
-        int64_t end_s;
+        const char *description, *text;
+        int64_t expiry_s;
     } rows[] = {
-        {"a certificate", near, 1800486923},
-        {"of another century, behind a key", far, 3525894924},
+        {"a certificate", cert_until_2027, 1800486923},
+        {"of another century, behind a key", cert_until_2081, 3525894924},
         {"nothing", "", 0},
         {"no certificate", "-----BEGIN PRIVATE KEY-----\nAAAA\n", 0},
         {"an empty one", BEGIN END, 0},
@@ -54,82 +56,85 @@ static void test_ends(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const int64_t end_s = certificate_expiry(rows[at].text, strlen(rows[at].text));
-        if (end_s != rows[at].end_s)
-            fail_msg("%s: %lld", rows[at].rule, (long long)end_s);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const int64_t expiry_s = certificate_expiry(rows[i].text, strlen(rows[i].text));
+        if (expiry_s != rows[i].expiry_s)
+            fail_msg("%s: %lld", rows[i].description, (long long)expiry_s);
     }
 }
 
 /* Wherever it is cut, nothing behind the end is read, and nothing is made up. */
-static void test_cut(void **state)
+static void test_tolerates_truncated_certificate(void **state)
 {
     (void)state;
-    for (size_t length = 0; length < sizeof(near); length++) {
-        const int64_t end_s = certificate_expiry(near, length);
-        assert_true(end_s == 0 || end_s == certificate_expiry(near, strlen(near)));
+    for (size_t length = 0; length < sizeof(cert_until_2027); length++) {
+        const int64_t expiry_s = certificate_expiry(cert_until_2027, length);
+        assert_true(expiry_s == 0 ||
+                    expiry_s == certificate_expiry(cert_until_2027, strlen(cert_until_2027)));
     }
 }
 
 /* DNS:One.example, DNS:*.many.example, as a critical extension. */
-static const char named[] = "-----BEGIN CERTIFICATE-----\n"
-                            "MIIBWDCCAQqgAwIBAgIUEBv7OvwqwAJCoroQTvmby2tsklEwBQYDK2VwMAwxCjAI\n"
-                            "BgNVBAMMAWEwHhcNMjYxMjI1MDE1OTI4WhcNMjcwMTI0MDE1OTI4WjAMMQowCAYD\n"
-                            "VQQDDAFhMCowBQYDK2VwAyEAcrSPhbOmqti1kHgFti9LaFuLr+NB8amTne1/1C4F\n"
-                            "WqOjfjB8MB0GA1UdDgQWBBQ5Dtz570XYzfB9CAMilOXl4sofojAfBgNVHSMEGDAW\n"
-                            "gBQ5Dtz570XYzfB9CAMilOXl4sofojAPBgNVHRMBAf8EBTADAQH/MCkGA1UdEQEB\n"
-                            "/wQfMB2CC09uZS5leGFtcGxlgg4qLm1hbnkuZXhhbXBsZTAFBgMrZXADQQC9dNUg\n"
-                            "AE8A43b/bF8hBQ27F5hYVuJMamJohG5i8WywfBhZ4tgKKhcmBB8aPsG6WmMWr5DY\n"
-                            "vpqKuIfLz3SgSEIM\n"
-                            "-----END CERTIFICATE-----\n";
+static const char cert_with_dns_names[] =
+    "-----BEGIN CERTIFICATE-----\n"
+    "MIIBWDCCAQqgAwIBAgIUEBv7OvwqwAJCoroQTvmby2tsklEwBQYDK2VwMAwxCjAI\n"
+    "BgNVBAMMAWEwHhcNMjYxMjI1MDE1OTI4WhcNMjcwMTI0MDE1OTI4WjAMMQowCAYD\n"
+    "VQQDDAFhMCowBQYDK2VwAyEAcrSPhbOmqti1kHgFti9LaFuLr+NB8amTne1/1C4F\n"
+    "WqOjfjB8MB0GA1UdDgQWBBQ5Dtz570XYzfB9CAMilOXl4sofojAfBgNVHSMEGDAW\n"
+    "gBQ5Dtz570XYzfB9CAMilOXl4sofojAPBgNVHRMBAf8EBTADAQH/MCkGA1UdEQEB\n"
+    "/wQfMB2CC09uZS5leGFtcGxlgg4qLm1hbnkuZXhhbXBsZTAFBgMrZXADQQC9dNUg\n"
+    "AE8A43b/bF8hBQ27F5hYVuJMamJohG5i8WywfBhZ4tgKKhcmBB8aPsG6WmMWr5DY\n"
+    "vpqKuIfLz3SgSEIM\n"
+    "-----END CERTIFICATE-----\n";
 
 /* DNS:localhost, IP:192.0.2.1. */
-static const char numbered[] = "-----BEGIN CERTIFICATE-----\n"
-                               "MIIBSDCB+6ADAgECAhRRTEgzQIhYnQYidaNODjnpdGVK5TAFBgMrZXAwDDEKMAgG\n"
-                               "A1UEAwwBYTAeFw0yNjEyMjUwMTU5MjhaFw0yNzAxMjQwMTU5MjhaMAwxCjAIBgNV\n"
-                               "BAMMAWEwKjAFBgMrZXADIQBRfMEbPS3OoSK83qHqufMDEdZaYcgzMj0CAs0JuFvG\n"
-                               "VKNvMG0wHQYDVR0OBBYEFKmmX8d2o4e5Gl52yIEbck+Ails4MB8GA1UdIwQYMBaA\n"
-                               "FKmmX8d2o4e5Gl52yIEbck+Ails4MA8GA1UdEwEB/wQFMAMBAf8wGgYDVR0RBBMw\n"
-                               "EYIJbG9jYWxob3N0hwTAAAIBMAUGAytlcANBACOcdRp8bd6Jdw0XbzxKzuuLBiHP\n"
-                               "DRzjHkNpBNuvnzJmPnwtmbRS3BbA1y7n96fEKux2VOe0YMMiPV4WQ0D3kgk=\n"
-                               "-----END CERTIFICATE-----\n";
+static const char cert_with_ip[] =
+    "-----BEGIN CERTIFICATE-----\n"
+    "MIIBSDCB+6ADAgECAhRRTEgzQIhYnQYidaNODjnpdGVK5TAFBgMrZXAwDDEKMAgG\n"
+    "A1UEAwwBYTAeFw0yNjEyMjUwMTU5MjhaFw0yNzAxMjQwMTU5MjhaMAwxCjAIBgNV\n"
+    "BAMMAWEwKjAFBgMrZXADIQBRfMEbPS3OoSK83qHqufMDEdZaYcgzMj0CAs0JuFvG\n"
+    "VKNvMG0wHQYDVR0OBBYEFKmmX8d2o4e5Gl52yIEbck+Ails4MB8GA1UdIwQYMBaA\n"
+    "FKmmX8d2o4e5Gl52yIEbck+Ails4MA8GA1UdEwEB/wQFMAMBAf8wGgYDVR0RBBMw\n"
+    "EYIJbG9jYWxob3N0hwTAAAIBMAUGAytlcANBACOcdRp8bd6Jdw0XbzxKzuuLBiHP\n"
+    "DRzjHkNpBNuvnzJmPnwtmbRS3BbA1y7n96fEKux2VOe0YMMiPV4WQ0D3kgk=\n"
+    "-----END CERTIFICATE-----\n";
 
-static void test_hosts(void **state)
+static void test_matches_subject_alt_names(void **state)
 {
-    static const uint8_t first[] = {192, 0, 2, 1}, second[] = {192, 0, 2, 2};
+    static const uint8_t listed_ip[] = {192, 0, 2, 1}, unlisted_ip[] = {192, 0, 2, 2};
     static const struct {
         const char *text;
         struct certificate_host host;
-        bool lacks;
+        bool lacks_host;
     } rows[] = {
-        {named, {.name = "one.Example"}, false},
-        {named, {.name = "one.example.org"}, true},
-        {named, {.name = "one"}, true},
-        {named, {.name = "a.many.example"}, false},
-        {named, {.name = "a.b.many.example"}, true},
-        {named, {.name = "many.example"}, true},
-        {named, {NULL, first, 4}, false},
-        {numbered, {NULL, first, 4}, false},
-        {numbered, {NULL, second, 4}, true},
-        {near, {.name = "a"}, true}, /* its common name */
-        {far, {.name = "a"}, false}, /* cut */
+        {cert_with_dns_names, {.name = "one.Example"}, false},
+        {cert_with_dns_names, {.name = "one.example.org"}, true},
+        {cert_with_dns_names, {.name = "one"}, true},
+        {cert_with_dns_names, {.name = "a.many.example"}, false},
+        {cert_with_dns_names, {.name = "a.b.many.example"}, true},
+        {cert_with_dns_names, {.name = "many.example"}, true},
+        {cert_with_dns_names, {NULL, listed_ip, 4}, false},
+        {cert_with_ip, {NULL, listed_ip, 4}, false},
+        {cert_with_ip, {NULL, unlisted_ip, 4}, true},
+        {cert_until_2027, {.name = "a"}, true},  /* its common name */
+        {cert_until_2081, {.name = "a"}, false}, /* cut */
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (certificate_lacks_host(rows[at].text, strlen(rows[at].text), &rows[at].host) !=
-            rows[at].lacks)
-            fail_msg("row %zu", at);
-    for (size_t length = 0; length < sizeof(named); length++)
-        assert_false(certificate_lacks_host(named, length, &rows[0].host));
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (certificate_lacks_host(rows[i].text, strlen(rows[i].text), &rows[i].host) !=
+            rows[i].lacks_host)
+            fail_msg("row %zu", i);
+    for (size_t length = 0; length < sizeof(cert_with_dns_names); length++)
+        assert_false(certificate_lacks_host(cert_with_dns_names, length, &rows[0].host));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ends),
-        cmocka_unit_test(test_cut),
-        cmocka_unit_test(test_hosts),
+        cmocka_unit_test(test_parses_expiry_time),
+        cmocka_unit_test(test_tolerates_truncated_certificate),
+        cmocka_unit_test(test_matches_subject_alt_names),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,347 +19,351 @@
 #include "base/ipc/channel.h"
 #include "base/macro.h"
 
-#define PATH_BYTES 64
-#define GIVE_UP_NS (20 * NS_PER_S)
+#define PATH_BYTES      64
+#define TEST_TIMEOUT_NS (20 * NS_PER_S)
 
-struct note {
+struct payload {
     uint32_t number;
     char text[1024];
 };
 
-static const struct wire_field note_fields[] = {WIRE_INT(note, number), WIRE_TEXT(note, text),
-                                                WIRE_END};
-static const struct wire_layout goal_layout = {32, 1, sizeof(struct note), note_fields, "goal"};
-static const struct wire_layout state_layout = {33, 1, sizeof(struct note), note_fields, "state"};
+static const struct wire_field payload_fields[] = {WIRE_INT(payload, number),
+                                                   WIRE_TEXT(payload, text), WIRE_END};
+static const struct wire_layout goal_layout = {32, 1, sizeof(struct payload), payload_fields,
+                                               "goal"};
+static const struct wire_layout state_layout = {33, 1, sizeof(struct payload), payload_fields,
+                                                "state"};
 static const struct wire_layout *const goal_layouts[] = {&goal_layout, NULL};
 static const struct wire_layout *const state_layouts[] = {&state_layout, NULL};
 
-struct stage {
-    char folder[PATH_BYTES];
+struct fixture {
+    char dir[PATH_BYTES];
     char path[PATH_BYTES + 8];
     struct loop *loop;
     struct channel_server *server;
     struct channel_client *client;
-    struct loop_timer give_up;
-    int snapshot; /* states to send on connect */
-    int connects, states, readies, losses, sets, closes;
+    struct loop_timer timeout_timer;
+    int snapshot_size; /* states to send on connect */
+    int connects, states, ready_count, lost_count, goal_set_count, closes;
     size_t goals;
     bool partial;
     uint32_t sum;
     char descriptor_text[8];
     const struct wire_layout
-        *newer; /* what the client wants as soon as it is ready; NULL: nothing */
-    bool (*is_done)(const struct stage *stage);
+        *newer_layout; /* what the client wants as soon as it is ready; NULL: nothing */
+    bool (*is_done)(const struct fixture *fixture);
 };
 
-static void stop_if_done(struct stage *stage)
+static void stop_if_done(struct fixture *fixture)
 {
-    if (stage->is_done && stage->is_done(stage))
-        loop_stop(stage->loop, 0);
+    if (fixture->is_done && fixture->is_done(fixture))
+        loop_stop(fixture->loop, 0);
 }
 
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
-    struct stage *stage = owner;
-    struct note note = {.text = "state"};
+    struct fixture *fixture = owner;
+    struct payload payload = {.text = "state"};
 
-    for (int at = 0; at < stage->snapshot; at++) {
-        note.number = (uint32_t)at;
-        assert_int_equal(channel_send(peer, &state_layout, &note, -1), 0);
+    for (int i = 0; i < fixture->snapshot_size; i++) {
+        payload.number = (uint32_t)i;
+        assert_int_equal(channel_send(peer, &state_layout, &payload, -1), 0);
     }
-    stage->connects++;
-    stop_if_done(stage);
+    fixture->connects++;
+    stop_if_done(fixture);
 }
 
-static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
-                          struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
+                         struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)peer;
     (void)now;
-    stage->sets++;
-    stage->goals = goals->count;
-    stage->partial = goals->partial;
-    stage->sum = 0;
-    for (size_t at = 0; at < goals->count; at++)
-        stage->sum += ((const struct note *)goals->messages[at].value)->number;
-    stop_if_done(stage);
+    fixture->goal_set_count++;
+    fixture->goals = goals->count;
+    fixture->partial = goals->partial;
+    fixture->sum = 0;
+    for (size_t i = 0; i < goals->count; i++)
+        fixture->sum += ((const struct payload *)goals->messages[i].value)->number;
+    stop_if_done(fixture);
 }
 
 static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)peer;
     (void)now;
-    stage->closes++;
-    stop_if_done(stage);
+    fixture->closes++;
+    stop_if_done(fixture);
 }
 
 static void handle_state(void *owner, struct channel_message *state, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
     const int fd = channel_take_fd(state);
 
     (void)now;
-    stage->states++;
+    fixture->states++;
     if (fd >= 0) {
-        assert_int_equal(read(fd, stage->descriptor_text, 4), 4);
+        assert_int_equal(read(fd, fixture->descriptor_text, 4), 4);
         close(fd);
     }
-    stop_if_done(stage);
+    stop_if_done(fixture);
 }
 
 static void handle_ready(void *owner, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->readies++;
-    if (stage->newer) {
-        const struct note note = {.number = 1};
-        assert_int_equal(channel_client_send_goal(stage->client, stage->newer, &note), 0);
-        assert_int_equal(channel_client_commit(stage->client, false), 0);
+    fixture->ready_count++;
+    if (fixture->newer_layout) {
+        const struct payload payload = {.number = 1};
+        assert_int_equal(channel_client_send_goal(fixture->client, fixture->newer_layout, &payload),
+                         0);
+        assert_int_equal(channel_client_commit(fixture->client, false), 0);
     }
-    stop_if_done(stage);
+    stop_if_done(fixture);
 }
 
 static void handle_lost(void *owner, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->losses++;
-    stop_if_done(stage);
+    fixture->lost_count++;
+    stop_if_done(fixture);
 }
 
-static void handle_give_up(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    loop_stop(stage->loop, 1);
+    loop_stop(fixture->loop, 1);
 }
 
-static void open_server(struct stage *stage)
+static void open_server(struct fixture *fixture)
 {
     const struct channel_server_params params = {
-        .path = stage->path,
+        .path = fixture->path,
         .group = (gid_t)-1,
         .goals = goal_layouts,
-        .owner = stage,
+        .owner = fixture,
         .connected = handle_connected,
-        .goals_received = handle_wanted,
+        .goals_received = handle_goals,
         .closed = handle_closed,
     };
     struct err err;
 
-    if (channel_server_open(stage->loop, &params, &stage->server, &err) < 0)
+    if (channel_server_open(fixture->loop, &params, &fixture->server, &err) < 0)
         fail_msg("%s", err.text);
 }
 
-static void open_client(struct stage *stage, uid_t server_user)
+static void open_client(struct fixture *fixture, uid_t server_user)
 {
     const struct channel_client_params params = {
-        .path = stage->path,
+        .path = fixture->path,
         .server_user = server_user,
         .states = state_layouts,
-        .owner = stage,
+        .owner = fixture,
         .received = handle_state,
         .ready = handle_ready,
         .lost = handle_lost,
     };
     struct err err;
 
-    assert_int_equal(channel_client_open(stage->loop, &params, &stage->client, &err), 0);
+    assert_int_equal(channel_client_open(fixture->loop, &params, &fixture->client, &err), 0);
 }
 
-static void run_until(struct stage *stage, bool (*is_done)(const struct stage *stage))
+static void run_until(struct fixture *fixture, bool (*is_done)(const struct fixture *fixture))
 {
-    struct loop *loop = stage->loop;
+    struct loop *loop = fixture->loop;
 
-    stage->is_done = is_done;
-    loop_timer_set(loop, &stage->give_up, monotime_add(monotime_now(), GIVE_UP_NS));
+    fixture->is_done = is_done;
+    loop_timer_set(loop, &fixture->timeout_timer, monotime_add(monotime_now(), TEST_TIMEOUT_NS));
     assert_int_equal(loop_run(loop), 0);
     loop_stop(loop, -1); /* may run again */
-    stage->is_done = NULL;
+    fixture->is_done = NULL;
 }
 
-static int stage_setup(void **ret_stage)
+static int fixture_setup(void **ret_fixture)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     struct err err;
 
-    memcpy(stage->folder, "/tmp/channel-XXXXXX", sizeof("/tmp/channel-XXXXXX"));
-    assert_non_null(mkdtemp(stage->folder));
-    snprintf(stage->path, sizeof(stage->path), "%s/sock", stage->folder);
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    loop_timer_init(&stage->give_up, "give up", handle_give_up, stage);
-    *ret_stage = stage;
+    memcpy(fixture->dir, "/tmp/channel-XXXXXX", sizeof("/tmp/channel-XXXXXX"));
+    assert_non_null(mkdtemp(fixture->dir));
+    snprintf(fixture->path, sizeof(fixture->path), "%s/sock", fixture->dir);
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->timeout_timer, "give up", handle_timeout, fixture);
+    *ret_fixture = fixture;
     return 0;
 }
 
-static int stage_teardown(void **slot)
+static int fixture_teardown(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    channel_client_close(stage->client);
-    channel_server_close(stage->server);
-    loop_free(stage->loop);
-    assert_int_equal(rmdir(stage->folder), 0); /* the socket is gone */
-    free(stage);
+    channel_client_close(fixture->client);
+    channel_server_close(fixture->server);
+    loop_free(fixture->loop);
+    assert_int_equal(rmdir(fixture->dir), 0); /* the socket is gone */
+    free(fixture);
     return 0;
 }
 
-static bool is_ready(const struct stage *stage)
+static bool is_ready(const struct fixture *fixture)
 {
-    return stage->readies == 1;
+    return fixture->ready_count == 1;
 }
 
-static bool is_lost(const struct stage *stage)
+static bool is_lost(const struct fixture *fixture)
 {
-    return stage->losses == 1;
+    return fixture->lost_count == 1;
 }
 
-static bool is_back(const struct stage *stage)
+static bool is_reconnected(const struct fixture *fixture)
 {
-    return stage->readies == 2;
+    return fixture->ready_count == 2;
 }
 
-static bool has_set(const struct stage *stage)
+static bool has_goal_set(const struct fixture *fixture)
 {
-    return stage->sets == 1;
+    return fixture->goal_set_count == 1;
 }
 
-static bool has_one_connect(const struct stage *stage)
+static bool has_one_connect(const struct fixture *fixture)
 {
-    return stage->connects == 1;
+    return fixture->connects == 1;
 }
 
-static bool has_one_close(const struct stage *stage)
+static bool has_one_close(const struct fixture *fixture)
 {
-    return stage->closes == 1;
+    return fixture->closes == 1;
 }
 
 /* 2000 states of 1 KB are more than a socket holds: the rest waits in the queue. */
-static void the_whole_snapshot_comes_before_ready(void **slot)
+static void the_whole_snapshot_comes_before_ready(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    stage->snapshot = 2000;
-    open_server(stage);
-    open_client(stage, getuid());
-    assert_int_equal(channel_client_commit(stage->client, false), -ENOTCONN);
-    run_until(stage, is_ready);
-    assert_int_equal(stage->states, 2000);
+    fixture->snapshot_size = 2000;
+    open_server(fixture);
+    open_client(fixture, getuid());
+    assert_int_equal(channel_client_commit(fixture->client, false), -ENOTCONN);
+    run_until(fixture, is_ready);
+    assert_int_equal(fixture->states, 2000);
 }
 
-static void goals_are_applied_together(void **slot)
+static void goals_are_applied_together(void **state)
 {
-    struct stage *stage = *slot;
-    struct note note = {.text = "goal"};
+    struct fixture *fixture = *state;
+    struct payload payload = {.text = "goal"};
 
-    open_server(stage);
-    open_client(stage, getuid());
-    run_until(stage, is_ready);
-    for (note.number = 1; note.number <= 500; note.number++)
-        assert_int_equal(channel_client_send_goal(stage->client, &goal_layout, &note), 0);
-    assert_int_equal(stage->sets, 0);
-    assert_int_equal(channel_client_commit(stage->client, true), 0);
-    run_until(stage, has_set);
-    assert_int_equal(stage->goals, 500);
-    assert_int_equal(stage->sum, 500 * 501 / 2);
-    assert_true(stage->partial);
+    open_server(fixture);
+    open_client(fixture, getuid());
+    run_until(fixture, is_ready);
+    for (payload.number = 1; payload.number <= 500; payload.number++)
+        assert_int_equal(channel_client_send_goal(fixture->client, &goal_layout, &payload), 0);
+    assert_int_equal(fixture->goal_set_count, 0);
+    assert_int_equal(channel_client_commit(fixture->client, true), 0);
+    run_until(fixture, has_goal_set);
+    assert_int_equal(fixture->goals, 500);
+    assert_int_equal(fixture->sum, 500 * 501 / 2);
+    assert_true(fixture->partial);
 }
 
-static void the_client_comes_back_after_its_server(void **slot)
+static void client_reconnects_after_server_restart(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    open_client(stage, getuid()); /* there is no server yet */
-    open_server(stage);
-    run_until(stage, is_ready);
-    channel_server_close(stage->server);
-    stage->server = NULL;
-    run_until(stage, is_lost);
-    assert_false(channel_client_is_ready(stage->client));
-    open_server(stage);
-    run_until(stage, is_back);
+    open_client(fixture, getuid()); /* there is no server yet */
+    open_server(fixture);
+    run_until(fixture, is_ready);
+    channel_server_close(fixture->server);
+    fixture->server = NULL;
+    run_until(fixture, is_lost);
+    assert_false(channel_client_is_ready(fixture->client));
+    open_server(fixture);
+    run_until(fixture, is_reconnected);
 }
 
-static bool has_sixteen_losses(const struct stage *stage)
+static bool has_sixteen_losses(const struct fixture *fixture)
 {
-    return stage->losses == 16;
+    return fixture->lost_count == 16;
 }
 
 /* As it is while two versions run: what one wants the other does not know. */
-static void a_server_that_cuts_us_is_asked_ever_more_seldom(void **slot)
+static void reconnects_back_off_when_rejected(void **state)
 {
-    static const struct wire_layout newer = {32, 2, sizeof(struct note), note_fields, "newer"};
-    struct stage *stage = *slot;
-    const struct monotime began = monotime_now();
+    static const struct wire_layout newer_layout = {32, 2, sizeof(struct payload), payload_fields,
+                                                    "newer"};
+    struct fixture *fixture = *state;
+    const struct monotime start_time = monotime_now();
 
-    stage->newer = &newer;
-    open_server(stage);
-    open_client(stage, getuid());
-    run_until(stage, has_sixteen_losses);
+    fixture->newer_layout = &newer_layout;
+    open_server(fixture);
+    open_client(fixture, getuid());
+    run_until(fixture, has_sixteen_losses);
     /* 20 ms and an eighth more each time; at 20 ms each it would be 0.3 s. */
-    assert_true(monotime_since(began, monotime_now()) > 600 * NS_PER_MS);
+    assert_true(monotime_since(start_time, monotime_now()) > 600 * NS_PER_MS);
 }
 
-static bool has_state(const struct stage *stage)
+static bool has_state(const struct fixture *fixture)
 {
-    return stage->states == 1;
+    return fixture->states == 1;
 }
 
 static void handle_connected_with_descriptor(void *owner, struct channel_peer *peer)
 {
-    const struct note note = {.text = "with a file"};
-    int ends[2];
+    const struct payload payload = {.text = "with a file"};
+    int pipe_fds[2];
 
     (void)owner;
-    assert_int_equal(pipe(ends), 0);
-    assert_int_equal(write(ends[1], "file", 4), 4);
-    assert_int_equal(channel_send(peer, &state_layout, &note, ends[0]), 0);
-    close(ends[0]);
-    close(ends[1]);
+    assert_int_equal(pipe(pipe_fds), 0);
+    assert_int_equal(write(pipe_fds[1], "file", 4), 4);
+    assert_int_equal(channel_send(peer, &state_layout, &payload, pipe_fds[0]), 0);
+    close(pipe_fds[0]);
+    close(pipe_fds[1]);
 }
 
-static void a_descriptor_comes_along(void **slot)
+static void passes_file_descriptor(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     const struct channel_server_params params = {
-        .path = stage->path,
+        .path = fixture->path,
         .group = (gid_t)-1,
         .goals = goal_layouts,
-        .owner = stage,
+        .owner = fixture,
         .connected = handle_connected_with_descriptor,
-        .goals_received = handle_wanted,
+        .goals_received = handle_goals,
     };
     struct err err;
 
-    assert_int_equal(channel_server_open(stage->loop, &params, &stage->server, &err), 0);
-    open_client(stage, getuid());
-    run_until(stage, has_state);
-    assert_string_equal(stage->descriptor_text, "file");
+    assert_int_equal(channel_server_open(fixture->loop, &params, &fixture->server, &err), 0);
+    open_client(fixture, getuid());
+    run_until(fixture, has_state);
+    assert_string_equal(fixture->descriptor_text, "file");
 }
 
-static int raw_connect(const struct stage *stage)
+static int raw_connect(const struct fixture *fixture)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 
-    snprintf(address.sun_path, sizeof(address.sun_path), "%s", stage->path);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s", fixture->path);
     assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
     return fd;
 }
 
 /* Each is cut, nothing is applied, and the others do not notice. */
-static void bad_clients_are_cut(void **slot)
+static void disconnects_misbehaving_clients(void **state)
 {
     static const struct {
-        const char *rule;
+        const char *description;
         uint8_t bytes[16];
         size_t length_bytes;
     } rows[] = {
@@ -370,99 +374,103 @@ static void bad_clients_are_cut(void **slot)
         {"generation 0", {1, 1, 7, 0, 0, 0, 0, 0, 0, 0, 0}, 11},
         {"one byte", {32}, 1},
     };
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    open_server(stage);
-    open_client(stage, getuid());
-    run_until(stage, is_ready);
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const int fd = raw_connect(stage);
-        stage->closes = 0;
-        assert_int_equal(send(fd, rows[at].bytes, rows[at].length_bytes, 0), rows[at].length_bytes);
-        run_until(stage, has_one_close);
-        if (stage->sets != 0)
-            fail_msg("%s: applied", rows[at].rule);
+    open_server(fixture);
+    open_client(fixture, getuid());
+    run_until(fixture, is_ready);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const int fd = raw_connect(fixture);
+        fixture->closes = 0;
+        assert_int_equal(send(fd, rows[i].bytes, rows[i].length_bytes, 0), rows[i].length_bytes);
+        run_until(fixture, has_one_close);
+        if (fixture->goal_set_count != 0)
+            fail_msg("%s: applied", rows[i].description);
         close(fd);
     }
-    assert_true(channel_client_is_ready(stage->client));
+    assert_true(channel_client_is_ready(fixture->client));
 }
 
 /* Peers that read nothing are cut at the queue's limit, so they cannot make us grow. */
-static void a_peer_that_never_reads_is_cut(void **slot)
+static void disconnects_peer_that_never_reads(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    struct note note = {.number = 1};
+    struct payload payload = {.number = 1};
 
-    memset(note.text, 'x', sizeof(note.text) - 1);
-    open_server(stage);
-    const int fd = raw_connect(stage);
-    run_until(stage, has_one_connect);
-    for (int at = 0; at < 8000; at++)
-        channel_broadcast(stage->server, &state_layout, &note);
-    run_until(stage, has_one_close);
-    assert_int_equal(channel_server_peer_count(stage->server), 0);
+    memset(payload.text, 'x', sizeof(payload.text) - 1);
+    open_server(fixture);
+    const int fd = raw_connect(fixture);
+    run_until(fixture, has_one_connect);
+    for (int i = 0; i < 8000; i++)
+        channel_broadcast(fixture->server, &state_layout, &payload);
+    run_until(fixture, has_one_close);
+    assert_int_equal(channel_server_peer_count(fixture->server), 0);
     close(fd);
 }
 
 /* Whoever waits to be accepted must not keep the loop busy meanwhile. */
-static void without_descriptors_the_loop_rests(void **slot)
+static void does_not_spin_when_out_of_fds(void **state)
 {
-    struct stage *stage = *slot;
-    struct rlimit before, none;
-    struct timespec began, ended;
+    struct fixture *fixture = *state;
+    struct rlimit before, low_limit;
+    struct timespec start_time, end_time;
 
-    open_server(stage);
-    const int fd = raw_connect(stage);
+    open_server(fixture);
+    const int fd = raw_connect(fixture);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    none = (struct rlimit){3, before.rlim_max};
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    loop_timer_set(stage->loop, &stage->give_up, monotime_add(monotime_now(), 300 * NS_PER_MS));
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &began);
-    assert_int_equal(loop_run(stage->loop), 1);
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ended);
+    low_limit = (struct rlimit){3, before.rlim_max};
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &low_limit), 0);
+    loop_timer_set(fixture->loop, &fixture->timeout_timer,
+                   monotime_add(monotime_now(), 300 * NS_PER_MS));
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &start_time);
+    assert_int_equal(loop_run(fixture->loop), 1);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &end_time);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
     const int64_t used_ns =
-        (ended.tv_sec - began.tv_sec) * NS_PER_S + ended.tv_nsec - began.tv_nsec;
+        (end_time.tv_sec - start_time.tv_sec) * NS_PER_S + end_time.tv_nsec - start_time.tv_nsec;
     assert_true(used_ns < 50 * NS_PER_MS);
-    loop_timer_set(stage->loop, &stage->give_up, monotime_add(monotime_now(), GIVE_UP_NS));
-    run_until(stage, has_one_connect);
+    loop_timer_set(fixture->loop, &fixture->timeout_timer,
+                   monotime_add(monotime_now(), TEST_TIMEOUT_NS));
+    run_until(fixture, has_one_connect);
     close(fd);
 }
 
-static void two_servers_do_not_share_a_path(void **slot)
+static void rejects_second_server_on_same_path(void **state)
 {
-    struct stage *stage = *slot;
-    const struct channel_server_params params = {.path = stage->path,
+    struct fixture *fixture = *state;
+    const struct channel_server_params params = {.path = fixture->path,
                                                  .group = (gid_t)-1,
                                                  .goals = goal_layouts,
-                                                 .goals_received = handle_wanted};
+                                                 .goals_received = handle_goals};
     struct channel_server *second;
     struct err err;
 
-    open_server(stage);
-    assert_int_equal(channel_server_open(stage->loop, &params, &second, &err), -EADDRINUSE);
+    open_server(fixture);
+    assert_int_equal(channel_server_open(fixture->loop, &params, &second, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "is served by another process"));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_whole_snapshot_comes_before_ready, stage_setup,
-                                        stage_teardown),
-        cmocka_unit_test_setup_teardown(goals_are_applied_together, stage_setup, stage_teardown),
-        cmocka_unit_test_setup_teardown(the_client_comes_back_after_its_server, stage_setup,
-                                        stage_teardown),
-        cmocka_unit_test_setup_teardown(a_server_that_cuts_us_is_asked_ever_more_seldom,
-                                        stage_setup, stage_teardown),
-        cmocka_unit_test_setup_teardown(a_descriptor_comes_along, stage_setup, stage_teardown),
-        cmocka_unit_test_setup_teardown(bad_clients_are_cut, stage_setup, stage_teardown),
-        cmocka_unit_test_setup_teardown(a_peer_that_never_reads_is_cut, stage_setup,
-                                        stage_teardown),
-        cmocka_unit_test_setup_teardown(without_descriptors_the_loop_rests, stage_setup,
-                                        stage_teardown),
-        cmocka_unit_test_setup_teardown(two_servers_do_not_share_a_path, stage_setup,
-                                        stage_teardown),
+        cmocka_unit_test_setup_teardown(the_whole_snapshot_comes_before_ready, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(goals_are_applied_together, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(client_reconnects_after_server_restart, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(reconnects_back_off_when_rejected, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(passes_file_descriptor, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(disconnects_misbehaving_clients, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(disconnects_peer_that_never_reads, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(does_not_spin_when_out_of_fds, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(rejects_second_server_on_same_path, fixture_setup,
+                                        fixture_teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

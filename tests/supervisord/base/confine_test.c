@@ -27,15 +27,15 @@
 #define GROUP "www-data"
 
 /* What a child found out about itself, in memory it shares with the test. */
-struct found {
-    int returned;
+struct child_state {
+    int result;
     struct err err;
     uid_t uid;
     uid_t saved_uid;
     gid_t gid;
     int group_count;
     gid_t group;
-    bool has_kept;     /* CAP_NET_RAW, effective */
+    bool has_required; /* CAP_NET_RAW, effective */
     bool has_optional; /* CAP_SYS_NICE */
     bool has_other;    /* CAP_SYS_ADMIN or CAP_SETUID */
     bool has_inherited;
@@ -43,64 +43,66 @@ struct found {
     bool can_return_to_root;
     int no_new_privileges;
     int dumpable;
-    rlim_t core;
+    rlim_t core_limit;
     mode_t mask;
 };
 
-static bool has(capng_type_t set, unsigned capability)
+static bool has_capability(capng_type_t set, unsigned capability)
 {
     return capng_have_capability(set, capability) == 1;
 }
 
-static void look(struct found *found)
+static void read_child_state(struct child_state *child_state)
 {
     uid_t effective;
-    struct rlimit core;
+    struct rlimit core_limit;
 
-    getresuid(&found->uid, &effective, &found->saved_uid);
-    found->gid = getegid();
-    found->group_count = getgroups(1, &found->group);
+    getresuid(&child_state->uid, &effective, &child_state->saved_uid);
+    child_state->gid = getegid();
+    child_state->group_count = getgroups(1, &child_state->group);
     capng_get_caps_process();
-    found->has_kept = has(CAPNG_EFFECTIVE, CAP_NET_RAW);
-    found->has_optional = has(CAPNG_EFFECTIVE, CAP_SYS_NICE);
-    found->has_other = has(CAPNG_PERMITTED, CAP_SYS_ADMIN) || has(CAPNG_PERMITTED, CAP_SETUID);
-    found->has_inherited = has(CAPNG_INHERITABLE, CAP_NET_RAW) || has(CAPNG_AMBIENT, CAP_NET_RAW);
-    found->has_bounding =
+    child_state->has_required = has_capability(CAPNG_EFFECTIVE, CAP_NET_RAW);
+    child_state->has_optional = has_capability(CAPNG_EFFECTIVE, CAP_SYS_NICE);
+    child_state->has_other = has_capability(CAPNG_PERMITTED, CAP_SYS_ADMIN) ||
+                             has_capability(CAPNG_PERMITTED, CAP_SETUID);
+    child_state->has_inherited = has_capability(CAPNG_INHERITABLE, CAP_NET_RAW) ||
+                                 has_capability(CAPNG_AMBIENT, CAP_NET_RAW);
+    child_state->has_bounding =
         prctl(PR_CAPBSET_READ, CAP_NET_RAW) == 1 || prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 1;
-    found->no_new_privileges = prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0);
-    found->dumpable = prctl(PR_GET_DUMPABLE, 0, 0, 0, 0);
-    getrlimit(RLIMIT_CORE, &core);
-    found->core = core.rlim_max;
-    found->mask = umask(0);
-    found->can_return_to_root = setuid(0) == 0;
+    child_state->no_new_privileges = prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0);
+    child_state->dumpable = prctl(PR_GET_DUMPABLE, 0, 0, 0, 0);
+    getrlimit(RLIMIT_CORE, &core_limit);
+    child_state->core_limit = core_limit.rlim_max;
+    child_state->mask = umask(0);
+    child_state->can_return_to_root = setuid(0) == 0;
 }
 
-struct step {
-    void (*before)(void); /* in the child; may be NULL */
+struct scenario {
+    void (*prepare)(void); /* in the child; may be NULL */
     struct confine_params params;
 };
 
 /* The child ends by a signal, so that nothing of the test's own is run or checked twice. */
-static void confine_in_child(const struct step *step, struct found *ret_found)
+static void confine_in_child(const struct scenario *scenario, struct child_state *ret_child_state)
 {
-    struct found *found =
-        mmap(NULL, sizeof(*found), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    assert_true(found != MAP_FAILED);
+    struct child_state *child_state =
+        mmap(NULL, sizeof(*child_state), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(child_state != MAP_FAILED);
     fflush(NULL);
     const pid_t pid = fork();
     if (pid == 0) {
-        if (step->before != NULL)
-            step->before();
-        found->returned = confine_self(&step->params, &found->err);
-        look(found);
+        if (scenario->prepare != NULL)
+            scenario->prepare();
+        child_state->result = confine_self(&scenario->params, &child_state->err);
+        read_child_state(child_state);
         raise(SIGKILL);
     }
     waitpid(pid, NULL, 0);
-    *ret_found = *found;
-    munmap(found, sizeof(*found));
+    *ret_child_state = *child_state;
+    munmap(child_state, sizeof(*child_state));
 }
 
-static void need_root(void)
+static void skip_unless_root(void)
 {
     if (geteuid() != 0) {
         print_message("skipped: needs root\n");
@@ -108,29 +110,29 @@ static void need_root(void)
     }
 }
 
-static void check_confined(const struct found *found)
+static void check_confined(const struct child_state *child_state)
 {
     uid_t uid;
     gid_t gid;
     struct err err;
 
     assert_int_equal(confine_lookup_user(USER, &uid, &gid, &err), 0);
-    if (found->returned != 0)
-        fail_msg("refused: %s", found->err.text);
-    assert_int_equal(found->uid, uid);
-    assert_int_equal(found->saved_uid, uid);
-    assert_int_equal(found->gid, gid);
-    assert_false(found->has_other);
-    assert_false(found->has_inherited);
-    assert_false(found->can_return_to_root);
-    assert_int_equal(found->dumpable, 0);
-    assert_int_equal(found->core, 0);
-    assert_int_equal(found->mask, 0077);
+    if (child_state->result != 0)
+        fail_msg("refused: %s", child_state->err.text);
+    assert_int_equal(child_state->uid, uid);
+    assert_int_equal(child_state->saved_uid, uid);
+    assert_int_equal(child_state->gid, gid);
+    assert_false(child_state->has_other);
+    assert_false(child_state->has_inherited);
+    assert_false(child_state->can_return_to_root);
+    assert_int_equal(child_state->dumpable, 0);
+    assert_int_equal(child_state->core_limit, 0);
+    assert_int_equal(child_state->mask, 0077);
 }
 
-static void root_becomes_the_user_with_what_it_keeps(void **state)
+static void root_drops_to_user_with_listed_caps(void **state)
 {
-    const struct step step = {
+    const struct scenario scenario = {
         .params = {.user = USER,
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
@@ -138,48 +140,48 @@ static void root_becomes_the_user_with_what_it_keeps(void **state)
                    .optional_count = 1,
                    .group = GROUP},
     };
-    struct found found;
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&step, &found);
-    check_confined(&found);
-    assert_true(found.has_kept);
-    assert_true(found.has_optional);
-    assert_false(found.has_bounding);
-    assert_int_equal(found.group_count, 1);
-    assert_int_equal(found.group, getgrnam(GROUP)->gr_gid);
-    assert_int_equal(found.no_new_privileges, 1);
+    skip_unless_root();
+    confine_in_child(&scenario, &child_state);
+    check_confined(&child_state);
+    assert_true(child_state.has_required);
+    assert_true(child_state.has_optional);
+    assert_false(child_state.has_bounding);
+    assert_int_equal(child_state.group_count, 1);
+    assert_int_equal(child_state.group, getgrnam(GROUP)->gr_gid);
+    assert_int_equal(child_state.no_new_privileges, 1);
 }
 
-static void without_capabilities_nothing_is_left(void **state)
+static void drops_all_capabilities_by_default(void **state)
 {
-    const struct step step = {.params = {.user = USER}};
-    struct found found;
+    const struct scenario scenario = {.params = {.user = USER}};
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&step, &found);
-    check_confined(&found);
-    assert_false(found.has_kept);
-    assert_false(found.has_optional);
-    assert_int_equal(found.group_count, 0);
+    skip_unless_root();
+    confine_in_child(&scenario, &child_state);
+    check_confined(&child_state);
+    assert_false(child_state.has_required);
+    assert_false(child_state.has_optional);
+    assert_int_equal(child_state.group_count, 0);
 }
 
-static void the_launcher_may_leave_new_privileges_to_its_children(void **state)
+static void no_new_privs_can_be_left_unset(void **state)
 {
-    const struct step step = {.params = {.user = USER, .keep_new_privileges = true}};
-    struct found found;
+    const struct scenario scenario = {.params = {.user = USER, .keep_new_privileges = true}};
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&step, &found);
-    check_confined(&found);
-    assert_int_equal(found.no_new_privileges, 0);
+    skip_unless_root();
+    confine_in_child(&scenario, &child_state);
+    check_confined(&child_state);
+    assert_int_equal(child_state.no_new_privileges, 0);
 }
 
 /* As systemd starts us: User= and AmbientCapabilities=. */
-static void be_started_by_systemd(void)
+static void simulate_systemd_start(void)
 {
     uid_t uid;
     gid_t gid;
@@ -193,67 +195,67 @@ static void be_started_by_systemd(void)
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_NET_RAW, 0, 0);
 }
 
-static void a_user_already_keeps_what_it_was_given(void **state)
+static void non_root_keeps_ambient_capabilities(void **state)
 {
-    const struct step step = {
-        .before = be_started_by_systemd,
+    const struct scenario scenario = {
+        .prepare = simulate_systemd_start,
         .params = {.user = USER,
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
                    .optional = {CAP_SYS_NICE},
                    .optional_count = 1},
     };
-    struct found found;
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&step, &found);
-    check_confined(&found);
-    assert_true(found.has_kept);
-    assert_false(found.has_optional);
-    assert_int_equal(found.no_new_privileges, 1);
+    skip_unless_root();
+    confine_in_child(&scenario, &child_state);
+    check_confined(&child_state);
+    assert_true(child_state.has_required);
+    assert_false(child_state.has_optional);
+    assert_int_equal(child_state.no_new_privileges, 1);
 }
 
-static void a_missing_capability_is_named(void **state)
+static void error_names_missing_capability(void **state)
 {
-    const struct step step = {
-        .before = be_started_by_systemd,
+    const struct scenario scenario = {
+        .prepare = simulate_systemd_start,
         .params = {.user = USER, .capabilities = {CAP_NET_ADMIN}, .capability_count = 1},
     };
-    struct found found;
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&step, &found);
-    assert_int_equal(found.returned, -EPERM);
-    assert_non_null(strstr(found.err.text, "net_admin"));
+    skip_unless_root();
+    confine_in_child(&scenario, &child_state);
+    assert_int_equal(child_state.result, -EPERM);
+    assert_non_null(strstr(child_state.err.text, "net_admin"));
 }
 
-static void an_unknown_user_or_group_is_named(void **state)
+static void error_names_unknown_user_or_group(void **state)
 {
-    const struct step no_user = {.params = {.user = "nobody-has-this-name"}};
-    const struct step no_group = {.params = {.user = USER, .group = "nobody-has-this-group"}};
-    struct found found;
+    const struct scenario no_user = {.params = {.user = "nobody-has-this-name"}};
+    const struct scenario no_group = {.params = {.user = USER, .group = "nobody-has-this-group"}};
+    struct child_state child_state;
 
     (void)state;
-    need_root();
-    confine_in_child(&no_user, &found);
-    assert_int_equal(found.returned, -ENOENT);
-    assert_non_null(strstr(found.err.text, "user nobody-has-this-name"));
-    confine_in_child(&no_group, &found);
-    assert_int_equal(found.returned, -ENOENT);
-    assert_non_null(strstr(found.err.text, "group nobody-has-this-group"));
+    skip_unless_root();
+    confine_in_child(&no_user, &child_state);
+    assert_int_equal(child_state.result, -ENOENT);
+    assert_non_null(strstr(child_state.err.text, "user nobody-has-this-name"));
+    confine_in_child(&no_group, &child_state);
+    assert_int_equal(child_state.result, -ENOENT);
+    assert_non_null(strstr(child_state.err.text, "group nobody-has-this-group"));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(root_becomes_the_user_with_what_it_keeps),
-        cmocka_unit_test(without_capabilities_nothing_is_left),
-        cmocka_unit_test(the_launcher_may_leave_new_privileges_to_its_children),
-        cmocka_unit_test(a_user_already_keeps_what_it_was_given),
-        cmocka_unit_test(a_missing_capability_is_named),
-        cmocka_unit_test(an_unknown_user_or_group_is_named),
+        cmocka_unit_test(root_drops_to_user_with_listed_caps),
+        cmocka_unit_test(drops_all_capabilities_by_default),
+        cmocka_unit_test(no_new_privs_can_be_left_unset),
+        cmocka_unit_test(non_root_keeps_ambient_capabilities),
+        cmocka_unit_test(error_names_missing_capability),
+        cmocka_unit_test(error_names_unknown_user_or_group),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,7 @@
 #include "base/macro.h"
 
 struct row {
-    const char *sentence;
+    const char *message;
     const char *id;
 };
 
@@ -22,16 +22,16 @@ static const struct row rows[] = {
     {"worded anew" LOG_ID("foobar"), "343e1662793c64bf6f0d3597ba446f18"},
 };
 
-static void rows_hold(void **state)
+static void ids_match_hash_test_vectors(void **state)
 {
     char text[EVENT_ID_BYTES];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        assert_string_equal(event_id_format(rows[at].sentence, text), rows[at].id);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        assert_string_equal(event_id_format(rows[i].message, text), rows[i].id);
 }
 
-static void people_read_the_new_wording(void **state)
+static void log_id_suffix_is_not_displayed(void **state)
 {
     (void)state;
     assert_int_equal(event_id_text_bytes("new" LOG_ID("foobar")), 3);
@@ -41,8 +41,8 @@ static void people_read_the_new_wording(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rows_hold),
-        cmocka_unit_test(people_read_the_new_wording),
+        cmocka_unit_test(ids_match_hash_test_vectors),
+        cmocka_unit_test(log_id_suffix_is_not_displayed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,13 +13,13 @@
 #include "base/macro.h"
 
 struct row {
-    const char *rule;
+    const char *description;
     const char *pairs;
     const char *fields; /* all of them, one after the other */
 };
 
-#define NAME_58 "a123456789b123456789c123456789d123456789e123456789f1234567"
-#define NAME_UP "A123456789B123456789C123456789D123456789E123456789F1234567"
+#define NAME_58       "a123456789b123456789c123456789d123456789e123456789f1234567"
+#define NAME_58_UPPER "A123456789B123456789C123456789D123456789E123456789F1234567"
 
 static const struct row rows[] = {
     {"nothing", "", ""},
@@ -35,46 +35,46 @@ static const struct row rows[] = {
     {"words end the fields", "a=1 loose words b=2", "REGHA_A=1\n"},
     {"a name of other bytes is no name", "a-b=1", ""},
     {"no name", "=1", ""},
-    {"the longest name", NAME_58 "=1", "REGHA_" NAME_UP "=1\n"},
+    {"the longest name", NAME_58 "=1", "REGHA_" NAME_58_UPPER "=1\n"},
     {"a name that the journal would drop", NAME_58 "x=1", ""},
 };
 
-static void rows_hold(void **state)
+static void converts_pairs_to_journal_fields(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const char *pairs = rows[at].pairs;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const char *pairs = rows[i].pairs;
         char fields[4 * FIELD_BYTES] = "";
         char field[FIELD_BYTES];
         size_t used = 0;
 
         while (field_next(&pairs, field))
             used += (size_t)snprintf(fields + used, sizeof(fields) - used, "%s", field);
-        if (strcmp(fields, rows[at].fields) != 0)
-            fail_msg("%s: \"%s\", want \"%s\"", rows[at].rule, fields, rows[at].fields);
+        if (strcmp(fields, rows[i].fields) != 0)
+            fail_msg("%s: \"%s\", want \"%s\"", rows[i].description, fields, rows[i].fields);
     }
 }
 
-static void a_long_value_is_cut_and_still_ends_its_line(void **state)
+static void truncated_value_keeps_its_newline(void **state)
 {
     char pairs[2 * FIELD_BYTES] = "a=";
     char field[FIELD_BYTES];
-    const char *at = pairs;
+    const char *cursor = pairs;
 
     (void)state;
     memset(pairs + 2, 'x', FIELD_BYTES);
     pairs[2 + FIELD_BYTES] = '\0';
-    assert_true(field_next(&at, field));
+    assert_true(field_next(&cursor, field));
     assert_int_equal(strlen(field), FIELD_BYTES - 1);
     assert_string_equal(field + FIELD_BYTES - 3, "x\n");
-    assert_false(field_next(&at, field));
+    assert_false(field_next(&cursor, field));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rows_hold),
-        cmocka_unit_test(a_long_value_is_cut_and_still_ends_its_line),
+        cmocka_unit_test(converts_pairs_to_journal_fields),
+        cmocka_unit_test(truncated_value_keeps_its_newline),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,13 +20,13 @@
 
 #define PATH_BYTES 64
 
-static void check_refused(const char *path, int result, const char *said)
+static void assert_read_fails(const char *path, int result, const char *expected_error)
 {
     struct file file = {.bytes = NULL};
     struct err err = {""};
 
     assert_int_equal(file_read(path, 8, &file, &err), result);
-    assert_string_equal(err.text, said);
+    assert_string_equal(err.text, expected_error);
     assert_null(file.bytes);
 }
 
@@ -39,15 +39,15 @@ static void write_file(const char *path, const char *text)
     assert_int_equal(fclose(out), 0);
 }
 
-static void test_read(void **state)
+static void test_reads_only_small_regular_files(void **state)
 {
-    char folder[] = "/tmp/regha-file-XXXXXX", path[PATH_BYTES];
+    char dir[] = "/tmp/regha-file-XXXXXX", path[PATH_BYTES];
     struct file file;
     struct err err;
 
     (void)state;
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/file", folder);
+    assert_non_null(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/file", dir);
     write_file(path, "12345678");
     assert_int_equal(file_read(path, 8, &file, &err), 0);
     assert_int_equal(file.length_bytes, 8);
@@ -60,15 +60,15 @@ static void test_read(void **state)
     assert_string_equal(file.bytes, "");
     file_free(&file);
     write_file(path, "123456789");
-    check_refused(path, -EFBIG, "has 9 bytes, must have at most 8");
+    assert_read_fails(path, -EFBIG, "has 9 bytes, must have at most 8");
     unlink(path);
     assert_int_equal(mkfifo(path, 0600), 0);
-    check_refused(path, -EINVAL, "is a FIFO, must be a file");
+    assert_read_fails(path, -EINVAL, "is a FIFO, must be a file");
     unlink(path);
-    check_refused(path, -ENOENT, "cannot be opened: No such file or directory");
-    check_refused(folder, -EISDIR, "is a folder, must be a file");
-    check_refused("/dev/zero", -EINVAL, "is a device or a socket, must be a file");
-    rmdir(folder);
+    assert_read_fails(path, -ENOENT, "cannot be opened: No such file or directory");
+    assert_read_fails(dir, -EISDIR, "is a folder, must be a file");
+    assert_read_fails("/dev/zero", -EINVAL, "is a device or a socket, must be a file");
+    rmdir(dir);
 }
 
 static void expect_file(const char *path, const char *text, mode_t mode)
@@ -116,7 +116,8 @@ static void test_replace(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_read), cmocka_unit_test(test_replace)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_reads_only_small_regular_files),
+                                       cmocka_unit_test(test_replace)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

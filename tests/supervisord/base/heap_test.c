@@ -11,21 +11,21 @@
 #include "base/heap.h"
 #include "base/loop.h"
 
-#define TIMERS 200
-#define STEPS  20000
-#define SPAN   500 /* few enough that deadlines are the same now and then */
+#define TIMERS         200
+#define STEPS          20000
+#define DEADLINE_RANGE 500 /* few enough that deadlines are the same now and then */
 
 static struct monotime earliest_of(const struct loop_timer *timers)
 {
     struct monotime earliest = MONOTIME_NEVER;
 
-    for (size_t at = 0; at < TIMERS; at++)
-        if (timers[at].slot != HEAP_NO_SLOT && timers[at].deadline.ns < earliest.ns)
-            earliest = timers[at].deadline;
+    for (size_t i = 0; i < TIMERS; i++)
+        if (timers[i].slot != HEAP_NO_SLOT && timers[i].deadline.ns < earliest.ns)
+            earliest = timers[i].deadline;
     return earliest;
 }
 
-static void the_earliest_is_first_whatever_moves(void **unused)
+static void earliest_deadline_is_always_first(void **unused)
 {
     struct loop_timer timers[TIMERS];
     struct heap_entry entries[TIMERS];
@@ -33,15 +33,15 @@ static void the_earliest_is_first_whatever_moves(void **unused)
 
     (void)unused;
     srand(1);
-    for (size_t at = 0; at < TIMERS; at++)
-        loop_timer_init(&timers[at], "any", NULL, NULL);
+    for (size_t i = 0; i < TIMERS; i++)
+        loop_timer_init(&timers[i], "any", NULL, NULL);
     for (size_t step = 0; step < STEPS; step++) {
         struct loop_timer *timer = &timers[rand() % TIMERS];
 
         if (rand() % 4 == 0 && timer->slot != HEAP_NO_SLOT) {
             heap_remove(&heap, timer);
         } else {
-            timer->deadline = (struct monotime){rand() % SPAN};
+            timer->deadline = (struct monotime){rand() % DEADLINE_RANGE};
             heap_put(&heap, timer);
         }
         const struct loop_timer *first = heap_first(&heap);
@@ -53,7 +53,7 @@ static void the_earliest_is_first_whatever_moves(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_earliest_is_first_whatever_moves),
+        cmocka_unit_test(earliest_deadline_is_always_first),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,59 +18,59 @@
 #include "base/macro.h"
 
 /* stderr is one end of a pipe or socket during a test. */
-struct stage {
-    int kept_stderr;
+struct capture {
+    int saved_stderr;
     int read_end;
     char text[16 * PIPE_BUF];
 };
 
-static void stage_open(struct stage *stage, const int ends[2])
+static void capture_open(struct capture *capture, const int fds[2])
 {
-    stage->kept_stderr = dup(STDERR_FILENO);
-    stage->read_end = ends[0];
-    dup2(ends[1], STDERR_FILENO);
-    close(ends[1]);
+    capture->saved_stderr = dup(STDERR_FILENO);
+    capture->read_end = fds[0];
+    dup2(fds[1], STDERR_FILENO);
+    close(fds[1]);
     log_open("tested", LOG_LEVEL_INFO);
 }
 
-static void stage_open_pipe(struct stage *stage)
+static void capture_open_pipe(struct capture *capture)
 {
-    int ends[2];
+    int fds[2];
 
-    assert_int_equal(pipe(ends), 0);
-    stage_open(stage, ends);
+    assert_int_equal(pipe(fds), 0);
+    capture_open(capture, fds);
 }
 
-static const char *stage_read(struct stage *stage)
+static const char *capture_read(struct capture *capture)
 {
     ssize_t used = 0;
 
-    fcntl(stage->read_end, F_SETFL, O_NONBLOCK);
-    used = read(stage->read_end, stage->text, sizeof(stage->text) - 1);
-    stage->text[used > 0 ? used : 0] = '\0';
-    return stage->text;
+    fcntl(capture->read_end, F_SETFL, O_NONBLOCK);
+    used = read(capture->read_end, capture->text, sizeof(capture->text) - 1);
+    capture->text[used > 0 ? used : 0] = '\0';
+    return capture->text;
 }
 
-static void stage_close(struct stage *stage)
+static void capture_close(struct capture *capture)
 {
-    dup2(stage->kept_stderr, STDERR_FILENO);
-    close(stage->kept_stderr);
-    close(stage->read_end);
+    dup2(capture->saved_stderr, STDERR_FILENO);
+    close(capture->saved_stderr);
+    close(capture->read_end);
     log_open("tested", LOG_LEVEL_INFO);
 }
 
-static void a_line_has_level_program_sentence_and_fields(void **state)
+static void line_has_level_program_message_and_fields(void **state)
 {
-    struct stage stage;
+    struct capture capture;
 
     (void)state;
-    stage_open_pipe(&stage);
+    capture_open_pipe(&capture);
     log_info("it went well", "");
     log_err("it went wrong", "vrid=%d reason=\"%s\"", 51, "two words");
     log_warning("line break", "text=a\nb");
     log_debug("too much", "");
-    const char *text = stage_read(&stage);
-    stage_close(&stage);
+    const char *text = capture_read(&capture);
+    capture_close(&capture);
     assert_string_equal(text, "info tested: it went well\n"
                               "err tested: it went wrong vrid=51 reason=\"two words\"\n"
                               "warning tested: line break text=a b\n");
@@ -78,44 +78,44 @@ static void a_line_has_level_program_sentence_and_fields(void **state)
 
 static void a_level_can_be_changed(void **state)
 {
-    struct stage stage;
+    struct capture capture;
 
     (void)state;
-    stage_open_pipe(&stage);
+    capture_open_pipe(&capture);
     log_set_level(LOG_LEVEL_ERR);
     log_warning("hidden", "");
     log_set_level(LOG_LEVEL_DEBUG);
     log_debug("shown", "");
-    const char *text = stage_read(&stage);
-    stage_close(&stage);
+    const char *text = capture_read(&capture);
+    capture_close(&capture);
     assert_string_equal(text, "debug tested: shown\n");
 }
 
-static void a_socket_gets_the_same(void **state)
+static void logs_to_socket(void **state)
 {
-    struct stage stage;
-    int ends[2];
+    struct capture capture;
+    int fds[2];
 
     (void)state;
-    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-    stage_open(&stage, ends);
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+    capture_open(&capture, fds);
     log_info("hello" LOG_ID("first wording"), "a=1");
-    const char *text = stage_read(&stage);
-    stage_close(&stage);
+    const char *text = capture_read(&capture);
+    capture_close(&capture);
     assert_string_equal(text, "info tested: hello a=1\n");
 }
 
-static void a_long_line_is_cut_and_ends(void **state)
+static void truncated_line_keeps_its_newline(void **state)
 {
-    static char words[3 * PIPE_BUF];
-    struct stage stage;
+    static char long_text[3 * PIPE_BUF];
+    struct capture capture;
 
     (void)state;
-    memset(words, 'x', sizeof(words) - 1);
-    stage_open_pipe(&stage);
-    log_info("long", "text=%s", words);
-    const char *text = stage_read(&stage);
-    stage_close(&stage);
+    memset(long_text, 'x', sizeof(long_text) - 1);
+    capture_open_pipe(&capture);
+    log_info("long", "text=%s", long_text);
+    const char *text = capture_read(&capture);
+    capture_close(&capture);
     assert_int_equal(strlen(text), PIPE_BUF);
     assert_string_equal(text + PIPE_BUF - 2, "x\n");
 }
@@ -124,84 +124,84 @@ static void fill_until_dropped(int lines)
 {
     const uint64_t before = log_dropped();
 
-    for (int at = 0; at < 100000 && log_dropped() < before + (uint64_t)lines; at++)
-        log_info("nobody reads this", "at=%d", at);
+    for (int i = 0; i < 100000 && log_dropped() < before + (uint64_t)lines; i++)
+        log_info("nobody reads this", "at=%d", i);
     assert_int_equal(log_dropped(), before + (uint64_t)lines);
 }
 
-static void empty(struct stage *stage)
+static void capture_drain(struct capture *capture)
 {
-    while (*stage_read(stage) != '\0')
+    while (*capture_read(capture) != '\0')
         ;
 }
 
 /* The process would hang here, and the test's time-out say so. */
-static void a_full_stderr_blocks_nobody(void **state)
+static void check_full_stderr_drops_lines(void **state)
 {
-    struct stage *stage = *state;
+    struct capture *capture = *state;
 
     fill_until_dropped(3);
-    empty(stage);
+    capture_drain(capture);
     log_info("again", "");
-    assert_string_equal(stage_read(stage),
+    assert_string_equal(capture_read(capture),
                         "warning tested: log lines were dropped, for stderr was not read "
                         "count=3\ninfo tested: again\n");
     log_info("once more", "");
-    assert_string_equal(stage_read(stage), "info tested: once more\n");
+    assert_string_equal(capture_read(capture), "info tested: once more\n");
 }
 
-static void a_full_pipe_blocks_nobody(void **state)
+static void full_pipe_does_not_block(void **state)
 {
-    struct stage stage;
-    void *stage_pointer = &stage;
+    struct capture capture;
+    void *capture_pointer = &capture;
 
     (void)state;
-    stage_open_pipe(&stage);
-    a_full_stderr_blocks_nobody(&stage_pointer);
-    stage_close(&stage);
+    capture_open_pipe(&capture);
+    check_full_stderr_drops_lines(&capture_pointer);
+    capture_close(&capture);
 }
 
-static void a_full_socket_blocks_nobody(void **state)
+static void full_socket_does_not_block(void **state)
 {
-    struct stage stage;
-    void *stage_pointer = &stage;
-    int ends[2];
+    struct capture capture;
+    void *capture_pointer = &capture;
+    int fds[2];
 
     (void)state;
-    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-    stage_open(&stage, ends);
-    a_full_stderr_blocks_nobody(&stage_pointer);
-    stage_close(&stage);
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
+    capture_open(&capture, fds);
+    check_full_stderr_drops_lines(&capture_pointer);
+    capture_close(&capture);
 }
 
-static void other_users_of_a_pipe_may_still_wait(void **state)
+static void shared_pipe_stays_in_blocking_mode(void **state)
 {
-    struct stage stage;
+    struct capture capture;
 
     (void)state;
-    stage_open_pipe(&stage);
+    capture_open_pipe(&capture);
     const int flags = fcntl(STDERR_FILENO, F_GETFL);
-    stage_close(&stage);
+    capture_close(&capture);
     assert_int_equal(flags & O_NONBLOCK, 0);
 }
 
-static void errno_is_kept(void **state)
+static void preserves_errno(void **state)
 {
-    struct stage stage;
+    struct capture capture;
 
     (void)state;
-    stage_open_pipe(&stage);
-    close(stage.read_end);
-    stage.read_end = dup(STDIN_FILENO);
+    capture_open_pipe(&capture);
+    close(capture.read_end);
+    capture.read_end = dup(STDIN_FILENO);
     errno = EXDEV;
     log_info("nobody is there", "");
-    const int kept = errno;
-    stage_close(&stage);
-    assert_int_equal(kept, EXDEV);
+    const int errno_after = errno;
+    capture_close(&capture);
+    assert_int_equal(errno_after, EXDEV);
 }
 
 struct quote_row {
-    const char *rule;
+    const char *description;
     const char *text;
     size_t size_bytes;
     const char *quoted;
@@ -217,20 +217,20 @@ static const struct quote_row quote_rows[] = {
     {"room for the end only", "abc", 1, ""},
 };
 
-static void quote_rows_hold(void **state)
+static void quote_escapes_and_truncates(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(quote_rows); at++) {
-        const struct quote_row *row = &quote_rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(quote_rows); i++) {
+        const struct quote_row *row = &quote_rows[i];
         char quoted[32];
 
         log_quote(row->text, quoted, row->size_bytes);
         if (strcmp(quoted, row->quoted) != 0)
-            fail_msg("%s: \"%s\", want \"%s\"", row->rule, quoted, row->quoted);
+            fail_msg("%s: \"%s\", want \"%s\"", row->description, quoted, row->quoted);
     }
 }
 
-static void a_limit_lets_one_pass_and_counts_the_rest(void **state)
+static void rate_limit_counts_suppressed_lines(void **state)
 {
     const struct monotime start = {1000};
     struct log_limit limit = {{0}, 0};
@@ -250,16 +250,16 @@ static void a_limit_lets_one_pass_and_counts_the_rest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_line_has_level_program_sentence_and_fields),
+        cmocka_unit_test(line_has_level_program_message_and_fields),
         cmocka_unit_test(a_level_can_be_changed),
-        cmocka_unit_test(a_socket_gets_the_same),
-        cmocka_unit_test(a_long_line_is_cut_and_ends),
-        cmocka_unit_test(a_full_pipe_blocks_nobody),
-        cmocka_unit_test(a_full_socket_blocks_nobody),
-        cmocka_unit_test(other_users_of_a_pipe_may_still_wait),
-        cmocka_unit_test(errno_is_kept),
-        cmocka_unit_test(quote_rows_hold),
-        cmocka_unit_test(a_limit_lets_one_pass_and_counts_the_rest),
+        cmocka_unit_test(logs_to_socket),
+        cmocka_unit_test(truncated_line_keeps_its_newline),
+        cmocka_unit_test(full_pipe_does_not_block),
+        cmocka_unit_test(full_socket_does_not_block),
+        cmocka_unit_test(shared_pipe_stays_in_blocking_mode),
+        cmocka_unit_test(preserves_errno),
+        cmocka_unit_test(quote_escapes_and_truncates),
+        cmocka_unit_test(rate_limit_counts_suppressed_lines),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

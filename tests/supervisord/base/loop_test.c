@@ -14,7 +14,7 @@
 
 #define TIMERS 100
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct loop_timer timers[TIMERS];
     struct loop_io io;
@@ -24,238 +24,238 @@ struct stage {
     int signal;
 };
 
-static struct stage *stage_new(void)
+static struct fixture *fixture_new(void)
 {
-    static struct stage stage;
+    static struct fixture fixture;
     struct err err;
 
-    memset(&stage, 0, sizeof(stage));
-    assert_int_equal(loop_new(NS_PER_S, &stage.loop, &err), 0);
-    assert_int_equal(pipe(stage.pipe), 0);
-    return &stage;
+    memset(&fixture, 0, sizeof(fixture));
+    assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
+    assert_int_equal(pipe(fixture.pipe), 0);
+    return &fixture;
 }
 
-static void stage_free(struct stage *stage)
+static void fixture_free(struct fixture *fixture)
 {
-    loop_free(stage->loop);
-    close(stage->pipe[0]);
-    close(stage->pipe[1]);
+    loop_free(fixture->loop);
+    close(fixture->pipe[0]);
+    close(fixture->pipe[1]);
 }
 
-static void note(struct stage *stage, int what)
+static void record_event(struct fixture *fixture, int event_id)
 {
-    if (stage->count < TIMERS + 1)
-        stage->order[stage->count++] = what;
+    if (fixture->count < TIMERS + 1)
+        fixture->order[fixture->count++] = event_id;
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    note(stage, (int)(timer - stage->timers));
-    if (stage->count == TIMERS)
-        loop_stop(stage->loop, 7);
+    record_event(fixture, (int)(timer - fixture->timers));
+    if (fixture->count == TIMERS)
+        loop_stop(fixture->loop, 7);
 }
 
-static void deadlines_run_in_their_order(void **unused)
+static void timers_run_in_deadline_order(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     const struct monotime now = monotime_now();
 
     (void)unused;
-    for (int at = 0; at < TIMERS; at++) {
+    for (int i = 0; i < TIMERS; i++) {
         /* 37 and 100 have no common factor: each place once, in a scattered order. */
-        const int64_t rank = (at * 37) % TIMERS;
-        loop_timer_init(&stage->timers[at], "timer", handle_timer, stage);
-        loop_timer_set(stage->loop, &stage->timers[at], monotime_add(now, rank * 10));
+        const int64_t rank = (i * 37) % TIMERS;
+        loop_timer_init(&fixture->timers[i], "timer", handle_timer, fixture);
+        loop_timer_set(fixture->loop, &fixture->timers[i], monotime_add(now, rank * 10));
     }
     /* Moving one takes it from its place. */
-    loop_timer_set(stage->loop, &stage->timers[5], monotime_add(now, 3 * NS_PER_MS));
-    assert_int_equal(loop_run(stage->loop), 7);
-    assert_int_equal(stage->count, TIMERS);
-    assert_int_equal(stage->order[TIMERS - 1], 5);
+    loop_timer_set(fixture->loop, &fixture->timers[5], monotime_add(now, 3 * NS_PER_MS));
+    assert_int_equal(loop_run(fixture->loop), 7);
+    assert_int_equal(fixture->count, TIMERS);
+    assert_int_equal(fixture->order[TIMERS - 1], 5);
     int last = -1;
-    for (int at = 0; at < TIMERS - 1; at++) {
-        const int rank = (stage->order[at] * 37) % TIMERS;
+    for (int i = 0; i < TIMERS - 1; i++) {
+        const int rank = (fixture->order[i] * 37) % TIMERS;
         assert_true(rank > last);
         last = rank;
     }
-    assert_int_equal(loop_lag(stage->loop)->count, TIMERS);
-    stage_free(stage);
+    assert_int_equal(loop_lag(fixture->loop)->count, TIMERS);
+    fixture_free(fixture);
 }
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct stage *stage = io->owner;
+    struct fixture *fixture = io->owner;
     char byte;
 
     (void)now;
     assert_int_equal(events, LOOP_READ);
     assert_int_equal(read(io->fd, &byte, 1), 1);
-    note(stage, -1);
+    record_event(fixture, -1);
 }
 
-static void stop_at_once(struct loop_timer *timer, struct monotime now)
+static void record_and_stop(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    note(stage, 0);
-    loop_stop(stage->loop, 0);
+    record_event(fixture, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 /* What waits in a queue may make a deadline wrong: it is handled first. */
-static void descriptors_come_before_deadlines(void **unused)
+static void io_runs_before_timers(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    stage->io = (struct loop_io){
-        .name = "pipe", .fd = stage->pipe[0], .handle = handle_readable, .owner = stage};
-    loop_io_start(stage->loop, &stage->io, LOOP_READ);
-    assert_int_equal(write(stage->pipe[1], "x", 1), 1);
-    loop_timer_init(&stage->timers[0], "stop", stop_at_once, stage);
+    fixture->io = (struct loop_io){
+        .name = "pipe", .fd = fixture->pipe[0], .handle = handle_readable, .owner = fixture};
+    loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
+    assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
+    loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
     /* Both are due when the loop wakes: the byte is there, the deadline is now. */
-    loop_timer_set(stage->loop, &stage->timers[0], monotime_add(monotime_now(), NS_PER_MS));
-    loop_run(stage->loop);
-    assert_int_equal(stage->count, 2);
-    assert_int_equal(stage->order[0], -1);
-    assert_int_equal(stage->order[1], 0);
-    loop_io_stop(stage->loop, &stage->io);
-    stage_free(stage);
+    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_add(monotime_now(), NS_PER_MS));
+    loop_run(fixture->loop);
+    assert_int_equal(fixture->count, 2);
+    assert_int_equal(fixture->order[0], -1);
+    assert_int_equal(fixture->order[1], 0);
+    loop_io_stop(fixture->loop, &fixture->io);
+    fixture_free(fixture);
 }
 
 /* The first time it stands still until the deadline is past, and meanwhile more arrives. */
-static void dawdle(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_readable_slowly(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct stage *stage = io->owner;
+    struct fixture *fixture = io->owner;
 
     handle_readable(io, events, now);
-    if (stage->count > 1)
+    if (fixture->count > 1)
         return;
     while (monotime_since(now, monotime_now()) < 4 * NS_PER_MS)
         continue;
-    assert_int_equal(write(stage->pipe[1], "x", 1), 1);
+    assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
 }
 
 /* It passed after the descriptors were looked at, so they are looked at once more. */
-static void a_deadline_that_passes_unseen_waits_for_descriptors(void **unused)
+static void polls_io_again_before_late_timer(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    stage->io =
-        (struct loop_io){.name = "pipe", .fd = stage->pipe[0], .handle = dawdle, .owner = stage};
-    loop_io_start(stage->loop, &stage->io, LOOP_READ);
-    assert_int_equal(write(stage->pipe[1], "x", 1), 1);
-    loop_timer_init(&stage->timers[0], "stop", stop_at_once, stage);
-    loop_timer_set(stage->loop, &stage->timers[0], monotime_add(monotime_now(), 3 * NS_PER_MS));
-    loop_run(stage->loop);
-    assert_int_equal(stage->count, 3);
-    assert_int_equal(stage->order[1], -1);
-    assert_int_equal(stage->order[2], 0);
-    loop_io_stop(stage->loop, &stage->io);
-    stage_free(stage);
+    fixture->io = (struct loop_io){
+        .name = "pipe", .fd = fixture->pipe[0], .handle = handle_readable_slowly, .owner = fixture};
+    loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
+    assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
+    loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_add(monotime_now(), 3 * NS_PER_MS));
+    loop_run(fixture->loop);
+    assert_int_equal(fixture->count, 3);
+    assert_int_equal(fixture->order[1], -1);
+    assert_int_equal(fixture->order[2], 0);
+    loop_io_stop(fixture->loop, &fixture->io);
+    fixture_free(fixture);
 }
 
-static void set_into_the_past(struct loop_timer *timer, struct monotime now)
+static void rearm_in_the_past(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    note(stage, 1);
-    loop_timer_set(stage->loop, timer, (struct monotime){0});
+    record_event(fixture, 1);
+    loop_timer_set(fixture->loop, timer, (struct monotime){0});
 }
 
-static void deadlines_in_the_past_starve_nobody(void **unused)
+static void expired_timer_does_not_starve_others(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    loop_timer_init(&stage->timers[0], "past", set_into_the_past, stage);
-    loop_timer_set(stage->loop, &stage->timers[0], (struct monotime){0});
-    loop_timer_init(&stage->timers[1], "stop", stop_at_once, stage);
-    loop_timer_set(stage->loop, &stage->timers[1], monotime_add(monotime_now(), NS_PER_MS));
-    assert_int_equal(loop_run(stage->loop), 0);
-    assert_true(stage->count >= 2);
-    stage_free(stage);
+    loop_timer_init(&fixture->timers[0], "past", rearm_in_the_past, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[0], (struct monotime){0});
+    loop_timer_init(&fixture->timers[1], "stop", record_and_stop, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[1], monotime_add(monotime_now(), NS_PER_MS));
+    assert_int_equal(loop_run(fixture->loop), 0);
+    assert_true(fixture->count >= 2);
+    fixture_free(fixture);
 }
 
-static void cancelled_deadlines_do_not_run(void **unused)
+static void cancelled_timers_do_not_run(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    loop_timer_init(&stage->timers[0], "never", set_into_the_past, stage);
-    loop_timer_set(stage->loop, &stage->timers[0], monotime_now());
-    loop_timer_cancel(stage->loop, &stage->timers[0]);
-    loop_timer_cancel(stage->loop, &stage->timers[0]);
-    loop_timer_init(&stage->timers[1], "stop", stop_at_once, stage);
-    loop_timer_set(stage->loop, &stage->timers[1], monotime_now());
-    loop_run(stage->loop);
-    assert_int_equal(stage->count, 1);
-    stage_free(stage);
+    loop_timer_init(&fixture->timers[0], "never", rearm_in_the_past, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_now());
+    loop_timer_cancel(fixture->loop, &fixture->timers[0]);
+    loop_timer_cancel(fixture->loop, &fixture->timers[0]);
+    loop_timer_init(&fixture->timers[1], "stop", record_and_stop, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[1], monotime_now());
+    loop_run(fixture->loop);
+    assert_int_equal(fixture->count, 1);
+    fixture_free(fixture);
 }
 
 static void handle_signal(void *owner, int number, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->signal = number;
-    loop_stop(stage->loop, 0);
+    fixture->signal = number;
+    loop_stop(fixture->loop, 0);
 }
 
 static void signals_arrive_through_the_loop(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     const int signals[] = {SIGUSR1, 0};
 
     (void)unused;
-    assert_int_equal(loop_signals(stage->loop, signals, handle_signal, stage), 0);
+    assert_int_equal(loop_signals(fixture->loop, signals, handle_signal, fixture), 0);
     raise(SIGUSR1);
-    loop_run(stage->loop);
-    assert_int_equal(stage->signal, SIGUSR1);
-    stage_free(stage);
+    loop_run(fixture->loop);
+    assert_int_equal(fixture->signal, SIGUSR1);
+    fixture_free(fixture);
 }
 
-static void stand_still(struct loop_timer *timer, struct monotime now)
+static void stall_loop(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     while (monotime_since(now, monotime_now()) < 2 * NS_PER_MS)
         continue;
-    loop_stop(stage->loop, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 static void a_slow_handler_is_counted_by_name(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     struct err err;
 
     (void)unused;
-    loop_free(stage->loop);
-    assert_int_equal(loop_new(NS_PER_MS, &stage->loop, &err), 0);
-    loop_timer_init(&stage->timers[0], "slow one", stand_still, stage);
-    loop_timer_set(stage->loop, &stage->timers[0], monotime_now());
-    loop_run(stage->loop);
-    assert_true(loop_stalls(stage->loop)->count >= 1);
-    assert_string_equal(loop_stalls(stage->loop)->worst_name, "slow one");
-    assert_true(loop_stalls(stage->loop)->worst_ns >= 2 * NS_PER_MS);
-    assert_true(loop_stalls(stage->loop)->name_count >= 1);
-    assert_non_null(loop_stalls(stage->loop)->by_name[0].name);
-    stage_free(stage);
+    loop_free(fixture->loop);
+    assert_int_equal(loop_new(NS_PER_MS, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->timers[0], "slow one", stall_loop, fixture);
+    loop_timer_set(fixture->loop, &fixture->timers[0], monotime_now());
+    loop_run(fixture->loop);
+    assert_true(loop_stalls(fixture->loop)->count >= 1);
+    assert_string_equal(loop_stalls(fixture->loop)->worst_name, "slow one");
+    assert_true(loop_stalls(fixture->loop)->worst_ns >= 2 * NS_PER_MS);
+    assert_true(loop_stalls(fixture->loop)->name_count >= 1);
+    assert_non_null(loop_stalls(fixture->loop)->by_name[0].name);
+    fixture_free(fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(deadlines_run_in_their_order),
-        cmocka_unit_test(descriptors_come_before_deadlines),
-        cmocka_unit_test(a_deadline_that_passes_unseen_waits_for_descriptors),
-        cmocka_unit_test(deadlines_in_the_past_starve_nobody),
-        cmocka_unit_test(cancelled_deadlines_do_not_run),
+        cmocka_unit_test(timers_run_in_deadline_order),
+        cmocka_unit_test(io_runs_before_timers),
+        cmocka_unit_test(polls_io_again_before_late_timer),
+        cmocka_unit_test(expired_timer_does_not_starve_others),
+        cmocka_unit_test(cancelled_timers_do_not_run),
         cmocka_unit_test(signals_arrive_through_the_loop),
         cmocka_unit_test(a_slow_handler_is_counted_by_name),
     };

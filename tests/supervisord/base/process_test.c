@@ -18,30 +18,30 @@
 #include "base/macro.h"
 #include "base/os/process.h"
 
-static void the_counters_are_ours(void **state)
+static void reports_own_process_statistics(void **state)
 {
-    struct process_state now;
+    struct process_state current;
     struct process_state later;
     struct loop *loop;
     struct err err;
 
     (void)state;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    process_state_read(loop, &now);
-    assert_int_equal(now.pid, getpid());
-    assert_in_range(now.resident_bytes, 256 * 1024, INT64_C(4) << 30);
-    assert_string_equal(now.version, REGHA_VERSION);
-    assert_string_equal(now.worst_name, "");
+    process_state_read(loop, &current);
+    assert_int_equal(current.pid, getpid());
+    assert_in_range(current.resident_bytes, 256 * 1024, INT64_C(4) << 30);
+    assert_string_equal(current.version, REGHA_VERSION);
+    assert_string_equal(current.worst_name, "");
     /* Started before now, and not longer ago than this test may take. */
-    const int64_t age_ns = monotime_now().ns - now.started_ns;
+    const int64_t age_ns = monotime_now().ns - current.started_ns;
     assert_in_range(age_ns + NS_PER_S, 0, 120 * NS_PER_S);
     process_state_read(loop, &later);
-    assert_int_equal(later.started_ns, now.started_ns);
-    assert_true(later.cpu_ns >= now.cpu_ns);
+    assert_int_equal(later.started_ns, current.started_ns);
+    assert_true(later.cpu_ns >= current.cpu_ns);
     loop_free(loop);
 }
 
-static void a_name_with_parentheses_hides_no_number(void **state)
+static void parses_stat_with_parentheses_in_name(void **state)
 {
     struct process_state before;
     struct process_state after;
@@ -57,20 +57,20 @@ static void a_name_with_parentheses_hides_no_number(void **state)
     loop_free(loop);
 }
 
-static void files_are_raised(void **state)
+static void raises_open_file_limit(void **state)
 {
-    struct rlimit files;
+    struct rlimit file_limit;
 
     (void)state;
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
-    files.rlim_cur = 64;
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &file_limit), 0);
+    file_limit.rlim_cur = 64;
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &file_limit), 0);
     process_raise_file_limit();
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
-    assert_int_equal(files.rlim_cur, MIN(files.rlim_max, 65536));
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &file_limit), 0);
+    assert_int_equal(file_limit.rlim_cur, MIN(file_limit.rlim_max, 65536));
 }
 
-static void it_travels(void **state)
+static void state_survives_round_trip(void **state)
 {
     struct process_state sent = {
         .pid = 7,
@@ -94,7 +94,7 @@ static void it_travels(void **state)
     assert_memory_equal(&received, &sent, sizeof(sent));
 }
 
-static void whoever_is_hurried_is_never_held_back(void **state)
+static void raising_priority_never_lowers_it(void **state)
 {
     (void)state;
     assert_int_equal(setpriority(PRIO_PROCESS, 0, 5), 0);
@@ -105,9 +105,9 @@ static void whoever_is_hurried_is_never_held_back(void **state)
 }
 
 /* A restart of a unit ends it so, and must not look like a crash. */
-static void a_signal_ends_it_in_order(void **state)
+static void stop_signal_exits_with_success(void **state)
 {
-    int ended = -1;
+    int wait_status = -1;
     const pid_t pid = fork();
 
     (void)state;
@@ -116,9 +116,9 @@ static void a_signal_ends_it_in_order(void **state)
         (void)raise(SIGUSR2);
         _exit(EXIT_FAILURE);
     }
-    assert_int_equal(waitpid(pid, &ended, 0), pid);
-    assert_true(WIFEXITED(ended));
-    assert_int_equal(WEXITSTATUS(ended), EXIT_SUCCESS);
+    assert_int_equal(waitpid(pid, &wait_status, 0), pid);
+    assert_true(WIFEXITED(wait_status));
+    assert_int_equal(WEXITSTATUS(wait_status), EXIT_SUCCESS);
 }
 
 static int return_seven(void *argument)
@@ -127,26 +127,26 @@ static int return_seven(void *argument)
     return 7;
 }
 
-static void the_end_of_a_child_is_seen(void **state)
+static void reports_child_exit_status(void **state)
 {
-    struct pollfd ended = {.fd = process_child_start(return_seven, NULL), .events = POLLIN};
+    struct pollfd exit_poll = {.fd = process_child_start(return_seven, NULL), .events = POLLIN};
 
     (void)state;
-    assert_true(ended.fd >= 0);
-    assert_int_equal(poll(&ended, 1, 30000), 1);
-    assert_int_equal(process_child_reap(ended.fd), 7);
+    assert_true(exit_poll.fd >= 0);
+    assert_int_equal(poll(&exit_poll, 1, 30000), 1);
+    assert_int_equal(process_child_reap(exit_poll.fd), 7);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_counters_are_ours),
-        cmocka_unit_test(a_name_with_parentheses_hides_no_number),
-        cmocka_unit_test(files_are_raised),
-        cmocka_unit_test(it_travels),
-        cmocka_unit_test(whoever_is_hurried_is_never_held_back),
-        cmocka_unit_test(a_signal_ends_it_in_order),
-        cmocka_unit_test(the_end_of_a_child_is_seen),
+        cmocka_unit_test(reports_own_process_statistics),
+        cmocka_unit_test(parses_stat_with_parentheses_in_name),
+        cmocka_unit_test(raises_open_file_limit),
+        cmocka_unit_test(state_survives_round_trip),
+        cmocka_unit_test(raising_priority_never_lowers_it),
+        cmocka_unit_test(stop_signal_exits_with_success),
+        cmocka_unit_test(reports_child_exit_status),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

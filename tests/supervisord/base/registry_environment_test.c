@@ -12,8 +12,8 @@
 
 static const struct {
     const char *text;
-    bool fine;
-} names[] = {
+    bool is_valid;
+} assignments[] = {
     {"A=b", true},
     {"_=", true},
     {"AWS_REGION=a=b c", true},
@@ -30,22 +30,23 @@ static const struct {
     {"export A=b", false},
 };
 
-static void knows_a_text(void **state)
+static void validates_assignments(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(names); at++) {
-        print_message("%s\n", names[at].text);
-        assert_int_equal(registry_environment_is_valid(names[at].text), names[at].fine);
+    for (size_t i = 0; i < ARRAY_SIZE(assignments); i++) {
+        print_message("%s\n", assignments[i].text);
+        assert_int_equal(registry_environment_is_valid(assignments[i].text),
+                         assignments[i].is_valid);
     }
 }
 
 static const struct {
-    const char *rule;
+    const char *description;
     const char *file;
     size_t length_bytes; /* 0: of the text */
     enum registry_environment_result result;
     size_t line;
-    const char *texts; /* all, joined by '|' */
+    const char *variables; /* all, joined by '|' */
 } rows[] = {
     {"two lines", "A=1\nB=2\n", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1|B=2"},
     {"the last line needs no end", "A=1", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1"},
@@ -73,50 +74,50 @@ static const struct {
      "FIRST=here|FIRST1=x"},
 };
 
-static void check_texts(const struct registry_environment *environment, const char *wanted)
+static void assert_variables(const struct registry_environment *environment, const char *expected)
 {
     char joined[256] = "";
     size_t used = 0;
 
-    for (size_t at = 0; at < environment->count; at++)
-        used += (size_t)snprintf(joined + used, sizeof(joined) - used, "%s%s", at > 0 ? "|" : "",
-                                 environment->variables[at]);
-    assert_string_equal(joined, wanted);
+    for (size_t i = 0; i < environment->count; i++)
+        used += (size_t)snprintf(joined + used, sizeof(joined) - used, "%s%s", i > 0 ? "|" : "",
+                                 environment->variables[i]);
+    assert_string_equal(joined, expected);
     assert_null(environment->variables[environment->count]);
 }
 
-static void reads_files(void **state)
+static void parses_environment_files(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct registry_environment environment = {.count = 0};
-        const size_t length = rows[at].length_bytes ? rows[at].length_bytes : strlen(rows[at].file);
+        const size_t length = rows[i].length_bytes ? rows[i].length_bytes : strlen(rows[i].file);
         char bytes[256];
         size_t line = 0;
 
-        print_message("%s\n", rows[at].rule);
+        print_message("%s\n", rows[i].description);
         memset(bytes, 'x', sizeof(bytes));
-        memcpy(bytes, rows[at].file, length);
+        memcpy(bytes, rows[i].file, length);
         assert_int_equal(registry_environment_add(&environment, "FIRST=here"),
                          REGISTRY_ENVIRONMENT_OK);
         assert_int_equal(registry_environment_add_file(&environment, bytes, length, &line),
-                         rows[at].result);
-        assert_int_equal(line, rows[at].line);
+                         rows[i].result);
+        assert_int_equal(line, rows[i].line);
         assert_int_equal(bytes[length + 1], 'x');
-        if (rows[at].texts)
-            check_texts(&environment, rows[at].texts);
+        if (rows[i].variables)
+            assert_variables(&environment, rows[i].variables);
     }
 }
 
-static void room_is_bounded(void **state)
+static void limits_variable_count(void **state)
 {
     struct registry_environment environment = {.count = 0};
     char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     size_t used = 0, line = 0;
 
     (void)state;
-    for (int at = 0; at <= REGISTRY_GOAL_STRINGS_MAX; at++)
-        used += (size_t)snprintf(bytes + used, sizeof(bytes) - used, "A%d=\n", at);
+    for (int i = 0; i <= REGISTRY_GOAL_STRINGS_MAX; i++)
+        used += (size_t)snprintf(bytes + used, sizeof(bytes) - used, "A%d=\n", i);
     assert_int_equal(registry_environment_add_file(&environment, bytes, used, &line),
                      REGISTRY_ENVIRONMENT_TOO_MANY);
     assert_int_equal(line, REGISTRY_GOAL_STRINGS_MAX + 1);
@@ -124,7 +125,7 @@ static void room_is_bounded(void **state)
 }
 
 /* A word on traces may have any of their names. */
-static void knows_a_prefix(void **state)
+static void finds_variable_by_prefix(void **state)
 {
     struct registry_environment environment = {.count = 0};
 
@@ -142,17 +143,17 @@ static void disabling_the_cache_replaces_its_variables(void **state)
 
     (void)state;
     assert_int_equal(registry_environment_disable_cache(&environment), REGISTRY_ENVIRONMENT_OK);
-    check_texts(&environment, "A=1|REGISTRY_STORAGE_CACHE={}");
+    assert_variables(&environment, "A=1|REGISTRY_STORAGE_CACHE={}");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(knows_a_prefix),
-        cmocka_unit_test(knows_a_text),
+        cmocka_unit_test(finds_variable_by_prefix),
+        cmocka_unit_test(validates_assignments),
         cmocka_unit_test(disabling_the_cache_replaces_its_variables),
-        cmocka_unit_test(reads_files),
-        cmocka_unit_test(room_is_bounded),
+        cmocka_unit_test(parses_environment_files),
+        cmocka_unit_test(limits_variable_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

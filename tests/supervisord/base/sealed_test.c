@@ -19,7 +19,7 @@
 #define ALL_SEALS   (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 #define NOEXEC_SEAL 0x0008U /* MFD_NOEXEC_SEAL, Linux 6.3 */
 
-static void stays_as_it_is(void **state)
+static void sealed_memfd_is_immutable(void **state)
 {
     const int fd = sealed_new("text", 4);
     char text[8];
@@ -34,7 +34,7 @@ static void stays_as_it_is(void **state)
     close(fd);
 }
 
-static int make(unsigned flags, int seals)
+static int make_memfd(unsigned flags, int seals)
 {
     const int fd = memfd_create("test", MFD_CLOEXEC | MFD_ALLOW_SEALING | flags);
 
@@ -46,9 +46,9 @@ static int make(unsigned flags, int seals)
 }
 
 /* As each is where vm.memfd_noexec is set. */
-static void another_seal_is_fine(void **state)
+static void accepts_additional_seal(void **state)
 {
-    const int fd = make(NOEXEC_SEAL, ALL_SEALS);
+    const int fd = make_memfd(NOEXEC_SEAL, ALL_SEALS);
 
     (void)state;
     assert_true(fcntl(fd, F_GET_SEALS) > ALL_SEALS);
@@ -61,15 +61,15 @@ static void each_seal_is_needed(void **state)
     static const int seals[] = {F_SEAL_SEAL, F_SEAL_SHRINK, F_SEAL_GROW, F_SEAL_WRITE};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(seals); at++) {
-        const int fd = make(0, ALL_SEALS & ~seals[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(seals); i++) {
+        const int fd = make_memfd(0, ALL_SEALS & ~seals[i]);
 
         assert_false(sealed_is_valid(fd, 4));
         close(fd);
     }
 }
 
-static void nothing_is_not_sealed(void **state)
+static void rejects_empty_and_non_memfd_files(void **state)
 {
     const int empty = sealed_new("", 0), null = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
@@ -82,7 +82,7 @@ static void nothing_is_not_sealed(void **state)
 }
 
 /* As a kernel before 6.7 wants it: proc(5), /proc/PID/maps, the fourth letter. */
-static void it_is_mapped_privately(void **state)
+static void maps_read_only_and_private(void **state)
 {
     const int fd = sealed_new("text", 4);
     char *bytes = sealed_map(fd, 4);
@@ -106,9 +106,11 @@ static void it_is_mapped_privately(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stays_as_it_is),         cmocka_unit_test(another_seal_is_fine),
-        cmocka_unit_test(each_seal_is_needed),    cmocka_unit_test(nothing_is_not_sealed),
-        cmocka_unit_test(it_is_mapped_privately),
+        cmocka_unit_test(sealed_memfd_is_immutable),
+        cmocka_unit_test(accepts_additional_seal),
+        cmocka_unit_test(each_seal_is_needed),
+        cmocka_unit_test(rejects_empty_and_non_memfd_files),
+        cmocka_unit_test(maps_read_only_and_private),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,22 +16,22 @@
 
 #include "base/os/service.h"
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct service service;
-    struct loop_timer end;
-    int manager;
+    struct loop_timer stop_timer;
+    int manager_fd;
     char text[512];
 };
 
-static void handle_end(struct loop_timer *timer, struct monotime now)
+static void handle_stop_timer(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
     loop_stop(timer->owner, 0);
 }
 
 /* An abstract name of our own, as a container's manager has it. */
-static void listen_as_manager(struct stage *stage)
+static void listen_as_manager(struct fixture *fixture)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     char name[sizeof(address.sun_path)];
@@ -39,21 +39,21 @@ static void listen_as_manager(struct stage *stage)
     const int length = snprintf(name, sizeof(name), "@regha-service-test-%d", (int)getpid());
     memcpy(address.sun_path, name, (size_t)length);
     address.sun_path[0] = '\0';
-    stage->manager = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    assert_int_equal(bind(stage->manager, (struct sockaddr *)&address,
+    fixture->manager_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fixture->manager_fd, (struct sockaddr *)&address,
                           (socklen_t)(offsetof(struct sockaddr_un, sun_path) + (size_t)length)),
                      0);
     setenv("NOTIFY_SOCKET", name, 1);
 }
 
-static void stage_open(struct stage *stage, const char *watchdog_us)
+static void fixture_open(struct fixture *fixture, const char *watchdog_us)
 {
     struct err err;
 
-    memset(stage, 0, sizeof(*stage));
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    loop_timer_init(&stage->end, "end", handle_end, stage->loop);
-    listen_as_manager(stage);
+    memset(fixture, 0, sizeof(*fixture));
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->stop_timer, "end", handle_stop_timer, fixture->loop);
+    listen_as_manager(fixture);
     unsetenv("WATCHDOG_PID");
     if (watchdog_us != NULL)
         setenv("WATCHDOG_USEC", watchdog_us, 1);
@@ -61,140 +61,140 @@ static void stage_open(struct stage *stage, const char *watchdog_us)
         unsetenv("WATCHDOG_USEC");
 }
 
-static void stage_close(struct stage *stage)
+static void fixture_close(struct fixture *fixture)
 {
-    loop_free(stage->loop);
-    close(stage->manager);
+    loop_free(fixture->loop);
+    close(fixture->manager_fd);
     unsetenv("NOTIFY_SOCKET");
 }
 
-static void run_for(struct stage *stage, int64_t span_ns)
+static void run_for(struct fixture *fixture, int64_t duration_ns)
 {
-    loop_timer_set(stage->loop, &stage->end, monotime_add(monotime_now(), span_ns));
-    loop_run(stage->loop);
+    loop_timer_set(fixture->loop, &fixture->stop_timer, monotime_add(monotime_now(), duration_ns));
+    loop_run(fixture->loop);
 }
 
-static const char *hear(struct stage *stage)
+static const char *receive_notification(struct fixture *fixture)
 {
-    const ssize_t used = recv(stage->manager, stage->text, sizeof(stage->text) - 1, 0);
+    const ssize_t used = recv(fixture->manager_fd, fixture->text, sizeof(fixture->text) - 1, 0);
 
-    stage->text[used > 0 ? used : 0] = '\0';
-    return stage->text;
+    fixture->text[used > 0 ? used : 0] = '\0';
+    return fixture->text;
 }
 
-static void each_change_is_said(void **state)
+static void notifies_each_state_change(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    stage_open(&stage, NULL);
-    service_start(&stage.service, stage.loop);
-    service_ready(&stage.service);
-    assert_string_equal(hear(&stage), "READY=1");
-    service_reloading(&stage.service, (struct monotime){5000000});
-    assert_string_equal(hear(&stage), "RELOADING=1\nMONOTONIC_USEC=5000");
-    service_stopping(&stage.service);
-    assert_string_equal(hear(&stage), "STOPPING=1");
-    assert_string_equal(hear(&stage), "");
-    stage_close(&stage);
+    fixture_open(&fixture, NULL);
+    service_start(&fixture.service, fixture.loop);
+    service_ready(&fixture.service);
+    assert_string_equal(receive_notification(&fixture), "READY=1");
+    service_reloading(&fixture.service, (struct monotime){5000000});
+    assert_string_equal(receive_notification(&fixture), "RELOADING=1\nMONOTONIC_USEC=5000");
+    service_stopping(&fixture.service);
+    assert_string_equal(receive_notification(&fixture), "STOPPING=1");
+    assert_string_equal(receive_notification(&fixture), "");
+    fixture_close(&fixture);
 }
 
-static void a_status_is_said_when_it_changed(void **state)
+static void sends_status_only_on_change(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    stage_open(&stage, NULL);
-    service_start(&stage.service, stage.loop);
-    service_status(&stage.service, "active on %d", 2);
-    service_status(&stage.service, "active on %d", 2);
-    assert_string_equal(hear(&stage), "STATUS=active on 2");
-    assert_string_equal(hear(&stage), "");
-    service_status(&stage.service, "active on %d", 3);
-    assert_string_equal(hear(&stage), "STATUS=active on 3");
-    stage_close(&stage);
+    fixture_open(&fixture, NULL);
+    service_start(&fixture.service, fixture.loop);
+    service_status(&fixture.service, "active on %d", 2);
+    service_status(&fixture.service, "active on %d", 2);
+    assert_string_equal(receive_notification(&fixture), "STATUS=active on 2");
+    assert_string_equal(receive_notification(&fixture), "");
+    service_status(&fixture.service, "active on %d", 3);
+    assert_string_equal(receive_notification(&fixture), "STATUS=active on 3");
+    fixture_close(&fixture);
 }
 
-static void the_watchdog_is_fed_thrice_a_period(void **state)
+static void pings_watchdog_three_times_per_period(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
     int count = 0;
 
     (void)state;
-    stage_open(&stage, "30000");
-    service_start(&stage.service, stage.loop);
-    assert_int_equal(stage.service.watchdog_ns, 30 * NS_PER_MS);
-    run_for(&stage, 95 * NS_PER_MS);
-    while (strcmp(hear(&stage), "WATCHDOG=1") == 0)
+    fixture_open(&fixture, "30000");
+    service_start(&fixture.service, fixture.loop);
+    assert_int_equal(fixture.service.watchdog_ns, 30 * NS_PER_MS);
+    run_for(&fixture, 95 * NS_PER_MS);
+    while (strcmp(receive_notification(&fixture), "WATCHDOG=1") == 0)
         count++;
     /* One at once and one each 10 ms, where this machine comes to it. */
     assert_in_range(count, 3, 10);
-    stage_close(&stage);
+    fixture_close(&fixture);
 }
 
 static void without_a_watchdog_no_timer_runs(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    stage_open(&stage, NULL);
-    service_start(&stage.service, stage.loop);
-    assert_true(stage.service.watchdog.deadline.ns == MONOTIME_NEVER.ns);
-    assert_string_equal(hear(&stage), "");
-    stage_close(&stage);
+    fixture_open(&fixture, NULL);
+    service_start(&fixture.service, fixture.loop);
+    assert_true(fixture.service.watchdog.deadline.ns == MONOTIME_NEVER.ns);
+    assert_string_equal(receive_notification(&fixture), "");
+    fixture_close(&fixture);
 }
 
 /* sd_notify(3) would wait here for ever. */
-static void a_full_manager_is_not_waited_for_and_hears_it_later(void **state)
+static void retries_later_if_socket_is_full(void **state)
 {
-    struct stage stage;
-    const char *last = "";
-    char heard[sizeof(stage.text)] = "";
+    struct fixture fixture;
+    const char *message = "";
+    char last_received[sizeof(fixture.text)] = "";
 
     (void)state;
-    stage_open(&stage, NULL);
-    service_start(&stage.service, stage.loop);
-    for (int at = 0; at < 100000 && stage.service.pending[0] == '\0'; at++)
-        service_ready(&stage.service);
-    service_stopping(&stage.service);
-    assert_string_equal(stage.service.pending, "STOPPING=1");
-    while (*hear(&stage) != '\0')
+    fixture_open(&fixture, NULL);
+    service_start(&fixture.service, fixture.loop);
+    for (int i = 0; i < 100000 && fixture.service.pending[0] == '\0'; i++)
+        service_ready(&fixture.service);
+    service_stopping(&fixture.service);
+    assert_string_equal(fixture.service.pending, "STOPPING=1");
+    while (*receive_notification(&fixture) != '\0')
         ;
-    run_for(&stage, 300 * NS_PER_MS);
-    while (*(last = hear(&stage)) != '\0')
-        snprintf(heard, sizeof(heard), "%s", last);
-    assert_string_equal(heard, "STOPPING=1");
-    assert_string_equal(stage.service.pending, "");
-    stage_close(&stage);
+    run_for(&fixture, 300 * NS_PER_MS);
+    while (*(message = receive_notification(&fixture)) != '\0')
+        snprintf(last_received, sizeof(last_received), "%s", message);
+    assert_string_equal(last_received, "STOPPING=1");
+    assert_string_equal(fixture.service.pending, "");
+    fixture_close(&fixture);
 }
 
-static void no_manager_is_fine(void **state)
+static void works_without_service_manager(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    stage_open(&stage, NULL);
+    fixture_open(&fixture, NULL);
     unsetenv("NOTIFY_SOCKET");
-    service_start(&stage.service, stage.loop);
-    service_ready(&stage.service);
-    service_status(&stage.service, "alone");
+    service_start(&fixture.service, fixture.loop);
+    service_ready(&fixture.service);
+    service_status(&fixture.service, "alone");
     setenv("NOTIFY_SOCKET", "/nowhere/at/all", 1);
-    service_stopping(&stage.service);
+    service_stopping(&fixture.service);
     setenv("NOTIFY_SOCKET", "no path", 1);
-    service_stopping(&stage.service);
-    assert_string_equal(stage.service.pending, "");
-    stage_close(&stage);
+    service_stopping(&fixture.service);
+    assert_string_equal(fixture.service.pending, "");
+    fixture_close(&fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_is_said),
-        cmocka_unit_test(a_status_is_said_when_it_changed),
-        cmocka_unit_test(the_watchdog_is_fed_thrice_a_period),
+        cmocka_unit_test(notifies_each_state_change),
+        cmocka_unit_test(sends_status_only_on_change),
+        cmocka_unit_test(pings_watchdog_three_times_per_period),
         cmocka_unit_test(without_a_watchdog_no_timer_runs),
-        cmocka_unit_test(a_full_manager_is_not_waited_for_and_hears_it_later),
-        cmocka_unit_test(no_manager_is_fine),
+        cmocka_unit_test(retries_later_if_socket_is_full),
+        cmocka_unit_test(works_without_service_manager),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

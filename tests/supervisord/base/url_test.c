@@ -21,7 +21,7 @@ struct url_row {
     bool has_path;
 };
 
-static void test_parse(void **state)
+static void test_parses_valid_and_rejects_invalid_urls(void **state)
 {
     static const struct url_row rows[] = {
         {"http://127.0.0.1:9000", URL_OK, "http", "127.0.0.1", 9000, false},
@@ -59,8 +59,8 @@ static void test_parse(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct url_row *row = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct url_row *row = &rows[i];
         struct url url = {.port = 0};
         const enum url_fault fault = url_parse(row->text, &url);
         if (fault != row->fault || strcmp(url.scheme, row->scheme) != 0 ||
@@ -70,7 +70,7 @@ static void test_parse(void **state)
     }
 }
 
-static void test_long_host(void **state)
+static void test_rejects_overlong_host(void **state)
 {
     char text[300] = "http://";
     struct url url;
@@ -108,8 +108,8 @@ static void test_splits_without_validating(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_splits_without_validating),
-                                       cmocka_unit_test(test_parse),
-                                       cmocka_unit_test(test_long_host)};
+                                       cmocka_unit_test(test_parses_valid_and_rejects_invalid_urls),
+                                       cmocka_unit_test(test_rejects_overlong_host)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

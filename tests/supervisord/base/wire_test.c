@@ -14,11 +14,11 @@
 #include "base/net/address.h"
 
 struct sample {
-    bool yes;
+    bool flag;
     uint8_t small;
     uint16_t medium;
     uint32_t large;
-    int64_t signed_one;
+    int64_t signed_value;
     char text[8];
     uint8_t bytes[3];
     uint8_t address_count;
@@ -28,11 +28,11 @@ struct sample {
 };
 
 static const struct wire_field sample_fields[] = {
-    WIRE_BOOL(sample, yes),
+    WIRE_BOOL(sample, flag),
     WIRE_UPTO(sample, small, 9),
     WIRE_INT(sample, medium),
     WIRE_INT(sample, large),
-    WIRE_INT(sample, signed_one),
+    WIRE_INT(sample, signed_value),
     WIRE_TEXT(sample, text),
     WIRE_BYTES(sample, bytes),
     WIRE_ARRAY(sample, addresses, address_count, wire_address_fields),
@@ -48,11 +48,11 @@ static struct sample sample_make(void)
     struct sample sample;
 
     memset(&sample, 0, sizeof(sample));
-    sample.yes = true;
+    sample.flag = true;
     sample.small = 9;
     sample.medium = 0xfffe;
     sample.large = 0xdeadbeef;
-    sample.signed_one = -5;
+    sample.signed_value = -5;
     memcpy(sample.text, "1234567", 8);
     memcpy(sample.bytes, "abc", 3);
     sample.address_count = 2;
@@ -63,41 +63,44 @@ static struct sample sample_make(void)
     return sample;
 }
 
-static void a_message_comes_back_as_it_was(void **unused)
+static void message_survives_round_trip(void **unused)
 {
     const struct sample sample = sample_make();
-    struct sample back;
+    struct sample decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
 
     (void)unused;
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&sample_layout, bytes, (size_t)length, &back, sizeof(back)), 0);
-    assert_memory_equal(&sample, &back, sizeof(back));
+    assert_int_equal(wire_decode(&sample_layout, bytes, (size_t)length, &decoded, sizeof(decoded)),
+                     0);
+    assert_memory_equal(&sample, &decoded, sizeof(decoded));
 }
 
 /* No shorter message is taken for a whole one, and none is read beyond its end (ASan sees it). */
 static void every_truncation_is_refused(void **unused)
 {
     const struct sample sample = sample_make();
-    struct sample back;
+    struct sample decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
 
     (void)unused;
-    for (int cut = 0; cut < length; cut++) {
-        uint8_t *exact = test_malloc((size_t)cut + 1);
-        memcpy(exact, bytes, (size_t)cut);
-        if (cut >= WIRE_HEADER_BYTES) { /* with a length that agrees, only the body is short */
-            exact[2] = (uint8_t)(cut - WIRE_HEADER_BYTES);
+    for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++) {
+        uint8_t *exact = test_malloc((size_t)truncated_bytes + 1);
+        memcpy(exact, bytes, (size_t)truncated_bytes);
+        if (truncated_bytes >=
+            WIRE_HEADER_BYTES) { /* with a length that agrees, only the body is short */
+            exact[2] = (uint8_t)(truncated_bytes - WIRE_HEADER_BYTES);
             exact[3] = 0;
         }
-        assert_int_equal(wire_decode(&sample_layout, exact, (size_t)cut, &back, sizeof(back)),
-                         -EPROTO);
+        assert_int_equal(
+            wire_decode(&sample_layout, exact, (size_t)truncated_bytes, &decoded, sizeof(decoded)),
+            -EPROTO);
         test_free(exact);
     }
-    assert_int_equal(wire_decode(&sample_layout, bytes, (size_t)length + 1, &back, sizeof(back)),
-                     -EPROTO);
+    assert_int_equal(
+        wire_decode(&sample_layout, bytes, (size_t)length + 1, &decoded, sizeof(decoded)), -EPROTO);
     for (int size = 0; size < length; size++)
         assert_int_equal(wire_encode(&sample_layout, &sample, bytes, (size_t)size), -EMSGSIZE);
 }
@@ -105,8 +108,8 @@ static void every_truncation_is_refused(void **unused)
 static void wrong_values_are_refused(void **unused)
 {
     static const struct {
-        const char *rule;
-        int at;
+        const char *description;
+        int offset;
         uint8_t byte;
     } rows[] = {
         {"another type", 0, 41},
@@ -119,112 +122,118 @@ static void wrong_values_are_refused(void **unused)
         {"a prefix of 129 bits", 34, 129},
     };
     const struct sample sample = sample_make();
-    struct sample back;
+    struct sample decoded;
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         uint8_t bytes[WIRE_MESSAGE_BYTES];
         const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
-        if (bytes[rows[at].at] == rows[at].byte)
-            fail_msg("%s: the row changes nothing", rows[at].rule);
-        bytes[rows[at].at] = rows[at].byte;
-        if (wire_decode(&sample_layout, bytes, (size_t)length, &back, sizeof(back)) != -EPROTO)
-            fail_msg("%s: accepted", rows[at].rule);
-        assert_int_equal(back.large, 0);
+        if (bytes[rows[i].offset] == rows[i].byte)
+            fail_msg("%s: the row changes nothing", rows[i].description);
+        bytes[rows[i].offset] = rows[i].byte;
+        if (wire_decode(&sample_layout, bytes, (size_t)length, &decoded, sizeof(decoded)) !=
+            -EPROTO)
+            fail_msg("%s: accepted", rows[i].description);
+        assert_int_equal(decoded.large, 0);
     }
 }
 
 struct member {
     uint8_t number;
-    uint16_t later;
+    uint16_t added;
 };
 
 /* A message between nodes, as two versions know it. */
-struct grown {
+struct extensible {
     uint16_t number;
     uint8_t member_count;
     struct member members[3];
-    char later[8];
+    char added[8];
 };
 
 static const struct wire_field member_fields[] = {WIRE_INT(member, number), WIRE_END};
-static const struct wire_field later_member_fields[] = {WIRE_INT(member, later), WIRE_END};
+static const struct wire_field added_member_fields[] = {WIRE_INT(member, added), WIRE_END};
 static const struct wire_field older_fields[] = {
-    WIRE_INT(grown, number),
-    WIRE_ARRAY(grown, members, member_count, member_fields),
+    WIRE_INT(extensible, number),
+    WIRE_ARRAY(extensible, members, member_count, member_fields),
     WIRE_GROWS,
 };
 static const struct wire_field newer_fields[] = {
-    WIRE_INT(grown, number),
-    WIRE_ARRAY(grown, members, member_count, member_fields),
-    WIRE_TEXT(grown, later),
-    WIRE_ARRAY(grown, members, member_count, later_member_fields),
+    WIRE_INT(extensible, number),
+    WIRE_ARRAY(extensible, members, member_count, member_fields),
+    WIRE_TEXT(extensible, added),
+    WIRE_ARRAY(extensible, members, member_count, added_member_fields),
     WIRE_GROWS,
 };
-static const struct wire_layout older = {41, 1, sizeof(struct grown), older_fields, "older"};
-static const struct wire_layout newer = {41, 1, sizeof(struct grown), newer_fields, "newer"};
+static const struct wire_layout older_layout = {41, 1, sizeof(struct extensible), older_fields,
+                                                "older"};
+static const struct wire_layout newer_layout = {41, 1, sizeof(struct extensible), newer_fields,
+                                                "newer"};
 
-static const struct grown grown = {7, 2, {{1, 1000}, {2, 2000}, {0, 0}}, "new"};
+static const struct extensible extensible = {7, 2, {{1, 1000}, {2, 2000}, {0, 0}}, "new"};
 
-static int pass(const struct wire_layout *writer, const struct wire_layout *reader,
-                struct grown *ret_back)
+static int encode_and_decode(const struct wire_layout *writer, const struct wire_layout *reader,
+                             struct extensible *ret_decoded)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const int length = wire_encode(writer, &grown, bytes, sizeof(bytes));
+    const int length = wire_encode(writer, &extensible, bytes, sizeof(bytes));
 
     assert_true(length > 0);
-    return wire_decode(reader, bytes, (size_t)length, ret_back, sizeof(*ret_back));
+    return wire_decode(reader, bytes, (size_t)length, ret_decoded, sizeof(*ret_decoded));
 }
 
-static void a_field_more_parts_no_versions(void **unused)
+static void added_field_keeps_versions_compatible(void **unused)
 {
-    struct grown back;
+    struct extensible decoded;
 
     (void)unused;
-    assert_int_equal(pass(&newer, &newer, &back), 0);
-    assert_string_equal(back.later, "new");
-    assert_int_equal(back.members[1].later, 2000);
-    assert_int_equal(pass(&newer, &older, &back), 0);
-    assert_int_equal(back.number, 7);
-    assert_int_equal(back.members[1].number, 2);
-    assert_int_equal(back.members[1].later, 0);
-    assert_int_equal(pass(&older, &newer, &back), 0);
-    assert_int_equal(back.members[1].number, 2);
-    assert_int_equal(back.members[1].later, 0);
-    assert_string_equal(back.later, "");
+    assert_int_equal(encode_and_decode(&newer_layout, &newer_layout, &decoded), 0);
+    assert_string_equal(decoded.added, "new");
+    assert_int_equal(decoded.members[1].added, 2000);
+    assert_int_equal(encode_and_decode(&newer_layout, &older_layout, &decoded), 0);
+    assert_int_equal(decoded.number, 7);
+    assert_int_equal(decoded.members[1].number, 2);
+    assert_int_equal(decoded.members[1].added, 0);
+    assert_int_equal(encode_and_decode(&older_layout, &newer_layout, &decoded), 0);
+    assert_int_equal(decoded.members[1].number, 2);
+    assert_int_equal(decoded.members[1].added, 0);
+    assert_string_equal(decoded.added, "");
 }
 
 /* It may end after any field, and nowhere else. */
-static void a_field_that_is_cut_is_none(void **unused)
+static void rejects_partial_field(void **unused)
 {
     /* header, number, members with their count, text with its length, members with their count */
-    static const int ends[] = {4, 6, 9, 14, 19};
+    static const int field_ends[] = {4, 6, 9, 14, 19};
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const int length = wire_encode(&newer, &grown, bytes, sizeof(bytes));
-    struct grown back;
-    size_t end = 0;
+    const int length = wire_encode(&newer_layout, &extensible, bytes, sizeof(bytes));
+    struct extensible decoded;
+    size_t field = 0;
 
     (void)unused;
-    assert_int_equal(length, ends[4]);
-    for (int cut = WIRE_HEADER_BYTES; cut <= length; cut++) {
-        bytes[2] = (uint8_t)(cut - WIRE_HEADER_BYTES);
-        assert_int_equal(wire_decode(&newer, bytes, (size_t)cut, &back, sizeof(back)),
-                         cut == ends[end] ? 0 : -EPROTO);
-        end += cut == ends[end];
+    assert_int_equal(length, field_ends[4]);
+    for (int truncated_bytes = WIRE_HEADER_BYTES; truncated_bytes <= length; truncated_bytes++) {
+        bytes[2] = (uint8_t)(truncated_bytes - WIRE_HEADER_BYTES);
+        assert_int_equal(
+            wire_decode(&newer_layout, bytes, (size_t)truncated_bytes, &decoded, sizeof(decoded)),
+            truncated_bytes == field_ends[field] ? 0 : -EPROTO);
+        field += truncated_bytes == field_ends[field];
     }
 }
 
-static void another_version_is_refused_as_such(void **unused)
+static void reports_unsupported_version(void **unused)
 {
-    const struct wire_layout next = {41, 2, sizeof(struct grown), newer_fields, "next"};
-    struct grown back;
+    const struct wire_layout next_version_layout = {41, 2, sizeof(struct extensible), newer_fields,
+                                                    "next"};
+    struct extensible decoded;
 
     (void)unused;
-    assert_int_equal(pass(&newer, &next, &back), -EPROTONOSUPPORT);
-    assert_int_equal(back.number, 0);
+    assert_int_equal(encode_and_decode(&newer_layout, &next_version_layout, &decoded),
+                     -EPROTONOSUPPORT);
+    assert_int_equal(decoded.number, 0);
 }
 
-static void our_own_mistakes_are_not_sent(void **unused)
+static void encoder_rejects_invalid_values(void **unused)
 {
     struct sample sample = sample_make();
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -243,13 +252,13 @@ static void our_own_mistakes_are_not_sent(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_comes_back_as_it_was),
+        cmocka_unit_test(message_survives_round_trip),
         cmocka_unit_test(every_truncation_is_refused),
         cmocka_unit_test(wrong_values_are_refused),
-        cmocka_unit_test(a_field_more_parts_no_versions),
-        cmocka_unit_test(a_field_that_is_cut_is_none),
-        cmocka_unit_test(another_version_is_refused_as_such),
-        cmocka_unit_test(our_own_mistakes_are_not_sent),
+        cmocka_unit_test(added_field_keeps_versions_compatible),
+        cmocka_unit_test(rejects_partial_field),
+        cmocka_unit_test(reports_unsupported_version),
+        cmocka_unit_test(encoder_rejects_invalid_values),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

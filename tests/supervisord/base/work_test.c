@@ -13,25 +13,25 @@
 
 #include <cmocka.h>
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct work work;
-    int ends[2]; /* of a pipe, for the child to write to */
+    int pipe_fds[2]; /* of a pipe, for the child to write to */
     int calls, status;
 };
 
 static void handle_done(void *argument, int status, struct monotime now)
 {
-    struct stage *stage = argument;
+    struct fixture *fixture = argument;
 
     (void)now;
-    stage->calls++;
-    stage->status = status;
-    assert_false(work_is_busy(&stage->work));
-    loop_stop(stage->loop, 0);
+    fixture->calls++;
+    fixture->status = status;
+    assert_false(work_is_busy(&fixture->work));
+    loop_stop(fixture->loop, 0);
 }
 
-static int give_seven(void *argument)
+static int return_seven(void *argument)
 {
     (void)argument;
     return 7;
@@ -47,87 +47,87 @@ static int hang(void *argument)
 
 static int write_late(void *argument)
 {
-    const struct stage *stage = argument;
+    const struct fixture *fixture = argument;
 
     usleep(100 * 1000);
-    return write(stage->ends[1], "x", 1) != 1;
+    return write(fixture->pipe_fds[1], "x", 1) != 1;
 }
 
-static void begin(struct stage *stage, int (*run)(void *argument), int64_t limit_ns)
+static void start_work(struct fixture *fixture, int (*run)(void *argument), int64_t limit_ns)
 {
     struct err err;
 
-    memset(stage, 0, sizeof(*stage));
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    assert_int_equal(pipe(stage->ends), 0);
-    work_init(&stage->work, stage->loop, "test");
-    stage->work.run = run;
-    stage->work.done = handle_done;
-    stage->work.argument = stage;
-    stage->work.limit_ns = limit_ns;
-    assert_int_equal(work_begin(&stage->work, monotime_now()), 0);
-    assert_true(work_is_busy(&stage->work));
+    memset(fixture, 0, sizeof(*fixture));
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    assert_int_equal(pipe(fixture->pipe_fds), 0);
+    work_init(&fixture->work, fixture->loop, "test");
+    fixture->work.run = run;
+    fixture->work.done = handle_done;
+    fixture->work.argument = fixture;
+    fixture->work.limit_ns = limit_ns;
+    assert_int_equal(work_begin(&fixture->work, monotime_now()), 0);
+    assert_true(work_is_busy(&fixture->work));
 }
 
-static void finish(struct stage *stage)
+static void fixture_close(struct fixture *fixture)
 {
-    work_fini(&stage->work);
-    assert_false(work_is_busy(&stage->work));
-    loop_free(stage->loop);
-    close(stage->ends[0]);
-    close(stage->ends[1]);
+    work_fini(&fixture->work);
+    assert_false(work_is_busy(&fixture->work));
+    loop_free(fixture->loop);
+    close(fixture->pipe_fds[0]);
+    close(fixture->pipe_fds[1]);
 }
 
-static void its_status_is_told_and_another_may_begin(void **state)
+static void reports_status_and_can_run_again(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    begin(&stage, give_seven, 30 * NS_PER_S);
+    start_work(&fixture, return_seven, 30 * NS_PER_S);
     for (int round = 1; round <= 2; round++) {
-        loop_run(stage.loop);
-        assert_int_equal(stage.calls, round);
-        assert_int_equal(stage.status, 7);
+        loop_run(fixture.loop);
+        assert_int_equal(fixture.calls, round);
+        assert_int_equal(fixture.status, 7);
         if (round == 1)
-            assert_int_equal(work_begin(&stage.work, monotime_now()), 0);
+            assert_int_equal(work_begin(&fixture.work, monotime_now()), 0);
     }
-    finish(&stage);
+    fixture_close(&fixture);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
-static void at_its_limit_it_is_killed(void **state)
+static void kills_worker_at_time_limit(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    begin(&stage, hang, 20 * NS_PER_MS);
-    loop_run(stage.loop);
-    assert_int_equal(stage.calls, 1);
-    assert_int_equal(stage.status, -EINTR);
-    finish(&stage);
+    start_work(&fixture, hang, 20 * NS_PER_MS);
+    loop_run(fixture.loop);
+    assert_int_equal(fixture.calls, 1);
+    assert_int_equal(fixture.status, -EINTR);
+    fixture_close(&fixture);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
 /* The end of the program waits for what has no limit, and for nothing else. */
-static void the_end_waits_for_what_must_be_done(void **state)
+static void fini_waits_only_for_unlimited_work(void **state)
 {
-    struct stage stage;
+    struct fixture fixture;
     char byte = 0;
 
     (void)state;
-    begin(&stage, write_late, WORK_NO_LIMIT);
-    const int ends = dup(stage.ends[0]);
-    finish(&stage);
-    assert_int_equal(read(ends, &byte, 1), 1);
+    start_work(&fixture, write_late, WORK_NO_LIMIT);
+    const int read_fd = dup(fixture.pipe_fds[0]);
+    fixture_close(&fixture);
+    assert_int_equal(read(read_fd, &byte, 1), 1);
     assert_int_equal(byte, 'x');
-    close(ends);
-    begin(&stage, hang, 3600 * NS_PER_S);
-    finish(&stage);
+    close(read_fd);
+    start_work(&fixture, hang, 3600 * NS_PER_S);
+    fixture_close(&fixture);
     assert_true(waitpid(-1, NULL, 0) > 0); /* killed, and left to us */
-    assert_int_equal(stage.calls, 0);
+    assert_int_equal(fixture.calls, 0);
 }
 
-static void nothing_is_to_end_where_nothing_began(void **state)
+static void fini_without_init_is_safe(void **state)
 {
     struct work work = {.loop = NULL};
 
@@ -138,10 +138,10 @@ static void nothing_is_to_end_where_nothing_began(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(its_status_is_told_and_another_may_begin),
-        cmocka_unit_test(at_its_limit_it_is_killed),
-        cmocka_unit_test(the_end_waits_for_what_must_be_done),
-        cmocka_unit_test(nothing_is_to_end_where_nothing_began),
+        cmocka_unit_test(reports_status_and_can_run_again),
+        cmocka_unit_test(kills_worker_at_time_limit),
+        cmocka_unit_test(fini_waits_only_for_unlimited_work),
+        cmocka_unit_test(fini_without_init_is_safe),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 #include "base/macro.h"
 #include "supervisord/bundle/diff.h"
 
-static struct bundle make(const char *config, const char *users)
+static struct bundle make_bundle(const char *config, const char *users)
 {
     struct bundle bundle = {0};
 
@@ -21,37 +21,39 @@ static struct bundle make(const char *config, const char *users)
     return bundle;
 }
 
-static void expect(const struct bundle *here, const struct bundle *current, const char *want)
+static void expect_diff(const struct bundle *local, const struct bundle *current, const char *want)
 {
     char *text = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
-    bundle_diff_write(here, current, out);
+    bundle_diff_write(local, current, out);
     fclose(out);
     assert_string_equal(text, want);
     free(text);
 }
 
-static void the_line_is_named(void **unused)
+static void diff_shows_changed_line(void **unused)
 {
-    const struct bundle current = make("log:\n  level: info\nhttp:\n  addr: :5000\n", "a:b\n");
-    const struct bundle here = make("log:\n  level: debug\nhttp:\n  addr: :5000\n", "a:b\n");
-    const struct bundle moved = make("http:\n  addr: :5000\nlog:\n  level: info\n", "a:b\n");
+    const struct bundle current =
+        make_bundle("log:\n  level: info\nhttp:\n  addr: :5000\n", "a:b\n");
+    const struct bundle local =
+        make_bundle("log:\n  level: debug\nhttp:\n  addr: :5000\n", "a:b\n");
+    const struct bundle moved = make_bundle("http:\n  addr: :5000\nlog:\n  level: info\n", "a:b\n");
 
     (void)unused;
-    expect(&here, &current,
-           "~ configuration: 40 bytes, were 39\n"
-           "  - line 2:   level: info\n"
-           "  + line 2:   level: debug\n");
-    expect(&moved, &current,
-           "~ configuration: 39 bytes, were 39\n"
-           "  the same lines in another order\n");
-    expect(&here, &here, "");
+    expect_diff(&local, &current,
+                "~ configuration: 40 bytes, were 39\n"
+                "  - line 2:   level: info\n"
+                "  + line 2:   level: debug\n");
+    expect_diff(&moved, &current,
+                "~ configuration: 39 bytes, were 39\n"
+                "  the same lines in another order\n");
+    expect_diff(&local, &local, "");
 }
 
 /* By the name of its key, by its looks, or because nobody can say what it is. */
-static void no_secret_is_shown(void **unused)
+static void diff_hides_secrets(void **unused)
 {
     static const char *const lines[][2] = {
         {"  secretkey: hunter2", "  secretkey: (not shown)"},
@@ -64,32 +66,32 @@ static void no_secret_is_shown(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(lines); at++) {
-        const struct bundle current = make("", ""), here = make(lines[at][0], "");
+    for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+        const struct bundle current = make_bundle("", ""), local = make_bundle(lines[i][0], "");
         char want[256];
 
         snprintf(want, sizeof(want), "~ configuration: %zu bytes, were 0\n  + line 1: %s\n",
-                 strlen(lines[at][0]), lines[at][1]);
-        expect(&here, &current, want);
+                 strlen(lines[i][0]), lines[i][1]);
+        expect_diff(&local, &current, want);
     }
-    const struct bundle current = make("", "a:b\n"), here = make("", "a:hunter2\n");
-    expect(&here, &current, "~ file /etc/users: 10 bytes, were 4\n");
+    const struct bundle current = make_bundle("", "a:b\n"), local = make_bundle("", "a:hunter2\n");
+    expect_diff(&local, &current, "~ file /etc/users: 10 bytes, were 4\n");
 }
 
-static void many_lines_are_counted(void **unused)
+static void long_diff_is_truncated_with_line_count(void **unused)
 {
-    const struct bundle current = make("", "");
-    char text[40 * 8], *at = text;
-    struct bundle here;
+    const struct bundle current = make_bundle("", "");
+    char text[40 * 8], *cursor = text;
+    struct bundle local;
 
     (void)unused;
     for (int line = 0; line < 30; line++)
-        at += sprintf(at, "a%d: 1\n", line);
-    here = make(text, "");
+        cursor += sprintf(cursor, "a%d: 1\n", line);
+    local = make_bundle(text, "");
     char *shown = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&shown, &bytes);
-    assert_int_equal(bundle_diff_write(&here, &current, out), 1);
+    assert_int_equal(bundle_diff_write(&local, &current, out), 1);
     fclose(out);
     assert_non_null(strstr(shown, "  + line 20: a19: 1\n  + 10 more\n"));
     free(shown);
@@ -98,9 +100,9 @@ static void many_lines_are_counted(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_line_is_named),
-        cmocka_unit_test(no_secret_is_shown),
-        cmocka_unit_test(many_lines_are_counted),
+        cmocka_unit_test(diff_shows_changed_line),
+        cmocka_unit_test(diff_hides_secrets),
+        cmocka_unit_test(long_diff_is_truncated_with_line_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

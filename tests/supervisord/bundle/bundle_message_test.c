@@ -12,7 +12,7 @@
 
 #include "supervisord/bundle/message.h"
 
-#define BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_TRIALS_BYTES)
+#define MESSAGE_BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_TRIALS_BYTES)
 
 static struct bundle_message_state make_state(size_t count)
 {
@@ -21,8 +21,8 @@ static struct bundle_message_state make_state(size_t count)
 
     digest_of("a", 1, digest);
     memcpy(state.node_list_digest, digest, sizeof(digest));
-    for (size_t at = 0; at < count; at++) {
-        struct bundle_message_registry *registry = &state.registries[at];
+    for (size_t i = 0; i < count; i++) {
+        struct bundle_message_registry *registry = &state.registries[i];
         struct bundle_order_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
@@ -40,61 +40,61 @@ static struct bundle_message_state make_state(size_t count)
 }
 
 /* The length of the state, and of both. */
-static void encode(const struct bundle_message_state *state, uint8_t bytes[BYTES], size_t *first,
-                   size_t *both)
+static void encode(const struct bundle_message_state *state, uint8_t bytes[MESSAGE_BYTES],
+                   size_t *state_length, size_t *total_length)
 {
     const int state_bytes = bundle_message_encode_state(state, bytes);
 
     assert_true(state_bytes > 0);
     const int trials_bytes = bundle_message_encode_trials(state, bytes + state_bytes);
     assert_true(trials_bytes > 0);
-    *first = (size_t)state_bytes;
-    *both = *first + (size_t)trials_bytes;
+    *state_length = (size_t)state_bytes;
+    *total_length = *state_length + (size_t)trials_bytes;
 }
 
-static void test_there_and_back(void **slot)
+static void test_state_and_trials_round_trip(void **test_state)
 {
     static const size_t counts[] = {0, 1, BUNDLE_MESSAGE_REGISTRIES};
-    uint8_t bytes[BYTES];
-    size_t first, both;
+    uint8_t bytes[MESSAGE_BYTES];
+    size_t state_length, total_length;
 
-    (void)slot;
-    for (size_t at = 0; at < 3; at++) {
-        const struct bundle_message_state state = make_state(counts[at]);
+    (void)test_state;
+    for (size_t i = 0; i < 3; i++) {
+        const struct bundle_message_state state = make_state(counts[i]);
         struct bundle_message_state got;
 
-        encode(&state, bytes, &first, &both);
-        assert_int_equal(bundle_message_decode_state(bytes, both, &got), 0);
+        encode(&state, bytes, &state_length, &total_length);
+        assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), 0);
         assert_memory_equal(&got, &state, sizeof(got));
-        assert_int_equal(bundle_message_decode_state(bytes, first, &got), 0);
+        assert_int_equal(bundle_message_decode_state(bytes, state_length, &got), 0);
         assert_int_equal(got.registries[0].report.trial.state, BUNDLE_ORDER_TRIAL_NONE);
-        for (size_t cut = first + 1; cut < both; cut++)
+        for (size_t cut = state_length + 1; cut < total_length; cut++)
             assert_int_equal(bundle_message_decode_state(bytes, cut, &got), -EPROTO);
     }
 }
 
 /* The reason is shown to people: nothing in it moves their cursor. */
-static void test_refused(void **slot)
+static void test_rejects_invalid_reason_or_digest(void **test_state)
 {
     struct bundle_message_state state = make_state(1), got;
-    uint8_t bytes[BYTES];
-    size_t first, both;
+    uint8_t bytes[MESSAGE_BYTES];
+    size_t state_length, total_length;
 
-    (void)slot;
+    (void)test_state;
     state.registries[0].report.trial.reason[3] = '\x1b';
-    encode(&state, bytes, &first, &both);
-    assert_int_equal(bundle_message_decode_state(bytes, both, &got), -EPROTO);
+    encode(&state, bytes, &state_length, &total_length);
+    assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
     state = make_state(1);
     state.registries[0].report.trial.other.digest[0] = 'x';
-    encode(&state, bytes, &first, &both);
-    assert_int_equal(bundle_message_decode_state(bytes, both, &got), -EPROTO);
+    encode(&state, bytes, &state_length, &total_length);
+    assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_there_and_back),
-        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_state_and_trials_round_trip),
+        cmocka_unit_test(test_rejects_invalid_reason_or_digest),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,7 +20,7 @@
 
 #define PATH_BYTES 512
 
-struct stage {
+struct fixture {
     char root[64];
     struct bundle_store_job job;
     struct blob *blob;
@@ -28,84 +28,84 @@ struct stage {
 };
 
 /* Generation n, its bundle "bundle n". */
-static void write_generation(struct stage *stage, uint64_t generation)
+static void write_generation(struct fixture *fixture, uint64_t generation)
 {
-    struct bundle_store_state *state = &stage->job.state;
+    struct bundle_store_state *state = &fixture->job.state;
 
-    snprintf(stage->text, sizeof(stage->text), "bundle %d", (int)generation);
-    blob_unref(stage->blob);
-    stage->blob = blob_new(stage->text, strlen(stage->text));
-    assert_non_null(stage->blob);
-    stage->job.bundles[0] = stage->job.bundles[1] = stage->blob;
+    snprintf(fixture->text, sizeof(fixture->text), "bundle %d", (int)generation);
+    blob_unref(fixture->blob);
+    fixture->blob = blob_new(fixture->text, strlen(fixture->text));
+    assert_non_null(fixture->blob);
+    fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->blob;
     state->own.store_id = 7;
     state->own.vote_floor = 3;
     state->own.acknowledged.generation = generation;
-    memcpy(state->own.acknowledged.digest, stage->blob->digest, sizeof(stage->blob->digest));
+    memcpy(state->own.acknowledged.digest, fixture->blob->digest, sizeof(fixture->blob->digest));
     state->own.current = state->own.acknowledged;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
-    memcpy(state->history[0].digest, stage->blob->digest, sizeof(stage->blob->digest));
+    memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
     state->history_count = generation < WORLD_BUNDLE_KEPT ? (uint8_t)generation : WORLD_BUNDLE_KEPT;
-    assert_int_equal(bundle_store_write(&stage->job), 0);
+    assert_int_equal(bundle_store_write(&fixture->job), 0);
 }
 
-static int set_up(void **slot)
+static int set_up(void **test_state)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
 
-    assert_non_null(stage);
-    snprintf(stage->root, sizeof(stage->root), "/tmp/regha-bundles-XXXXXX");
-    assert_non_null(mkdtemp(stage->root));
-    snprintf(stage->job.dir, sizeof(stage->job.dir), "%s/bundles/registry", stage->root);
-    *slot = stage;
+    assert_non_null(fixture);
+    snprintf(fixture->root, sizeof(fixture->root), "/tmp/regha-bundles-XXXXXX");
+    assert_non_null(mkdtemp(fixture->root));
+    snprintf(fixture->job.dir, sizeof(fixture->job.dir), "%s/bundles/registry", fixture->root);
+    *test_state = fixture;
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *stat_of, int kind, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *file_stat, int kind, struct FTW *walk)
 {
-    (void)stat_of;
+    (void)file_stat;
     (void)kind;
     (void)walk;
     return remove(path);
 }
 
-static int tear_down(void **slot)
+static int tear_down(void **test_state)
 {
-    struct stage *stage = *slot;
-    const int failed = nftw(stage->root, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    struct fixture *fixture = *test_state;
+    const int failed = nftw(fixture->root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
 
-    blob_unref(stage->blob);
-    free(stage);
+    blob_unref(fixture->blob);
+    free(fixture);
     return failed;
 }
 
-static void test_there_and_back(void **slot)
+static void test_state_and_bundle_round_trip(void **test_state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *test_state;
     struct bundle_store_state state;
-    struct stat stat_of;
+    struct stat file_stat;
     struct err err;
     char path[PATH_BYTES];
 
-    assert_int_equal(mkdir(stage->root, 0700), -1);
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -ENOENT);
-    write_generation(stage, 1);
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
-    assert_memory_equal(&state, &stage->job.state, sizeof(state));
-    struct blob *blob = bundle_store_read_bundle(stage->job.dir, state.own.current.digest, &err);
+    assert_int_equal(mkdir(fixture->root, 0700), -1);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -ENOENT);
+    write_generation(fixture, 1);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
+    assert_memory_equal(&state, &fixture->job.state, sizeof(state));
+    struct blob *blob = bundle_store_read_bundle(fixture->job.dir, state.own.current.digest, &err);
     assert_non_null(blob);
     assert_int_equal(blob->length_bytes, strlen("bundle 1"));
     assert_memory_equal(blob->bytes, "bundle 1", blob->length_bytes);
     blob_unref(blob);
-    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
-    assert_int_equal(stat(path, &stat_of), 0);
-    assert_int_equal(stat_of.st_mode & 0777, 0600);
-    assert_int_equal(stat(stage->job.dir, &stat_of), 0);
-    assert_int_equal(stat_of.st_mode & 0777, 0700);
+    snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
+    assert_int_equal(stat(path, &file_stat), 0);
+    assert_int_equal(file_stat.st_mode & 0777, 0600);
+    assert_int_equal(stat(fixture->job.dir, &file_stat), 0);
+    assert_int_equal(file_stat.st_mode & 0777, 0700);
 }
 
 /* A state is valid, too, if a version wrote it that knew fewer fields. */
-static void test_older_state(void **slot)
+static void test_reads_state_of_older_version(void **test_state)
 {
     static const struct wire_field entry_fields[] = {
         WIRE_INT(world_bundle_history_entry, generation),
@@ -124,107 +124,108 @@ static void test_older_state(void **slot)
         WIRE_END,
     };
     static const struct wire_layout layout = {49, 2, sizeof(struct bundle_store_state), fields, ""};
-    struct stage *stage = *slot;
+    struct fixture *fixture = *test_state;
     struct bundle_store_state state;
     uint8_t bytes[2048];
     char path[PATH_BYTES];
     struct err err;
 
-    write_generation(stage, 1);
-    const int length = wire_encode(&layout, &stage->job.state, bytes, sizeof(bytes));
+    write_generation(fixture, 1);
+    const int length = wire_encode(&layout, &fixture->job.state, bytes, sizeof(bytes));
     assert_true(length > 0);
     digest_of(bytes, (size_t)length, (char *)bytes + length);
-    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
+    snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     FILE *file = fopen(path, "w");
     assert_non_null(file);
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
     assert_true(state.own.store_id != 0 && !state.own.lacks_vote_record &&
                 state.own.vote_floor == 0);
     assert_int_equal(state.own.current.generation, 1);
 }
 
-static void test_keeps_three(void **slot)
+static void test_keeps_last_three_bundles(void **test_state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *test_state;
     struct err err;
     char first[DIGEST_TEXT_BYTES], second[DIGEST_TEXT_BYTES];
 
     digest_of("bundle 1", 8, first);
     digest_of("bundle 2", 8, second);
     for (uint64_t generation = 1; generation <= 4; generation++)
-        write_generation(stage, generation);
-    assert_null(bundle_store_read_bundle(stage->job.dir, first, &err));
-    struct blob *blob = bundle_store_read_bundle(stage->job.dir, second, &err);
+        write_generation(fixture, generation);
+    assert_null(bundle_store_read_bundle(fixture->job.dir, first, &err));
+    struct blob *blob = bundle_store_read_bundle(fixture->job.dir, second, &err);
     assert_non_null(blob);
     blob_unref(blob);
 }
 
-static void damage(const struct stage *stage, const char *name, off_t at, bool cut)
+static void corrupt_file(const struct fixture *fixture, const char *name, off_t offset,
+                         bool truncate_file)
 {
     char path[PATH_BYTES], byte;
 
-    snprintf(path, sizeof(path), "%s/%s", stage->job.dir, name);
-    if (cut) {
-        assert_int_equal(truncate(path, at), 0);
+    snprintf(path, sizeof(path), "%s/%s", fixture->job.dir, name);
+    if (truncate_file) {
+        assert_int_equal(truncate(path, offset), 0);
         return;
     }
     const int fd = open(path, O_RDWR | O_CLOEXEC);
     assert_true(fd >= 0);
-    assert_int_equal(pread(fd, &byte, 1, at), 1);
+    assert_int_equal(pread(fd, &byte, 1, offset), 1);
     byte ^= 1;
-    assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+    assert_int_equal(pwrite(fd, &byte, 1, offset), 1);
     close(fd);
 }
 
-static void test_damaged(void **slot)
+static void test_detects_corrupt_bundle_and_state(void **test_state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *test_state;
     struct bundle_store_state state;
     struct err err;
     char name[DIGEST_TEXT_BYTES + 8], path[PATH_BYTES];
 
-    write_generation(stage, 1);
-    write_generation(stage, 2);
-    snprintf(name, sizeof(name), "%s.bundle", stage->blob->digest);
-    damage(stage, name, 3, true);
-    assert_null(bundle_store_read_bundle(stage->job.dir, stage->blob->digest, &err));
+    write_generation(fixture, 1);
+    write_generation(fixture, 2);
+    snprintf(name, sizeof(name), "%s.bundle", fixture->blob->digest);
+    corrupt_file(fixture, name, 3, true);
+    assert_null(bundle_store_read_bundle(fixture->job.dir, fixture->blob->digest, &err));
     assert_non_null(strstr(err.text, "is not the bundle of its name"));
-    for (off_t at = 0; at < 200; at += 11) {
-        damage(stage, "state", at, false);
-        assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
+    for (off_t i = 0; i < 200; i += 11) {
+        corrupt_file(fixture, "state", i, false);
+        assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
         assert_int_equal(state.own.current.generation, 1); /* the one before */
-        damage(stage, "state", at, false);
+        corrupt_file(fixture, "state", i, false);
     }
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), 0);
-    damage(stage, "state", 100, true);
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
-    snprintf(path, sizeof(path), "%s/state", stage->job.dir);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
+    corrupt_file(fixture, "state", 100, true);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
+    snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(bundle_store_read(stage->job.dir, &state, &err), -EPROTO);
+    assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
     assert_int_equal(state.own.current.generation, 1);
 }
 
 /* A state directory that is not there, or a file in its place. */
-static void test_no_folder(void **slot)
+static void test_write_fails_without_state_dir(void **test_state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *test_state;
 
-    snprintf(stage->job.dir, sizeof(stage->job.dir), "%s/a/b/c", stage->root);
-    assert_int_equal(bundle_store_write(&stage->job), -ENOENT);
-    snprintf(stage->job.dir, sizeof(stage->job.dir), "/dev/null/x");
-    assert_true(bundle_store_write(&stage->job) < 0);
+    snprintf(fixture->job.dir, sizeof(fixture->job.dir), "%s/a/b/c", fixture->root);
+    assert_int_equal(bundle_store_write(&fixture->job), -ENOENT);
+    snprintf(fixture->job.dir, sizeof(fixture->job.dir), "/dev/null/x");
+    assert_true(bundle_store_write(&fixture->job) < 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_there_and_back, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_older_state, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_keeps_three, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_damaged, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_no_folder, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_state_and_bundle_round_trip, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_reads_state_of_older_version, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_keeps_last_three_bundles, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_detects_corrupt_bundle_and_state, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_write_fails_without_state_dir, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,9 +25,9 @@
 #include "supervisord/bundle/server.h"
 #include "tests/supervisord/pointers.h"
 
-#define NODES    3
-#define LIMIT_NS (60 * NS_PER_S)
-#define NAME     "registry"
+#define NODES      3
+#define TIMEOUT_NS (60 * NS_PER_S)
+#define NAME       "registry"
 
 static const uint8_t key[1][32] = {{1, 2, 3}};
 
@@ -37,26 +37,26 @@ struct node {
     struct requests *requests;
     struct bundles *bundles;
     struct settings settings;
-    struct settings_node places[NODES];
+    struct settings_node node_settings[NODES];
     struct settings_registry registry;
-    struct world_registry shown;
+    struct world_registry world_registry;
     struct world_registry *registries[1];
     struct world_node nodes[NODES];
-    struct world_node *pointers[NODES];
+    struct world_node *node_pointers[NODES];
     struct world_event events[WORLD_EVENTS];
-    char folder[64];
+    char dir[64];
 };
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct loop_timer step;
-    struct monotime limit;
-    bool (*is_over)(struct stage *stage);
-    uint64_t generation;               /* for is_over() */
-    int result;                        /* of a request of the test's own */
-    const char *words;                 /* that n1 shows, for is_over() */
-    bool has_launcher;                 /* on n1, where the registry runs */
-    char broken[2][DIGEST_TEXT_BYTES]; /* bundles with which it ends again and again */
+    struct monotime deadline;
+    bool (*is_done)(struct fixture *fixture);
+    uint64_t generation;                       /* for is_over() */
+    int result;                                /* of a request of the test's own */
+    const char *expected_issue;                /* that n1 shows, for is_over() */
+    bool has_launcher;                         /* on n1, where the registry runs */
+    char broken_digests[2][DIGEST_TEXT_BYTES]; /* bundles with which it ends again and again */
     char root[32];
     int port;
     struct node nodes[NODES];
@@ -67,22 +67,22 @@ static void dispatch(void *owner, const struct requests_call *call, struct monot
     bundle_server_handle_request(((struct node *)owner)->bundles, call, now);
 }
 
-static struct agreement *agreement_of(const struct stage *stage, int at)
+static struct agreement *agreement_of(const struct fixture *fixture, int node_index)
 {
-    return stage->nodes[at].shown.agreement;
+    return fixture->nodes[node_index].world_registry.agreement;
 }
 
-static int publish(struct stage *stage, int at, uint64_t generation, struct err *err)
+static int publish(struct fixture *fixture, int node_index, uint64_t generation, struct err *err)
 {
-    return bundle_publish_begin(&stage->nodes[at].shown, generation, 1000, err);
+    return bundle_publish_begin(&fixture->nodes[node_index].world_registry, generation, 1000, err);
 }
 
-static const struct world_bundle *shown(const struct stage *stage, int at)
+static const struct world_bundle *bundle_status(const struct fixture *fixture, int node_index)
 {
-    return &stage->nodes[at].shown.bundle;
+    return &fixture->nodes[node_index].world_registry.bundle;
 }
 
-static int free_port(const struct address *address)
+static int find_free_port(const struct address *address)
 {
     struct sockaddr_storage own;
     struct sockaddr_in ipv4;
@@ -96,91 +96,91 @@ static int free_port(const struct address *address)
 }
 
 /* As reghad does it when it starts. */
-static void start(struct stage *stage, int self)
+static void start_node(struct fixture *fixture, int self)
 {
-    struct node *node = &stage->nodes[self];
+    struct node *node = &fixture->nodes[self];
     struct err err;
 
-    assert_int_equal(requests_new(stage->loop, dispatch, node, &node->requests, &err), 0);
+    assert_int_equal(requests_new(fixture->loop, dispatch, node, &node->requests, &err), 0);
     requests_apply(node->requests, &node->settings, key, 1);
-    node->shown.bundle = (struct world_bundle){.generation = 0};
-    node->shown.agreement = agreement_new(&node->shown);
-    node->bundles = bundles_new(stage->loop, &node->world, node->requests, &node->facts);
-    assert_true(node->shown.agreement && node->bundles);
-    node->bundles->dir = node->folder;
+    node->world_registry.bundle = (struct world_bundle){.generation = 0};
+    node->world_registry.agreement = agreement_new(&node->world_registry);
+    node->bundles = bundles_new(fixture->loop, &node->world, node->requests, &node->facts);
+    assert_true(node->world_registry.agreement && node->bundles);
+    node->bundles->dir = node->dir;
     node->bundles->settle_ns = 0;
     bundles_apply(node->bundles, true, monotime_now());
 }
 
-static void stop(struct stage *stage, int at)
+static void stop_node(struct fixture *fixture, int node_index)
 {
-    struct node *node = &stage->nodes[at];
+    struct node *node = &fixture->nodes[node_index];
 
     requests_free(node->requests);
     bundles_free(node->bundles);
-    agreement_free(node->shown.agreement);
+    agreement_free(node->world_registry.agreement);
     node->requests = NULL;
     node->bundles = NULL;
-    node->shown.agreement = NULL;
+    node->world_registry.agreement = NULL;
 }
 
-static void lay_out(struct stage *stage, int self)
+static void init_node(struct fixture *fixture, int self)
 {
-    struct node *node = &stage->nodes[self];
+    struct node *node = &fixture->nodes[self];
     struct world *world = &node->world;
 
-    for (int at = 0; at < NODES; at++) {
-        const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK + (uint32_t)at)};
+    for (int i = 0; i < NODES; i++) {
+        const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK + (uint32_t)i)};
 
-        snprintf(node->places[at].name, SETTINGS_NAME_BYTES, "n%d", at + 1);
-        node->places[at].address = address_from_ipv4(ipv4);
-        node->nodes[at].settings = node->places[at];
-        node->nodes[at].self = at == self;
+        snprintf(node->node_settings[i].name, SETTINGS_NAME_BYTES, "n%d", i + 1);
+        node->node_settings[i].address = address_from_ipv4(ipv4);
+        node->nodes[i].settings = node->node_settings[i];
+        node->nodes[i].self = i == self;
     }
-    if (stage->port == 0)
-        stage->port = free_port(&node->places[0].address);
+    if (fixture->port == 0)
+        fixture->port = find_free_port(&node->node_settings[0].address);
     snprintf(node->registry.params.name, sizeof(node->registry.params.name), NAME);
     node->registry.publish = SETTINGS_PUBLISH_WHEN_ALL_AGREE;
-    node->registry.start_timeout_ns = LIMIT_NS;
+    node->registry.start_timeout_ns = TIMEOUT_NS;
     node->settings = (struct settings){.self = self,
                                        .node_count = NODES,
-                                       .nodes = node->places,
+                                       .nodes = node->node_settings,
                                        .registry_count = 1,
                                        .registries = &node->registry,
-                                       .cluster.port = stage->port};
-    node->shown.settings = node->registry;
-    node->registries[0] = &node->shown;
-    POINT_AT(node->pointers, node->nodes);
+                                       .cluster.port = fixture->port};
+    node->world_registry.settings = node->registry;
+    node->registries[0] = &node->world_registry;
+    FILL_POINTERS(node->node_pointers, node->nodes);
     *world = (struct world){.settings = &node->settings,
-                            .nodes = node->pointers,
+                            .nodes = node->node_pointers,
                             .node_count = NODES,
                             .registries = node->registries,
                             .registry_count = 1,
                             .events = node->events};
-    snprintf(node->folder, sizeof(node->folder), "%s/n%d", stage->root, self + 1);
+    snprintf(node->dir, sizeof(node->dir), "%s/n%d", fixture->root, self + 1);
 }
 
 static void handle_pass_end(void *owner, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
-    for (int at = 0; at < NODES; at++)
-        if (stage->nodes[at].bundles)
-            (void)bundles_evaluate(stage->nodes[at].bundles, now);
+    for (int i = 0; i < NODES; i++)
+        if (fixture->nodes[i].bundles)
+            (void)bundles_evaluate(fixture->nodes[i].bundles, now);
 }
 
 /* The registry of n1 runs with what is in force, or ends with it again and again. */
-static void run_first(struct stage *stage, struct monotime now)
+static void simulate_first_registry(struct fixture *fixture, struct monotime now)
 {
-    struct world_registry *registry = &stage->nodes[0].shown;
+    struct world_registry *registry = &fixture->nodes[0].world_registry;
     struct registry_status *status = &registry->status;
     const char *digest = registry->bundle.digest;
-    const bool is_broken =
-        strcmp(digest, stage->broken[0]) == 0 || strcmp(digest, stage->broken[1]) == 0;
+    const bool is_broken = strcmp(digest, fixture->broken_digests[0]) == 0 ||
+                           strcmp(digest, fixture->broken_digests[1]) == 0;
 
-    if (!stage->has_launcher)
+    if (!fixture->has_launcher)
         return;
-    stage->nodes[0].world.processes[WORLD_LAUNCHER].connected = true;
+    fixture->nodes[0].world.processes[WORLD_LAUNCHER].connected = true;
     registry->is_reported = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
     status->cause = REGISTRY_CAUSE_EXITED;
@@ -194,34 +194,35 @@ static void run_first(struct stage *stage, struct monotime now)
 /* The nodes ask each other more often than in service, and all is looked at. */
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
-    run_first(stage, now);
-    for (int at = 0; at < NODES; at++)
-        if (stage->nodes[at].bundles)
-            (void)loop_timer_set(stage->loop, &stage->nodes[at].bundles->poll_timer, now);
-    if (stage->is_over(stage))
-        loop_stop(stage->loop, 0);
-    else if (monotime_reached(stage->limit, now))
-        loop_stop(stage->loop, 1);
+    simulate_first_registry(fixture, now);
+    for (int i = 0; i < NODES; i++)
+        if (fixture->nodes[i].bundles)
+            (void)loop_timer_set(fixture->loop, &fixture->nodes[i].bundles->poll_timer, now);
+    if (fixture->is_done(fixture))
+        loop_stop(fixture->loop, 0);
+    else if (monotime_reached(fixture->deadline, now))
+        loop_stop(fixture->loop, 1);
     else
-        (void)loop_timer_set(stage->loop, timer, monotime_add(now, 5 * NS_PER_MS));
+        (void)loop_timer_set(fixture->loop, timer, monotime_add(now, 5 * NS_PER_MS));
 }
 
-static void await(struct stage *stage, const char *what, bool (*is_over)(struct stage *stage))
+static void await(struct fixture *fixture, const char *what,
+                  bool (*is_done)(struct fixture *fixture))
 {
-    stage->is_over = is_over;
-    stage->limit = monotime_add(monotime_now(), LIMIT_NS);
-    (void)loop_timer_set(stage->loop, &stage->step, monotime_now());
-    if (loop_run(stage->loop) != 0)
+    fixture->is_done = is_done;
+    fixture->deadline = monotime_add(monotime_now(), TIMEOUT_NS);
+    (void)loop_timer_set(fixture->loop, &fixture->step, monotime_now());
+    if (loop_run(fixture->loop) != 0)
         fail_msg("%s: never; n1 has generation %llu, n2 %llu, n3 %llu", what,
-                 (unsigned long long)shown(stage, 0)->generation,
-                 (unsigned long long)shown(stage, 1)->generation,
-                 (unsigned long long)shown(stage, 2)->generation);
+                 (unsigned long long)bundle_status(fixture, 0)->generation,
+                 (unsigned long long)bundle_status(fixture, 1)->generation,
+                 (unsigned long long)bundle_status(fixture, 2)->generation);
 }
 
 /* A bundle of this text, as the launcher would have captured it. */
-static void capture(struct stage *stage, int at, const char *text)
+static void capture(struct fixture *fixture, int node_index, const char *text)
 {
     struct bundle bundle = {.count = 0};
     const struct bundle_item config = {BUNDLE_CONFIG, "", text, strlen(text)};
@@ -234,499 +235,506 @@ static void capture(struct stage *stage, int at, const char *text)
     const struct registry_bundle capture = {.bundle_bytes = (uint32_t)length};
     const int fd = sealed_new(bytes, (size_t)length);
     assert_true(fd >= 0);
-    bundles_capture(&stage->nodes[at].shown, &capture, fd);
+    bundles_capture(&fixture->nodes[node_index].world_registry, &capture, fd);
     close(fd);
 }
 
-static int set_up(void **slot)
+static int set_up(void **state)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     struct err err;
 
-    assert_non_null(stage);
-    snprintf(stage->root, sizeof(stage->root), "/tmp/regha-bundles-XXXXXX");
-    assert_non_null(mkdtemp(stage->root));
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    loop_timer_init(&stage->step, "step", handle_step, stage);
-    loop_set_pass_end(stage->loop, handle_pass_end, stage);
-    for (int at = 0; at < NODES; at++) {
-        lay_out(stage, at);
-        start(stage, at);
+    assert_non_null(fixture);
+    snprintf(fixture->root, sizeof(fixture->root), "/tmp/regha-bundles-XXXXXX");
+    assert_non_null(mkdtemp(fixture->root));
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->step, "step", handle_step, fixture);
+    loop_set_pass_end(fixture->loop, handle_pass_end, fixture);
+    for (int i = 0; i < NODES; i++) {
+        init_node(fixture, i);
+        start_node(fixture, i);
     }
-    *slot = stage;
+    *state = fixture;
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *stat_of, int kind, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *file_stat, int kind, struct FTW *walk)
 {
-    (void)stat_of;
+    (void)file_stat;
     (void)kind;
     (void)walk;
     return remove(path);
 }
 
-static int tear_down(void **slot)
+static int tear_down(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    for (int at = 0; at < NODES; at++)
-        stop(stage, at);
-    loop_timer_cancel(stage->loop, &stage->step);
-    loop_free(stage->loop);
-    (void)nftw(stage->root, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-    free(stage);
+    for (int i = 0; i < NODES; i++)
+        stop_node(fixture, i);
+    loop_timer_cancel(fixture->loop, &fixture->step);
+    loop_free(fixture->loop);
+    (void)nftw(fixture->root, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+    free(fixture);
     return 0;
 }
 
-static const struct bundle_order_report *on_disk(const struct stage *stage, int at)
+static const struct bundle_order_report *stored_report(const struct fixture *fixture,
+                                                       int node_index)
 {
-    const struct bundle_order *order = &agreement_of(stage, at)->state.order;
+    const struct bundle_order *order = &agreement_of(fixture, node_index)->state.order;
 
     return &order->reports[order->self];
 }
 
 /* Everywhere, on the disk, and the nodes know it of each other. */
-static bool all_have_it(struct stage *stage)
+static bool generation_is_current_everywhere(struct fixture *fixture)
 {
-    for (int at = 0; at < NODES; at++) {
-        const struct agreement *agreement = agreement_of(stage, at);
+    for (int i = 0; i < NODES; i++) {
+        const struct agreement *agreement = agreement_of(fixture, i);
 
-        if (agreement &&
-            (!shown(stage, at)->is_confirmed || shown(stage, at)->lacks_vote_record ||
-             on_disk(stage, at)->lacks_vote_record ||
-             on_disk(stage, at)->current.generation != stage->generation ||
-             shown(stage, at)->generation != stage->generation || agreement->state.is_proposing))
+        if (agreement && (!bundle_status(fixture, i)->is_confirmed ||
+                          bundle_status(fixture, i)->lacks_vote_record ||
+                          stored_report(fixture, i)->lacks_vote_record ||
+                          stored_report(fixture, i)->current.generation != fixture->generation ||
+                          bundle_status(fixture, i)->generation != fixture->generation ||
+                          agreement->state.is_proposing))
             return false;
     }
     return true;
 }
 
-static void await_generation(struct stage *stage, uint64_t generation)
+static void await_generation(struct fixture *fixture, uint64_t generation)
 {
-    stage->generation = generation;
-    await(stage, "a generation to be current everywhere", all_have_it);
-    for (int at = 1; at < NODES; at++)
-        if (stage->nodes[at].bundles)
-            assert_string_equal(shown(stage, at)->digest, shown(stage, 0)->digest);
+    fixture->generation = generation;
+    await(fixture, "a generation to be current everywhere", generation_is_current_everywhere);
+    for (int i = 1; i < NODES; i++)
+        if (fixture->nodes[i].bundles)
+            assert_string_equal(bundle_status(fixture, i)->digest,
+                                bundle_status(fixture, 0)->digest);
 }
 
-static void publish_first(struct stage *stage)
+static void publish_first_generation(struct fixture *fixture)
 {
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.1");
-    await_generation(stage, 1);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.1");
+    await_generation(fixture, 1);
 }
 
-static void what_all_agree_on_is_published(void **slot)
+static void identical_files_are_published_automatically(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    publish_first(stage);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
-    assert_string_equal(shown(stage, 2)->digest, shown(stage, 2)->files_digest);
-    assert_int_equal(shown(stage, 1)->history_count, 2);
-    assert_int_equal(shown(stage, 1)->offers[BUNDLE_ORDER_YES], 2);
+    publish_first_generation(fixture);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
+    assert_string_equal(bundle_status(fixture, 2)->digest, bundle_status(fixture, 2)->files_digest);
+    assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
+    assert_int_equal(bundle_status(fixture, 1)->offers[BUNDLE_ORDER_YES], 2);
 }
 
-static bool words_are_old(struct stage *stage)
+static bool one_second_elapsed(struct fixture *fixture)
 {
-    return monotime_reached(stage->limit, monotime_add(monotime_now(), LIMIT_NS - NS_PER_S));
+    return monotime_reached(fixture->deadline, monotime_add(monotime_now(), TIMEOUT_NS - NS_PER_S));
 }
 
 /* All hold the files that a rollback has just overruled: they are not new, also after a restart. */
-static void a_rollback_stays(void **slot)
+static void rolled_back_files_are_not_republished(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     struct err err;
 
-    publish_first(stage);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
-    assert_int_equal(publish(stage, 0, 1, &err), 0);
-    assert_int_equal(publish(stage, 0, 0, &err), -EBUSY);
-    await_generation(stage, 3);
-    stop(stage, 0);
-    start(stage, 0);
-    capture(stage, 0, "version: 0.2");
-    await(stage, "a second to pass", words_are_old);
-    await_generation(stage, 3);
-    assert_true(shown(stage, 0)->differs);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.3");
-    await_generation(stage, 4);
+    publish_first_generation(fixture);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
+    assert_int_equal(publish(fixture, 0, 1, &err), 0);
+    assert_int_equal(publish(fixture, 0, 0, &err), -EBUSY);
+    await_generation(fixture, 3);
+    stop_node(fixture, 0);
+    start_node(fixture, 0);
+    capture(fixture, 0, "version: 0.2");
+    await(fixture, "a second to pass", one_second_elapsed);
+    await_generation(fixture, 3);
+    assert_true(bundle_status(fixture, 0)->differs);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.3");
+    await_generation(fixture, 4);
 }
 
-static bool all_know_the_end(struct stage *stage)
+static bool all_reached_trial_state(struct fixture *fixture)
 {
-    for (int at = 0; at < NODES; at++)
-        if (on_disk(stage, at)->trial.state != (uint8_t)stage->result)
+    for (int i = 0; i < NODES; i++)
+        if (stored_report(fixture, i)->trial.state != (uint8_t)fixture->result)
             return false;
     return true;
 }
 
-static void await_trial(struct stage *stage, enum bundle_order_trial_state state)
+static void await_trial(struct fixture *fixture, enum bundle_order_trial_state state)
 {
-    stage->result = (int)state;
-    await(stage, "all nodes to know how the trial goes", all_know_the_end);
+    fixture->result = (int)state;
+    await(fixture, "all nodes to know how the trial goes", all_reached_trial_state);
 }
 
-static void judge_at(struct stage *stage, int at, struct monotime now)
+static void evaluate_node(struct fixture *fixture, int node_index, struct monotime now)
 {
-    agreement_of(stage, at)->is_dirty = true;
-    (void)bundles_evaluate(stage->nodes[at].bundles, now);
+    agreement_of(fixture, node_index)->is_dirty = true;
+    (void)bundles_evaluate(fixture->nodes[node_index].bundles, now);
 }
 
 /* On n1, with the bundle that is current now. */
-static void run_current(struct stage *stage, int64_t pid)
+static void run_current(struct fixture *fixture, int64_t pid)
 {
-    struct world_registry *registry = &stage->nodes[0].shown;
+    struct world_registry *registry = &fixture->nodes[0].world_registry;
 
     registry->should_run = true;
     registry->status.pid = pid;
     memcpy(registry->status.digest, registry->bundle.digest, sizeof(registry->status.digest));
 }
 
-static void publish_former(struct stage *stage, uint64_t former, uint64_t generation)
+static void publish_previous(struct fixture *fixture, uint64_t previous, uint64_t generation)
 {
     struct err err;
 
-    assert_int_equal(publish(stage, 0, former, &err), 0);
-    await_generation(stage, generation);
+    assert_int_equal(publish(fixture, 0, previous, &err), 0);
+    await_generation(fixture, generation);
 }
 
-static bool is_held_back(struct stage *stage)
+static bool reports_expected_issue(struct fixture *fixture)
 {
-    return strstr(shown(stage, 0)->issue, stage->words) != NULL;
+    return strstr(bundle_status(fixture, 0)->issue, fixture->expected_issue) != NULL;
 }
 
 /* Files are copied one after the other, and a mistake in them is copied, too. */
-static void what_is_not_ready_is_not_published(void **slot)
+static void unsettled_or_invalid_files_are_not_published(void **state)
 {
-    struct stage *stage = *slot;
-    struct bundles *first = stage->nodes[0].bundles;
+    struct fixture *fixture = *state;
+    struct bundles *first = fixture->nodes[0].bundles;
     struct err err;
 
-    publish_first(stage);
-    first->settle_ns = LIMIT_NS;
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    stage->words = "once they have stayed the same";
-    await(stage, "the new files to be seen everywhere", is_held_back);
-    snprintf(stage->nodes[0].shown.facts_error, sizeof(stage->nodes[0].shown.facts_error),
-             "line 1");
+    publish_first_generation(fixture);
+    first->settle_ns = TIMEOUT_NS;
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    fixture->expected_issue = "once they have stayed the same";
+    await(fixture, "the new files to be seen everywhere", reports_expected_issue);
+    snprintf(fixture->nodes[0].world_registry.facts_error,
+             sizeof(fixture->nodes[0].world_registry.facts_error), "line 1");
     first->settle_ns = 0;
-    stage->words = "which cannot be understood";
-    await(stage, "the mistake to be told", is_held_back);
-    assert_int_equal(shown(stage, 0)->generation, 1);
-    assert_int_equal(publish(stage, 0, 0, &err), 0);
-    await_generation(stage, 2);
+    fixture->expected_issue = "which cannot be understood";
+    await(fixture, "the mistake to be told", reports_expected_issue);
+    assert_int_equal(bundle_status(fixture, 0)->generation, 1);
+    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    await_generation(fixture, 2);
 }
 
 /* Also for one that it was restarted for before, if another one was current meanwhile. */
-static void what_runs_is_restarted_once_for_each_generation(void **slot)
+static void running_registry_restarts_once_per_generation(void **state)
 {
-    struct stage *stage = *slot;
-    const uint32_t *serial = &stage->nodes[0].shown.restart_serial;
+    struct fixture *fixture = *state;
+    const uint32_t *serial = &fixture->nodes[0].world_registry.restart_serial;
 
-    publish_first(stage);
-    run_current(stage, 7);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
+    publish_first_generation(fixture);
+    run_current(fixture, 7);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
     assert_int_equal(*serial, 1);
-    judge_at(stage, 0, monotime_now());
+    evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(*serial, 1);
-    stage->nodes[0].shown.status.pid = 0; /* another node is Active */
-    publish_former(stage, 1, 3);
+    fixture->nodes[0].world_registry.status.pid = 0; /* another node is Active */
+    publish_previous(fixture, 1, 3);
     assert_int_equal(*serial, 1);
-    run_current(stage, 8);
-    publish_former(stage, 2, 4);
+    run_current(fixture, 8);
+    publish_previous(fixture, 2, 4);
     assert_int_equal(*serial, 2);
 }
 
 /* Where all nodes serve not all of them restart at once. */
-static void those_that_serve_together_restart_by_turns(void **slot)
+static void active_active_registries_restart_one_by_one(void **state)
 {
-    struct stage *stage = *slot;
-    struct world_registry *second = &stage->nodes[1].shown;
+    struct fixture *fixture = *state;
+    struct world_registry *second = &fixture->nodes[1].world_registry;
 
-    publish_first(stage);
-    run_current(stage, 7);
-    second->status = stage->nodes[0].shown.status;
+    publish_first_generation(fixture);
+    run_current(fixture, 7);
+    second->status = fixture->nodes[0].world_registry.status;
     second->should_run = true;
-    stage->nodes[0].shown.settings.mode = second->settings.mode = RUN_MODE_ACTIVE_ACTIVE;
-    second->settings.start_timeout_ns = LIMIT_NS;
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_NEW);
-    assert_int_equal(stage->nodes[0].shown.restart_serial, 1);
-    assert_int_equal(stage->nodes[1].shown.restart_serial, 0);
-    assert_non_null(strstr(shown(stage, 1)->issue, "this node's turn"));
+    fixture->nodes[0].world_registry.settings.mode = second->settings.mode = RUN_MODE_ACTIVE_ACTIVE;
+    second->settings.start_timeout_ns = TIMEOUT_NS;
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_NEW);
+    assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
+    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
+    assert_non_null(strstr(bundle_status(fixture, 1)->issue, "this node's turn"));
     /* The first one has its time to show that it serves. */
-    judge_at(stage, 1, monotime_add(monotime_now(), LIMIT_NS));
-    assert_int_equal(stage->nodes[1].shown.restart_serial, 0);
-    judge_at(stage, 1, monotime_add(monotime_now(), 2 * LIMIT_NS));
-    assert_int_equal(stage->nodes[1].shown.restart_serial, 1);
+    evaluate_node(fixture, 1, monotime_add(monotime_now(), TIMEOUT_NS));
+    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
+    evaluate_node(fixture, 1, monotime_add(monotime_now(), 2 * TIMEOUT_NS));
+    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 1);
 }
 
 /* n1, whose turn it would be to publish. */
-static void pause_first(struct stage *stage, bool is_paused)
+static void set_first_node_paused(struct fixture *fixture, bool is_paused)
 {
-    stage->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOREVER : 0;
+    fixture->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOREVER : 0;
 }
 
-static void while_paused_nothing_is_published_or_restarted(void **slot)
+static void pause_blocks_automatic_publish_and_restart(void **state)
 {
-    struct stage *stage = *slot;
-    const uint32_t *serial = &stage->nodes[0].shown.restart_serial;
+    struct fixture *fixture = *state;
+    const uint32_t *serial = &fixture->nodes[0].world_registry.restart_serial;
     struct err err;
 
-    publish_first(stage);
-    run_current(stage, 7);
-    pause_first(stage, true);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await(stage, "a second to pass", words_are_old);
-    await_generation(stage, 1);
-    assert_non_null(strstr(shown(stage, 0)->issue, "published after the pause"));
+    publish_first_generation(fixture);
+    run_current(fixture, 7);
+    set_first_node_paused(fixture, true);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await(fixture, "a second to pass", one_second_elapsed);
+    await_generation(fixture, 1);
+    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "published after the pause"));
     /* But people may. */
-    assert_int_equal(publish(stage, 1, 0, &err), 0);
+    assert_int_equal(publish(fixture, 1, 0, &err), 0);
     /* The same files once more: whoever asks waits for the same attempt. */
-    assert_int_equal(publish(stage, 1, 0, &err), 0);
-    assert_int_equal(shown(stage, 1)->attempt.number, 1);
-    await_generation(stage, 2);
+    assert_int_equal(publish(fixture, 1, 0, &err), 0);
+    assert_int_equal(bundle_status(fixture, 1)->attempt.number, 1);
+    await_generation(fixture, 2);
     assert_int_equal(*serial, 0);
-    assert_non_null(strstr(shown(stage, 0)->issue, "restarted after the pause"));
-    pause_first(stage, false);
-    judge_at(stage, 0, monotime_now());
+    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "restarted after the pause"));
+    set_first_node_paused(fixture, false);
+    evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(*serial, 1);
-    assert_string_equal(shown(stage, 0)->issue, "");
+    assert_string_equal(bundle_status(fixture, 0)->issue, "");
 }
 
 /* Also if n1 is restarted in between. All name the file, and nobody publishes it once more. */
-static void what_does_not_serve_is_replaced_by_the_former(void **slot)
+static void failing_bundle_is_rolled_back(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     struct err err;
 
-    publish_first(stage);
-    snprintf(stage->nodes[0].shown.settings.params.config, REGISTRY_PATH_BYTES, "/etc/config.yml");
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_NEW);
-    stop(stage, 0);
-    start(stage, 0);
-    capture(stage, 0, "version: 0.2");
-    memcpy(stage->broken[0], shown(stage, 1)->digest, DIGEST_TEXT_BYTES);
-    stage->has_launcher = true;
-    await_generation(stage, 3);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_ROLLED_BACK);
-    for (int at = 0; at < NODES; at++) {
-        assert_int_equal(shown(stage, at)->trial.other.generation, 2);
-        assert_string_equal(shown(stage, at)->trial.reason,
+    publish_first_generation(fixture);
+    snprintf(fixture->nodes[0].world_registry.settings.params.config, REGISTRY_PATH_BYTES,
+             "/etc/config.yml");
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_NEW);
+    stop_node(fixture, 0);
+    start_node(fixture, 0);
+    capture(fixture, 0, "version: 0.2");
+    memcpy(fixture->broken_digests[0], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
+    fixture->has_launcher = true;
+    await_generation(fixture, 3);
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_ROLLED_BACK);
+    for (int i = 0; i < NODES; i++) {
+        assert_int_equal(bundle_status(fixture, i)->trial.other.generation, 2);
+        assert_string_equal(bundle_status(fixture, i)->trial.reason,
                             "/etc/config.yml: exited with status 1");
     }
-    for (int turn = 0; turn < 2; turn++) /* copied once more */
-        for (int at = 0; at < NODES; at++)
-            capture(stage, at, turn == 0 ? "version: 0.3" : "version: 0.2");
-    stage->words = "that did not serve";
-    await(stage, "the files to be held back", is_held_back);
-    assert_int_equal(shown(stage, 0)->generation, 3);
+    for (int pass = 0; pass < 2; pass++) /* copied once more */
+        for (int i = 0; i < NODES; i++)
+            capture(fixture, i, pass == 0 ? "version: 0.3" : "version: 0.2");
+    fixture->expected_issue = "that did not serve";
+    await(fixture, "the files to be held back", reports_expected_issue);
+    assert_int_equal(bundle_status(fixture, 0)->generation, 3);
     /* People may insist. */
-    assert_int_equal(publish(stage, 2, 0, &err), 0);
-    await_generation(stage, 4);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_ACCEPTED);
+    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    await_generation(fixture, 4);
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
 /* Neither serves: the new one it is, and there it ends. */
-static void where_neither_serves_the_new_one_stays(void **slot)
+static void new_bundle_stays_if_previous_also_fails(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
 
-    publish_first(stage);
-    memcpy(stage->broken[0], shown(stage, 1)->digest, DIGEST_TEXT_BYTES);
-    for (int at = 0; at < NODES; at++)
-        capture(stage, at, "version: 0.2");
-    await_generation(stage, 2);
-    memcpy(stage->broken[1], shown(stage, 1)->digest, DIGEST_TEXT_BYTES);
-    stage->has_launcher = true;
-    await_generation(stage, 4);
-    await_trial(stage, BUNDLE_ORDER_TRIAL_BOTH_FAILED);
-    assert_string_equal(shown(stage, 1)->digest, shown(stage, 1)->files_digest);
-    memset(stage->broken, 0, sizeof(stage->broken));
-    await_trial(stage, BUNDLE_ORDER_TRIAL_ACCEPTED);
+    publish_first_generation(fixture);
+    memcpy(fixture->broken_digests[0], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
+    for (int i = 0; i < NODES; i++)
+        capture(fixture, i, "version: 0.2");
+    await_generation(fixture, 2);
+    memcpy(fixture->broken_digests[1], bundle_status(fixture, 1)->digest, DIGEST_TEXT_BYTES);
+    fixture->has_launcher = true;
+    await_generation(fixture, 4);
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_BOTH_FAILED);
+    assert_string_equal(bundle_status(fixture, 1)->digest, bundle_status(fixture, 1)->files_digest);
+    memset(fixture->broken_digests, 0, sizeof(fixture->broken_digests));
+    await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
 static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
 {
     (void)now;
-    ((struct stage *)owner)->result = reply->result;
+    ((struct fixture *)owner)->result = reply->result;
 }
 
-static bool is_answered(struct stage *stage)
+static bool is_answered(struct fixture *fixture)
 {
-    return stage->result != INT32_MAX;
+    return fixture->result != INT32_MAX;
 }
 
 /* n1 tells n2 of a bundle, or of one that is not of its digest. */
-static void tell(struct stage *stage, enum requests_type type, size_t cut_bytes, const char *list,
-                 int result)
+static void send_bundle_request(struct fixture *fixture, enum requests_type type, size_t cut_bytes,
+                                const char *node_list_digest, int result)
 {
-    const struct blob *blob = agreement_of(stage, 0)->files;
+    const struct blob *blob = agreement_of(fixture, 0)->files;
     struct bundle_message_version message = {.version.generation = 9};
     uint8_t body[1024];
 
     memcpy(message.name, NAME, sizeof(NAME));
     memcpy(message.version.digest, blob->digest, sizeof(blob->digest));
-    memcpy(message.node_list_digest, list, sizeof(message.node_list_digest));
-    message.store_id = on_disk(stage, 0)->store_id;
+    memcpy(message.node_list_digest, node_list_digest, sizeof(message.node_list_digest));
+    message.store_id = stored_report(fixture, 0)->store_id;
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
     body[head_bytes] ^= type == REQUESTS_BUNDLE_OFFER && cut_bytes == 0; /* damaged instead */
-    const struct requests_outgoing question = {
+    const struct requests_outgoing request = {
         .node = 1,
         .type = type,
         .body = body,
         .body_bytes = (size_t)head_bytes + blob->length_bytes - cut_bytes,
         .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
         .on_reply = handle_answer,
-        .owner = stage};
-    stage->result = INT32_MAX;
-    assert_int_equal(requests_send(stage->nodes[0].requests, &question), 0);
-    await(stage, "an answer", is_answered);
-    assert_int_equal(stage->result, result);
+        .owner = fixture};
+    fixture->result = INT32_MAX;
+    assert_int_equal(requests_send(fixture->nodes[0].requests, &request), 0);
+    await(fixture, "an answer", is_answered);
+    assert_int_equal(fixture->result, result);
 }
 
-static void what_is_damaged_is_refused(void **slot)
+static void corrupt_offer_is_rejected(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     char other[DIGEST_TEXT_BYTES];
 
-    publish_first(stage);
+    publish_first_generation(fixture);
     digest_of("others", 6, other);
-    const char *list = stage->nodes[0].bundles->node_list_digest;
-    tell(stage, REQUESTS_BUNDLE_OFFER, 0, list, -EPROTO);
-    tell(stage, REQUESTS_BUNDLE_OFFER, 3, list, -EPROTO);
-    assert_int_equal(shown(stage, 1)->damaged[WORLD_BUNDLE_OFFERED], 2);
-    await_generation(stage, 1);
-    assert_int_equal(agreement_of(stage, 1)->state.own_report.acknowledged.generation, 1);
+    const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
+    send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
+    send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
+    assert_int_equal(bundle_status(fixture, 1)->damaged[WORLD_BUNDLE_OFFERED], 2);
+    await_generation(fixture, 1);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.acknowledged.generation, 1);
 }
 
 /* A majority of other nodes decided it, which need not have one in common with ours. */
-static void what_strangers_agreed_on_is_not_current(void **slot)
+static void commit_with_other_node_list_is_rejected(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     char other[DIGEST_TEXT_BYTES];
 
-    publish_first(stage);
+    publish_first_generation(fixture);
     digest_of("others", 6, other);
-    tell(stage, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
-    assert_int_equal(agreement_of(stage, 1)->state.own_report.current.generation, 1);
-    tell(stage, REQUESTS_BUNDLE_COMMIT, 0, stage->nodes[0].bundles->node_list_digest, 0);
-    assert_int_equal(agreement_of(stage, 1)->state.own_report.current.generation, 9);
+    send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 1);
+    send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0,
+                        fixture->nodes[0].bundles->node_list_digest, 0);
+    assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 9);
 }
 
-static bool third_is_a_stranger(struct stage *stage)
+static bool third_node_list_differs(struct fixture *fixture)
 {
-    return shown(stage, 0)->mismatched_nodes == 1 && shown(stage, 1)->mismatched_nodes == 1 &&
-           shown(stage, 2)->mismatched_nodes == 2 && shown(stage, 2)->reachable == 1;
+    return bundle_status(fixture, 0)->mismatched_nodes == 1 &&
+           bundle_status(fixture, 1)->mismatched_nodes == 1 &&
+           bundle_status(fixture, 2)->mismatched_nodes == 2 &&
+           bundle_status(fixture, 2)->reachable == 1;
 }
 
 /* n3 has another name for n1: its list is not the others'. */
-static void another_list_of_nodes_does_not_count(void **slot)
+static void node_with_other_node_list_is_not_counted(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     struct err err;
 
-    publish_first(stage);
-    snprintf(stage->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
-    bundles_apply(stage->nodes[2].bundles, true, monotime_now());
-    await(stage, "n3 to be a stranger", third_is_a_stranger);
-    assert_non_null(strstr(shown(stage, 0)->issue, "n3 has another list of nodes"));
-    capture(stage, 2, "version: 3");
-    assert_int_equal(publish(stage, 2, 0, &err), -EPERM);
-    capture(stage, 0, "version: 1");
-    assert_int_equal(publish(stage, 0, 0, &err), 0);
-    snprintf(stage->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
-    bundles_apply(stage->nodes[2].bundles, true, monotime_now());
-    await_generation(stage, 2);
-    assert_int_equal(shown(stage, 0)->mismatched_nodes, 0);
+    publish_first_generation(fixture);
+    snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
+    bundles_apply(fixture->nodes[2].bundles, true, monotime_now());
+    await(fixture, "n3 to be a stranger", third_node_list_differs);
+    assert_non_null(strstr(bundle_status(fixture, 0)->issue, "n3 has another list of nodes"));
+    capture(fixture, 2, "version: 3");
+    assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
+    capture(fixture, 0, "version: 1");
+    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
+    bundles_apply(fixture->nodes[2].bundles, true, monotime_now());
+    await_generation(fixture, 2);
+    assert_int_equal(bundle_status(fixture, 0)->mismatched_nodes, 0);
 }
 
-static bool second_is_missed(struct stage *stage)
+static bool second_node_is_unreachable(struct fixture *fixture)
 {
-    return shown(stage, 0)->reachable == 2 && shown(stage, 2)->reachable == 2 &&
-           on_disk(stage, 2)->current.generation == 1;
+    return bundle_status(fixture, 0)->reachable == 2 && bundle_status(fixture, 2)->reachable == 2 &&
+           stored_report(fixture, 2)->current.generation == 1;
 }
 
 /* n3 lost its disk while n2 is away: it takes what is current and votes for nothing. */
-static void a_lost_disk_votes_when_all_are_heard(void **slot)
+static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     struct err err;
 
-    publish_first(stage);
-    stop(stage, 1);
-    for (int turn = 0; turn < 2; turn++) { /* the second time it has a disk, which says so */
-        stop(stage, 2);
-        if (turn == 0)
-            (void)nftw(stage->nodes[2].folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-        start(stage, 2);
-        await(stage, "n2 to be missed", second_is_missed);
-        assert_true(shown(stage, 2)->lacks_vote_record);
-        capture(stage, 0, "version: 1");
-        assert_int_equal(publish(stage, 0, 0, &err), -EPERM);
+    publish_first_generation(fixture);
+    stop_node(fixture, 1);
+    for (int pass = 0; pass < 2; pass++) { /* the second time it has a disk, which says so */
+        stop_node(fixture, 2);
+        if (pass == 0)
+            (void)nftw(fixture->nodes[2].dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+        start_node(fixture, 2);
+        await(fixture, "n2 to be missed", second_node_is_unreachable);
+        assert_true(bundle_status(fixture, 2)->lacks_vote_record);
+        capture(fixture, 0, "version: 1");
+        assert_int_equal(publish(fixture, 0, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
-        assert_non_null(strstr(shown(stage, 0)->issue, "see bundle forget, there"));
-        capture(stage, 2, "version: 1");
-        assert_int_equal(publish(stage, 2, 0, &err), -EPERM);
+        assert_non_null(strstr(bundle_status(fixture, 0)->issue, "see bundle forget, there"));
+        capture(fixture, 2, "version: 1");
+        assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
     }
-    start(stage, 1);
-    await_generation(stage, 1);
-    assert_int_equal(publish(stage, 2, 0, &err), 0);
-    await_generation(stage, 2);
+    start_node(fixture, 1);
+    await_generation(fixture, 1);
+    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    await_generation(fixture, 2);
 }
 
-static void a_person_may_know_better(void **slot)
+static void bundle_forget_lets_wiped_node_vote(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     struct err err;
 
-    publish_first(stage);
-    assert_int_equal(bundle_publish_forget(&stage->nodes[2].shown, 0, &err), -EALREADY);
-    stop(stage, 1);
-    stop(stage, 2);
-    (void)nftw(stage->nodes[2].folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
-    start(stage, 2);
-    await(stage, "n2 to be missed", second_is_missed);
-    assert_int_equal(bundle_publish_forget(&stage->nodes[2].shown, 0, &err), 0);
-    await_generation(stage, 1);
-    capture(stage, 2, "version: 1");
-    assert_int_equal(publish(stage, 2, 0, &err), 0);
-    await_generation(stage, 1002);
+    publish_first_generation(fixture);
+    assert_int_equal(bundle_publish_forget(&fixture->nodes[2].world_registry, 0, &err), -EALREADY);
+    stop_node(fixture, 1);
+    stop_node(fixture, 2);
+    (void)nftw(fixture->nodes[2].dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+    start_node(fixture, 2);
+    await(fixture, "n2 to be missed", second_node_is_unreachable);
+    assert_int_equal(bundle_publish_forget(&fixture->nodes[2].world_registry, 0, &err), 0);
+    await_generation(fixture, 1);
+    capture(fixture, 2, "version: 1");
+    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    await_generation(fixture, 1002);
 }
 
 /* Cut short while reghad was not looking: it comes again from a node that has it. */
-static void what_is_damaged_on_the_disk_is_fetched(void **slot)
+static void corrupt_stored_bundle_is_refetched(void **state)
 {
-    struct stage *stage = *slot;
+    struct fixture *fixture = *state;
     char path[256];
 
-    publish_first(stage);
-    snprintf(path, sizeof(path), "%s/" NAME "/%s.bundle", stage->nodes[2].folder,
-             shown(stage, 2)->digest);
-    stop(stage, 2);
+    publish_first_generation(fixture);
+    snprintf(path, sizeof(path), "%s/" NAME "/%s.bundle", fixture->nodes[2].dir,
+             bundle_status(fixture, 2)->digest);
+    stop_node(fixture, 2);
     assert_int_equal(truncate(path, 10), 0);
-    start(stage, 2);
-    assert_int_equal(shown(stage, 2)->damaged[WORLD_BUNDLE_STORED], 1);
-    await_generation(stage, 1);
-    assert_int_equal(shown(stage, 2)->history_count, 1);
+    start_node(fixture, 2);
+    assert_int_equal(bundle_status(fixture, 2)->damaged[WORLD_BUNDLE_STORED], 1);
+    await_generation(fixture, 1);
+    assert_int_equal(bundle_status(fixture, 2)->history_count, 1);
 }
 
 #define ROW(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -734,20 +742,20 @@ static void what_is_damaged_on_the_disk_is_fetched(void **slot)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(what_all_agree_on_is_published),
-        ROW(a_rollback_stays),
-        ROW(what_is_not_ready_is_not_published),
-        ROW(what_runs_is_restarted_once_for_each_generation),
-        ROW(those_that_serve_together_restart_by_turns),
-        ROW(while_paused_nothing_is_published_or_restarted),
-        ROW(what_does_not_serve_is_replaced_by_the_former),
-        ROW(where_neither_serves_the_new_one_stays),
-        ROW(what_is_damaged_is_refused),
-        ROW(what_strangers_agreed_on_is_not_current),
-        ROW(another_list_of_nodes_does_not_count),
-        ROW(a_lost_disk_votes_when_all_are_heard),
-        ROW(a_person_may_know_better),
-        ROW(what_is_damaged_on_the_disk_is_fetched),
+        ROW(identical_files_are_published_automatically),
+        ROW(rolled_back_files_are_not_republished),
+        ROW(unsettled_or_invalid_files_are_not_published),
+        ROW(running_registry_restarts_once_per_generation),
+        ROW(active_active_registries_restart_one_by_one),
+        ROW(pause_blocks_automatic_publish_and_restart),
+        ROW(failing_bundle_is_rolled_back),
+        ROW(new_bundle_stays_if_previous_also_fails),
+        ROW(corrupt_offer_is_rejected),
+        ROW(commit_with_other_node_list_is_rejected),
+        ROW(node_with_other_node_list_is_not_counted),
+        ROW(wiped_node_votes_only_after_reaching_all_nodes),
+        ROW(bundle_forget_lets_wiped_node_vote),
+        ROW(corrupt_stored_bundle_is_refetched),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,75 +13,76 @@
 #include "base/macro.h"
 #include "supervisord/cluster/request_link.h"
 
-#define BODY_MOST (1024 * 1024)
-#define WIRE_MOST (2 * BODY_MOST)
+#define BODY_MAX (1024 * 1024)
+#define WIRE_MAX (2 * BODY_MAX)
 
-static const struct request_link_keys first = {1, {{{1, 2, 3}}}};
-static const struct request_link_keys second = {1, {{{4, 5, 6}}}};
-static const struct request_link_keys first_second = {2, {{{1, 2, 3}}, {{4, 5, 6}}}};
-static const struct request_link_keys second_first = {2, {{{4, 5, 6}}, {{1, 2, 3}}}};
-static const struct request_crypto_endpoints route = {.client = {AF_INET, 32, {10, 0, 0, 1}},
-                                                      .server = {AF_INET, 32, {10, 0, 0, 2}}};
+static const struct request_link_keys old_key = {1, {{{1, 2, 3}}}};
+static const struct request_link_keys new_key = {1, {{{4, 5, 6}}}};
+static const struct request_link_keys old_and_new_keys = {2, {{{1, 2, 3}}, {{4, 5, 6}}}};
+static const struct request_link_keys new_and_old_keys = {2, {{{4, 5, 6}}, {{1, 2, 3}}}};
+static const struct request_crypto_endpoints endpoints = {.client = {AF_INET, 32, {10, 0, 0, 1}},
+                                                          .server = {AF_INET, 32, {10, 0, 0, 2}}};
 
 /* Two links, and the wire between them held by hand, so that it can be listened to and changed. */
 struct pair {
-    struct request_link asker, asked;
-    int asker_wire, asked_wire;
-    uint8_t heard[2][4096]; /* the beginning of what went to the asked, and to the asker */
-    size_t heard_bytes[2];
+    struct request_link client, server;
+    int client_fd, server_fd;
+    uint8_t recorded[2][4096]; /* the beginning of what went to the asked, and to the asker */
+    size_t recorded_bytes[2];
 };
 
-static int wire(struct request_link *link, bool is_asker, const struct request_link_keys *keys,
-                const struct request_crypto_endpoints *ends)
+static int open_link(struct request_link *link, bool is_client,
+                     const struct request_link_keys *keys,
+                     const struct request_crypto_endpoints *ends)
 {
     int fds[2];
 
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds), 0);
-    request_link_init(link, fds[0], is_asker, keys, ends);
-    link->body_max = BODY_MOST;
+    request_link_init(link, fds[0], is_client, keys, ends);
+    link->body_max = BODY_MAX;
     return fds[1];
 }
 
-static struct pair *pair_new(const struct request_link_keys *asker,
-                             const struct request_link_keys *asked,
-                             const struct request_crypto_endpoints *asked_ends)
+static struct pair *pair_new(const struct request_link_keys *client,
+                             const struct request_link_keys *server,
+                             const struct request_crypto_endpoints *server_endpoints)
 {
     struct pair *pair = calloc(1, sizeof(*pair));
 
     assert_non_null(pair);
-    pair->asker_wire = wire(&pair->asker, true, asker, &route);
-    pair->asked_wire = wire(&pair->asked, false, asked, asked_ends);
+    pair->client_fd = open_link(&pair->client, true, client, &endpoints);
+    pair->server_fd = open_link(&pair->server, false, server, server_endpoints);
     return pair;
 }
 
 static void pair_free(struct pair *pair)
 {
-    close(pair->asker_wire);
-    close(pair->asked_wire);
-    request_link_fini(&pair->asker);
-    request_link_fini(&pair->asked);
+    close(pair->client_fd);
+    close(pair->server_fd);
+    request_link_fini(&pair->client);
+    request_link_fini(&pair->server);
     free(pair);
 }
 
 /* Carry what lies on one wire to the other one. */
-static size_t carry(struct pair *pair, int from, int to, int side)
+static size_t relay(struct pair *pair, int from, int to, int side)
 {
     uint8_t bytes[4096];
     const ssize_t got = recv(from, bytes, sizeof(bytes), 0);
 
     if (got <= 0)
         return 0;
-    const size_t room = sizeof(pair->heard[side]) - pair->heard_bytes[side];
+    const size_t room = sizeof(pair->recorded[side]) - pair->recorded_bytes[side];
     const size_t kept = (size_t)got < room ? (size_t)got : room;
-    memcpy(pair->heard[side] + pair->heard_bytes[side], bytes, kept);
-    pair->heard_bytes[side] += kept;
+    memcpy(pair->recorded[side] + pair->recorded_bytes[side], bytes, kept);
+    pair->recorded_bytes[side] += kept;
     assert_int_equal(send(to, bytes, (size_t)got, MSG_NOSIGNAL), got);
     return (size_t)got;
 }
 
 /* Run both until `until` happens at one of them, or nothing does. */
-static enum request_link_event run(struct pair *pair, struct request_link *link,
-                                   enum request_link_event until)
+static enum request_link_event run_until(struct pair *pair, struct request_link *link,
+                                         enum request_link_event until)
 {
     for (int idle = 0; idle < 4; idle++) {
         enum request_link_event event;
@@ -91,23 +92,23 @@ static enum request_link_event run(struct pair *pair, struct request_link *link,
             if (event == until || event == REQUEST_LINK_FAILED)
                 return event;
         } while (event != REQUEST_LINK_WOULD_BLOCK);
-        struct request_link *other = link == &pair->asker ? &pair->asked : &pair->asker;
+        struct request_link *other = link == &pair->client ? &pair->server : &pair->client;
         while ((event = request_link_run(other)) != REQUEST_LINK_WOULD_BLOCK &&
                event != REQUEST_LINK_FAILED)
             ;
-        if (carry(pair, pair->asker_wire, pair->asked_wire, 0) +
-                carry(pair, pair->asked_wire, pair->asker_wire, 1) >
+        if (relay(pair, pair->client_fd, pair->server_fd, 0) +
+                relay(pair, pair->server_fd, pair->client_fd, 1) >
             0)
             idle = 0;
     }
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
-static const struct request_frame_header ask = {.kind = REQUEST_FRAME_REQUEST,
-                                                .type = 1,
-                                                .id = "fifteen letters",
-                                                .uid = 1000,
-                                                .timeout_ms = 5000};
+static const struct request_frame_header request_header = {.kind = REQUEST_FRAME_REQUEST,
+                                                           .type = 1,
+                                                           .id = "fifteen letters",
+                                                           .uid = 1000,
+                                                           .timeout_ms = 5000};
 
 static void send_body(struct request_link *link, const struct request_frame_header *head,
                       const uint8_t *body, size_t body_bytes)
@@ -118,256 +119,262 @@ static void send_body(struct request_link *link, const struct request_frame_head
     request_link_send(link, &whole, body);
 }
 
-static void exchange(const struct request_link_keys *asker, const struct request_link_keys *asked,
+static void exchange(const struct request_link_keys *client, const struct request_link_keys *server,
                      size_t body_bytes)
 {
-    struct pair *pair = pair_new(asker, asked, &route);
+    struct pair *pair = pair_new(client, server, &endpoints);
     uint8_t *body = malloc(body_bytes + 1);
-    struct request_frame_header answer = ask;
+    struct request_frame_header reply = request_header;
 
-    for (size_t at = 0; at < body_bytes; at++)
-        body[at] = (uint8_t)(at * 7 + at / 251);
-    send_body(&pair->asker, &ask, body, body_bytes);
-    assert_int_equal(run(pair, &pair->asked, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
-    assert_int_equal(pair->asked.input.header.uid, 1000);
-    assert_int_equal(pair->asked.input.header.timeout_ms, 5000);
-    assert_memory_equal(pair->asked.input.header.id, ask.id, sizeof(ask.id));
-    assert_int_equal(run(pair, &pair->asked, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    assert_int_equal(pair->asked.input.body_used, body_bytes);
+    for (size_t i = 0; i < body_bytes; i++)
+        body[i] = (uint8_t)(i * 7 + i / 251);
+    send_body(&pair->client, &request_header, body, body_bytes);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
+    assert_int_equal(pair->server.input.header.uid, 1000);
+    assert_int_equal(pair->server.input.header.timeout_ms, 5000);
+    assert_memory_equal(pair->server.input.header.id, request_header.id, sizeof(request_header.id));
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    assert_int_equal(pair->server.input.body_used, body_bytes);
     if (body_bytes > 0)
-        assert_memory_equal(pair->asked.input.body, body, body_bytes);
-    assert_int_equal(request_link_poll_events(&pair->asked), 0);
-    answer.kind = REQUEST_FRAME_REPLY;
-    answer.result = -6;
-    send_body(&pair->asked, &answer, body, body_bytes);
-    assert_int_equal(request_link_poll_events(&pair->asked), LOOP_WRITE);
-    assert_int_equal(run(pair, &pair->asker, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    assert_int_equal(pair->asker.input.header.result, -6);
-    assert_int_equal(pair->asker.input.body_used, body_bytes);
+        assert_memory_equal(pair->server.input.body, body, body_bytes);
+    assert_int_equal(request_link_poll_events(&pair->server), 0);
+    reply.kind = REQUEST_FRAME_REPLY;
+    reply.result = -6;
+    send_body(&pair->server, &reply, body, body_bytes);
+    assert_int_equal(request_link_poll_events(&pair->server), LOOP_WRITE);
+    assert_int_equal(run_until(pair, &pair->client, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    assert_int_equal(pair->client.input.header.result, -6);
+    assert_int_equal(pair->client.input.body_used, body_bytes);
     if (body_bytes > 0)
-        assert_memory_equal(pair->asker.input.body, body, body_bytes);
+        assert_memory_equal(pair->client.input.body, body, body_bytes);
     free(body);
     pair_free(pair);
 }
 
-static void questions_and_answers_of_any_length(void **unused)
+static void exchanges_bodies_of_any_length(void **unused)
 {
     static const size_t lengths[] = {0, 1, 100, 16383, 16384, 16385, 40000, 65536, 1000 * 1000};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(lengths); at++)
-        exchange(&first, &first, lengths[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(lengths); i++)
+        exchange(&old_key, &old_key, lengths[i]);
 }
 
 /* Node by node: at each step every node understands every other one. */
-static void keys_are_changed_node_by_node(void **unused)
+static void keys_can_be_rotated_node_by_node(void **unused)
 {
-    static const struct request_link_keys *const steps[] = {&first, &first_second, &second_first,
-                                                            &second};
+    static const struct request_link_keys *const steps[] = {&old_key, &old_and_new_keys,
+                                                            &new_and_old_keys, &new_key};
 
     (void)unused;
-    for (size_t at = 0; at + 1 < ARRAY_SIZE(steps); at++) {
-        exchange(steps[at], steps[at + 1], 100);
-        exchange(steps[at + 1], steps[at], 100);
-        exchange(steps[at + 1], steps[at + 1], 100);
+    for (size_t i = 0; i + 1 < ARRAY_SIZE(steps); i++) {
+        exchange(steps[i], steps[i + 1], 100);
+        exchange(steps[i + 1], steps[i], 100);
+        exchange(steps[i + 1], steps[i + 1], 100);
     }
 }
 
 static void expect_drop(struct pair *pair, struct request_link *link, enum request_frame_drop drop)
 {
-    assert_int_equal(run(pair, link, REQUEST_LINK_HEADER), REQUEST_LINK_FAILED);
+    assert_int_equal(run_until(pair, link, REQUEST_LINK_HEADER), REQUEST_LINK_FAILED);
     assert_string_equal(request_frame_drop_name(link->drop), request_frame_drop_name(drop));
     assert_null(link->input.body);
     pair_free(pair);
 }
 
-static void what_is_sealed_for_others_does_not_open(void **unused)
+static void rejects_wrong_key_or_endpoints(void **unused)
 {
-    struct request_crypto_endpoints third = route,
-                                    turned = {.client = route.server, .server = route.client};
-    struct request_crypto_endpoints foreign = route;
+    struct request_crypto_endpoints other_server = endpoints,
+                                    swapped = {.client = endpoints.server,
+                                               .server = endpoints.client};
+    struct request_crypto_endpoints other_client = endpoints;
     const struct {
-        const struct request_link_keys *asked;
+        const struct request_link_keys *server;
         const struct request_crypto_endpoints *ends;
-    } rows[] = {{&second, &route}, {&first, &third}, {&first, &turned}, {&first, &foreign}};
+    } rows[] = {{&new_key, &endpoints},
+                {&old_key, &other_server},
+                {&old_key, &swapped},
+                {&old_key, &other_client}};
 
     (void)unused;
-    third.server.bytes[3] = 3;
-    foreign.client.bytes[3] = 3;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct pair *pair = pair_new(&first, rows[at].asked, rows[at].ends);
+    other_server.server.bytes[3] = 3;
+    other_client.client.bytes[3] = 3;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct pair *pair = pair_new(&old_key, rows[i].server, rows[i].ends);
 
-        send_body(&pair->asker, &ask, NULL, 0);
-        expect_drop(pair, &pair->asked, REQUEST_FRAME_AUTH_FAILED);
+        send_body(&pair->client, &request_header, NULL, 0);
+        expect_drop(pair, &pair->server, REQUEST_FRAME_AUTH_FAILED);
     }
 }
 
 /* What was heard of one connection is said on the next one, to either end. */
-static void nothing_recorded_counts_again(void **unused)
+static void rejects_replayed_traffic(void **unused)
 {
-    struct request_frame_header answer = ask;
-    struct pair *heard = pair_new(&first, &first, &route);
+    struct request_frame_header reply = request_header;
+    struct pair *recorded = pair_new(&old_key, &old_key, &endpoints);
 
     (void)unused;
-    send_body(&heard->asker, &ask, NULL, 0);
-    assert_int_equal(run(heard, &heard->asked, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    answer.kind = REQUEST_FRAME_REPLY;
-    send_body(&heard->asked, &answer, NULL, 0);
-    assert_int_equal(run(heard, &heard->asker, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    struct pair *next = pair_new(&first, &first, &route);
-    assert_int_equal(send(next->asked_wire, heard->heard[0], heard->heard_bytes[0], 0),
-                     heard->heard_bytes[0]);
-    assert_int_equal(request_link_run(&next->asked), REQUEST_LINK_WOULD_BLOCK);
-    assert_int_equal(request_link_run(&next->asked), REQUEST_LINK_FAILED);
-    assert_int_equal(next->asked.drop, REQUEST_FRAME_AUTH_FAILED);
+    send_body(&recorded->client, &request_header, NULL, 0);
+    assert_int_equal(run_until(recorded, &recorded->server, REQUEST_LINK_RECEIVED),
+                     REQUEST_LINK_RECEIVED);
+    reply.kind = REQUEST_FRAME_REPLY;
+    send_body(&recorded->server, &reply, NULL, 0);
+    assert_int_equal(run_until(recorded, &recorded->client, REQUEST_LINK_RECEIVED),
+                     REQUEST_LINK_RECEIVED);
+    struct pair *next = pair_new(&old_key, &old_key, &endpoints);
+    assert_int_equal(send(next->server_fd, recorded->recorded[0], recorded->recorded_bytes[0], 0),
+                     recorded->recorded_bytes[0]);
+    assert_int_equal(request_link_run(&next->server), REQUEST_LINK_WOULD_BLOCK);
+    assert_int_equal(request_link_run(&next->server), REQUEST_LINK_FAILED);
+    assert_int_equal(next->server.drop, REQUEST_FRAME_AUTH_FAILED);
     pair_free(next);
-    next = pair_new(&first, &first, &route);
-    send_body(&next->asker, &ask, NULL, 0);
-    assert_int_equal(send(next->asker_wire, heard->heard[1], heard->heard_bytes[1], 0),
-                     heard->heard_bytes[1]);
+    next = pair_new(&old_key, &old_key, &endpoints);
+    send_body(&next->client, &request_header, NULL, 0);
+    assert_int_equal(send(next->client_fd, recorded->recorded[1], recorded->recorded_bytes[1], 0),
+                     recorded->recorded_bytes[1]);
     enum request_link_event event;
-    while ((event = request_link_run(&next->asker)) == REQUEST_LINK_SENT)
+    while ((event = request_link_run(&next->client)) == REQUEST_LINK_SENT)
         ;
     if (event == REQUEST_LINK_WOULD_BLOCK)
-        while ((event = request_link_run(&next->asker)) == REQUEST_LINK_SENT)
+        while ((event = request_link_run(&next->client)) == REQUEST_LINK_SENT)
             ;
     assert_int_equal(event, REQUEST_LINK_FAILED);
-    assert_int_equal(next->asker.drop, REQUEST_FRAME_AUTH_FAILED);
+    assert_int_equal(next->client.drop, REQUEST_FRAME_AUTH_FAILED);
     pair_free(next);
-    pair_free(heard);
+    pair_free(recorded);
 }
 
 /* An answer is none of the question's own records turned around. */
-static void a_question_is_no_answer(void **unused)
+static void rejects_request_in_place_of_reply(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
 
     (void)unused;
-    send_body(&pair->asker, &ask, NULL, 0);
-    assert_int_equal(run(pair, &pair->asked, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    send_body(&pair->asked, &ask, NULL, 0); /* of the kind that asks */
-    expect_drop(pair, &pair->asker, REQUEST_FRAME_MALFORMED);
+    send_body(&pair->client, &request_header, NULL, 0);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    send_body(&pair->server, &request_header, NULL, 0); /* of the kind that asks */
+    expect_drop(pair, &pair->client, REQUEST_FRAME_MALFORMED);
 }
 
 /* Each byte of a question changed, one at a time: it is refused for one reason or another. */
-static void no_changed_byte_passes(void **unused)
+static void rejects_any_modified_byte(void **unused)
 {
     const size_t hello = REQUEST_FRAME_HELLO_BYTES;
-    const size_t all =
+    const size_t total_bytes =
         hello + REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_HEADER_BYTES + REQUEST_CRYPTO_TAG_BYTES;
 
     (void)unused;
-    for (size_t at = 0; at < all; at++) {
-        struct pair *pair = pair_new(&first, &first, &route);
+    for (size_t i = 0; i < total_bytes; i++) {
+        struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
         uint8_t bytes[256];
         size_t used = 0;
 
-        send_body(&pair->asker, &ask, NULL, 0);
+        send_body(&pair->client, &request_header, NULL, 0);
         for (int step = 0; step < 8; step++) {
-            (void)request_link_run(&pair->asker);
-            const ssize_t got = recv(pair->asker_wire, bytes, sizeof(bytes), 0);
+            (void)request_link_run(&pair->client);
+            const ssize_t got = recv(pair->client_fd, bytes, sizeof(bytes), 0);
             for (ssize_t byte = 0; byte < got; byte++, used++)
-                bytes[byte] ^= used == at ? 0x10 : 0;
+                bytes[byte] ^= used == i ? 0x10 : 0;
             if (got > 0)
-                (void)send(pair->asked_wire, bytes, (size_t)got, MSG_NOSIGNAL);
-            if (request_link_run(&pair->asked) == REQUEST_LINK_FAILED)
+                (void)send(pair->server_fd, bytes, (size_t)got, MSG_NOSIGNAL);
+            if (request_link_run(&pair->server) == REQUEST_LINK_FAILED)
                 break;
-            assert_false(pair->asked.input.has_header);
-            (void)carry(pair, pair->asked_wire, pair->asker_wire, 1);
+            assert_false(pair->server.input.has_header);
+            (void)relay(pair, pair->server_fd, pair->client_fd, 1);
         }
         /* A longer record than was sent is waited for in vain: that is for the deadline. */
-        assert_true(pair->asked.drop != REQUEST_FRAME_ACCEPTED ||
-                    (at >= hello && at < hello + REQUEST_FRAME_LENGTH_BYTES));
+        assert_true(pair->server.drop != REQUEST_FRAME_ACCEPTED ||
+                    (i >= hello && i < hello + REQUEST_FRAME_LENGTH_BYTES));
         pair_free(pair);
     }
 }
 
-static void what_breaks_off_is_truncated(void **unused)
+static void early_eof_is_reported_as_truncated(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t body[100] = {0};
 
     (void)unused;
-    send_body(&pair->asker, &ask, body, sizeof(body));
-    assert_int_equal(run(pair, &pair->asked, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
-    assert_int_equal(shutdown(pair->asked_wire, SHUT_WR), 0);
+    send_body(&pair->client, &request_header, body, sizeof(body));
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
+    assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
     enum request_link_event event;
-    while ((event = request_link_run(&pair->asked)) == REQUEST_LINK_WOULD_BLOCK)
+    while ((event = request_link_run(&pair->server)) == REQUEST_LINK_WOULD_BLOCK)
         ;
     assert_true(event == REQUEST_LINK_FAILED || event == REQUEST_LINK_RECEIVED);
     pair_free(pair);
-    pair = pair_new(&first, &first, &route);
-    assert_int_equal(send(pair->asked_wire, "RGRQ", 4, 0), 4);
-    assert_int_equal(shutdown(pair->asked_wire, SHUT_WR), 0);
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->asked.drop, REQUEST_FRAME_TRUNCATED);
+    pair = pair_new(&old_key, &old_key, &endpoints);
+    assert_int_equal(send(pair->server_fd, "RGRQ", 4, 0), 4);
+    assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(pair->server.drop, REQUEST_FRAME_TRUNCATED);
     pair_free(pair);
 }
 
-static void bodies_are_bounded(void **unused)
+static void rejects_oversized_body(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
-    static uint8_t body[BODY_MOST + 1];
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
+    static uint8_t body[BODY_MAX + 1];
 
     (void)unused;
-    send_body(&pair->asker, &ask, body, sizeof(body));
-    expect_drop(pair, &pair->asked, REQUEST_FRAME_LENGTH);
+    send_body(&pair->client, &request_header, body, sizeof(body));
+    expect_drop(pair, &pair->server, REQUEST_FRAME_LENGTH);
 }
 
 /* The length of a record is in the clear: it never says more than there is room for. */
-static void records_are_bounded(void **unused)
+static void rejects_invalid_record_length(void **unused)
 {
     static const size_t lengths[] = {0, REQUEST_FRAME_HEADER_MAX + 1, REQUEST_FRAME_RECORD_BYTES,
                                      UINT32_MAX};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(lengths); at++) {
-        struct pair *pair = pair_new(&first, &first, &route);
+    for (size_t i = 0; i < ARRAY_SIZE(lengths); i++) {
+        struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
         uint8_t length[REQUEST_FRAME_LENGTH_BYTES];
 
-        (void)run(pair, &pair->asked, REQUEST_LINK_HEADER); /* hellos */
-        assert_true(pair->asked.input.has_hello);
-        request_frame_put_length(lengths[at], length);
-        assert_int_equal(send(pair->asked_wire, length, sizeof(length), 0), sizeof(length));
-        expect_drop(pair, &pair->asked, REQUEST_FRAME_LENGTH);
+        (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+        assert_true(pair->server.input.has_hello);
+        request_frame_put_length(lengths[i], length);
+        assert_int_equal(send(pair->server_fd, length, sizeof(length), 0), sizeof(length));
+        expect_drop(pair, &pair->server, REQUEST_FRAME_LENGTH);
     }
 }
 
-static void put_record(const struct pair *pair, uint64_t number, const uint8_t *plain,
-                       size_t plain_bytes)
+static void send_record(const struct pair *pair, uint64_t number, const uint8_t *plain,
+                        size_t plain_bytes)
 {
     uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + 200 + REQUEST_CRYPTO_TAG_BYTES];
-    const size_t all = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
+    const size_t total_bytes = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
 
     request_frame_put_length(plain_bytes, bytes);
-    request_crypto_encrypt(&pair->asker.session.to_server, number, plain, plain_bytes,
+    request_crypto_encrypt(&pair->client.session.to_server, number, plain, plain_bytes,
                            bytes + REQUEST_FRAME_LENGTH_BYTES);
-    assert_int_equal(send(pair->asked_wire, bytes, all, 0), all);
+    assert_int_equal(send(pair->server_fd, bytes, total_bytes, 0), total_bytes);
 }
 
 /* Not even of one that holds the key: it says ten bytes, and sends eleven. */
-static void bodies_are_as_long_as_was_said(void **unused)
+static void rejects_body_longer_than_announced(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
-    struct request_frame_header head = ask;
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
+    struct request_frame_header head = request_header;
     uint8_t bytes[REQUEST_FRAME_HEADER_BYTES];
     static const uint8_t body[100];
 
     (void)unused;
     head.body_bytes = 10;
     request_frame_put_header(&head, bytes);
-    (void)run(pair, &pair->asked, REQUEST_LINK_HEADER); /* hellos */
-    put_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_HEADER);
-    put_record(pair, 1, body, 4);
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_WOULD_BLOCK);
-    put_record(pair, 2, body, 7);
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->asked.drop, REQUEST_FRAME_LENGTH);
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+    send_record(pair, 0, bytes, sizeof(bytes));
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
+    send_record(pair, 1, body, 4);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_WOULD_BLOCK);
+    send_record(pair, 2, body, 7);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(pair->server.drop, REQUEST_FRAME_LENGTH);
     pair_free(pair);
 }
 
-static void greetings(void **unused)
+static void validates_hello(void **unused)
 {
     static const struct {
         const char *rule;
@@ -380,44 +387,44 @@ static void greetings(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         uint8_t bytes[REQUEST_FRAME_HELLO_BYTES] = {0};
         struct request_frame_hello hello = {0};
 
-        memcpy(bytes, rows[at].bytes, sizeof(rows[at].bytes));
-        print_message("%s\n", rows[at].rule);
-        assert_int_equal(request_frame_parse_hello(bytes, &hello), rows[at].drop);
+        memcpy(bytes, rows[i].bytes, sizeof(rows[i].bytes));
+        print_message("%s\n", rows[i].rule);
+        assert_int_equal(request_frame_parse_hello(bytes, &hello), rows[i].drop);
     }
     /* A public number of which everybody knows the product. */
-    struct pair *pair = pair_new(&first, &first, &route);
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t zero[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', 1};
-    assert_int_equal(send(pair->asked_wire, zero, sizeof(zero), 0), sizeof(zero));
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->asked.drop, REQUEST_FRAME_BAD_HELLO);
+    assert_int_equal(send(pair->server_fd, zero, sizeof(zero), 0), sizeof(zero));
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(pair->server.drop, REQUEST_FRAME_BAD_HELLO);
     pair_free(pair);
 }
 
 /* Of another major version: he hears which one is spoken here. */
-static void another_version_is_told_so(void **unused)
+static void replies_with_own_version_on_mismatch(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t hello[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', REQUEST_FRAME_MAJOR + 1};
 
     (void)unused;
-    assert_int_equal(send(pair->asked_wire, hello, sizeof(hello), 0), sizeof(hello));
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->asked.drop, REQUEST_FRAME_VERSION);
-    assert_int_equal(recv(pair->asked_wire, hello, sizeof(hello), MSG_DONTWAIT), sizeof(hello));
+    assert_int_equal(send(pair->server_fd, hello, sizeof(hello), 0), sizeof(hello));
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(pair->server.drop, REQUEST_FRAME_VERSION);
+    assert_int_equal(recv(pair->server_fd, hello, sizeof(hello), MSG_DONTWAIT), sizeof(hello));
     assert_int_equal(hello[4], REQUEST_FRAME_MAJOR);
     pair_free(pair);
 }
 
 /* As a version with more fields writes it, or one with fewer. */
-static void put_other_head(uint8_t *bytes, size_t length_bytes)
+static void write_header_of_length(uint8_t *bytes, size_t length_bytes)
 {
     uint8_t ours[REQUEST_FRAME_HEADER_BYTES];
 
-    request_frame_put_header(&ask, ours);
+    request_frame_put_header(&request_header, ours);
     memset(bytes, 0xff, length_bytes);
     memcpy(bytes, ours, MIN(length_bytes, sizeof(ours)));
     bytes[2] = (uint8_t)(length_bytes - 4);
@@ -425,44 +432,45 @@ static void put_other_head(uint8_t *bytes, size_t length_bytes)
 }
 
 /* One minor version apart: the hello says so, and the head is longer than ours. */
-static void a_later_version_is_understood(void **unused)
+static void accepts_newer_minor_version(void **unused)
 {
-    struct pair *pair = pair_new(&first, &first, &route);
+    struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t bytes[REQUEST_FRAME_HEADER_BYTES + 20] = {0};
 
     (void)unused;
-    pair->asker.endpoints.client_hello[5] = REQUEST_FRAME_MINOR + 1;
-    memcpy(pair->asker.output.bytes, pair->asker.endpoints.client_hello, REQUEST_FRAME_HELLO_BYTES);
-    (void)run(pair, &pair->asked, REQUEST_LINK_HEADER); /* hellos */
-    put_other_head(bytes, sizeof(bytes));
-    put_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_HEADER);
-    assert_int_equal(pair->asked.input.header.uid, ask.uid);
-    assert_int_equal(request_link_run(&pair->asked), REQUEST_LINK_RECEIVED);
+    pair->client.endpoints.client_hello[5] = REQUEST_FRAME_MINOR + 1;
+    memcpy(pair->client.output.bytes, pair->client.endpoints.client_hello,
+           REQUEST_FRAME_HELLO_BYTES);
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+    write_header_of_length(bytes, sizeof(bytes));
+    send_record(pair, 0, bytes, sizeof(bytes));
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
+    assert_int_equal(pair->server.input.header.uid, request_header.uid);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_RECEIVED);
     pair_free(pair);
 }
 
 /* Another version may say more in a head, or less: what both know is read. */
-static void heads_of_other_versions_are_read(void **unused)
+static void parses_shorter_and_longer_headers(void **unused)
 {
-    const size_t without_patience = REQUEST_FRAME_HEADER_BYTES - sizeof(uint32_t);
+    const size_t length_without_timeout = REQUEST_FRAME_HEADER_BYTES - sizeof(uint32_t);
     uint8_t bytes[REQUEST_FRAME_HEADER_MAX + 1];
     struct request_frame_header head;
 
     (void)unused;
-    put_other_head(bytes, without_patience);
-    assert_int_equal(request_frame_parse_header(bytes, without_patience, 10, &head),
+    write_header_of_length(bytes, length_without_timeout);
+    assert_int_equal(request_frame_parse_header(bytes, length_without_timeout, 10, &head),
                      REQUEST_FRAME_ACCEPTED);
-    assert_int_equal(head.uid, ask.uid);
+    assert_int_equal(head.uid, request_header.uid);
     assert_int_equal(head.timeout_ms, 0);
-    for (size_t length = without_patience + 1; length <= sizeof(bytes); length++) {
-        put_other_head(bytes, length);
+    for (size_t length = length_without_timeout + 1; length <= sizeof(bytes); length++) {
+        write_header_of_length(bytes, length);
         assert_int_equal(request_frame_parse_header(bytes, length, 10, &head),
                          length < REQUEST_FRAME_HEADER_BYTES || length > REQUEST_FRAME_HEADER_MAX
                              ? REQUEST_FRAME_MALFORMED
                              : REQUEST_FRAME_ACCEPTED);
     }
-    assert_int_equal(head.uid, ask.uid);
+    assert_int_equal(head.uid, request_header.uid);
     bytes[1]++;
     assert_int_equal(request_frame_parse_header(bytes, sizeof(bytes), 10, &head),
                      REQUEST_FRAME_VERSION);
@@ -475,20 +483,20 @@ static void heads_of_other_versions_are_read(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(questions_and_answers_of_any_length),
-        cmocka_unit_test(keys_are_changed_node_by_node),
-        cmocka_unit_test(what_is_sealed_for_others_does_not_open),
-        cmocka_unit_test(nothing_recorded_counts_again),
-        cmocka_unit_test(a_question_is_no_answer),
-        cmocka_unit_test(no_changed_byte_passes),
-        cmocka_unit_test(what_breaks_off_is_truncated),
-        cmocka_unit_test(bodies_are_bounded),
-        cmocka_unit_test(records_are_bounded),
-        cmocka_unit_test(bodies_are_as_long_as_was_said),
-        cmocka_unit_test(greetings),
-        cmocka_unit_test(a_later_version_is_understood),
-        cmocka_unit_test(another_version_is_told_so),
-        cmocka_unit_test(heads_of_other_versions_are_read),
+        cmocka_unit_test(exchanges_bodies_of_any_length),
+        cmocka_unit_test(keys_can_be_rotated_node_by_node),
+        cmocka_unit_test(rejects_wrong_key_or_endpoints),
+        cmocka_unit_test(rejects_replayed_traffic),
+        cmocka_unit_test(rejects_request_in_place_of_reply),
+        cmocka_unit_test(rejects_any_modified_byte),
+        cmocka_unit_test(early_eof_is_reported_as_truncated),
+        cmocka_unit_test(rejects_oversized_body),
+        cmocka_unit_test(rejects_invalid_record_length),
+        cmocka_unit_test(rejects_body_longer_than_announced),
+        cmocka_unit_test(validates_hello),
+        cmocka_unit_test(accepts_newer_minor_version),
+        cmocka_unit_test(replies_with_own_version_on_mismatch),
+        cmocka_unit_test(parses_shorter_and_longer_headers),
     };
 
     if (request_crypto_init() < 0)

@@ -15,60 +15,60 @@
 #include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/requests.h"
 
-#define NODES    3
-#define STRANGER 9 /* 127.0.0.9 is no node */
-#define LIMIT_NS (20 * NS_PER_S)
+#define NODES        3
+#define UNKNOWN_HOST 9 /* 127.0.0.9 is no node */
+#define TIMEOUT_NS   (20 * NS_PER_S)
 
 static const uint8_t key[1][32] = {{1, 2, 3}};
 static const uint8_t other_key[1][32] = {{9}};
 static const uint8_t both_keys[2][32] = {{9}, {1, 2, 3}};
 
-struct stage;
+struct fixture;
 
 /* One node, and what it was asked. */
 struct node {
-    struct stage *stage;
+    struct fixture *fixture;
     struct settings settings;
     struct requests *requests;
     size_t calls;
-    struct requests_call last;
-    bool holds; /* does not answer for now */
+    struct requests_call last_call;
+    bool withholds_reply; /* does not answer for now */
 };
 
-struct stage {
+struct fixture {
     struct loop *loop;
-    struct loop_timer limit;
-    struct loop_timer patience;
-    struct settings_node places[NODES];
+    struct loop_timer timeout_timer;
+    struct loop_timer poll_timer;
+    struct settings_node node_settings[NODES];
     struct node nodes[NODES];
     int port;
-    int answers, result;
+    int reply_count, result;
     char body[64];
     const uint64_t *awaited; /* stop when this is `value` */
     uint64_t value;
 };
 
-static struct address place(int last)
+static struct address loopback_address(int last_octet)
 {
-    const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK - 1 + (uint32_t)last)};
+    const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK - 1 + (uint32_t)last_octet)};
 
     return address_from_ipv4(ipv4);
 }
 
-static void handle_limit(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    loop_stop(((struct stage *)timer->owner)->loop, 1);
+    loop_stop(((struct fixture *)timer->owner)->loop, 1);
 }
 
-static void handle_patience(struct loop_timer *timer, struct monotime now)
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
-    if (stage->awaited && *stage->awaited >= stage->value)
-        loop_stop(stage->loop, 0);
+    if (fixture->awaited && *fixture->awaited >= fixture->value)
+        loop_stop(fixture->loop, 0);
     else
-        (void)loop_timer_set(stage->loop, timer, monotime_add(now, NS_PER_MS));
+        (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));
 }
 
 static void handle_call(void *owner, const struct requests_call *call, struct monotime now)
@@ -77,30 +77,30 @@ static void handle_call(void *owner, const struct requests_call *call, struct mo
 
     (void)now;
     node->calls++;
-    node->last = *call;
-    if (!node->holds)
+    node->last_call = *call;
+    if (!node->withholds_reply)
         requests_send_reply(node->requests, call->call, 3, call->body, call->body_bytes);
 }
 
 static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->answers++;
-    stage->result = reply->result;
-    snprintf(stage->body, sizeof(stage->body), "%.*s", (int)reply->body_bytes,
+    fixture->reply_count++;
+    fixture->result = reply->result;
+    snprintf(fixture->body, sizeof(fixture->body), "%.*s", (int)reply->body_bytes,
              (const char *)reply->body);
-    loop_stop(stage->loop, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 /* A port that is free at all of the nodes' addresses. */
-static int free_port(void)
+static int find_free_port(void)
 {
     struct sockaddr_storage own;
     struct sockaddr_in ipv4;
     socklen_t bytes = sizeof(ipv4);
-    const struct address first = place(1);
+    const struct address first = loopback_address(1);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(&first, 0, 0, &own)), 0);
@@ -109,344 +109,350 @@ static int free_port(void)
     return ntohs(ipv4.sin_port);
 }
 
-static struct stage *stage_new(void)
+static struct fixture *fixture_new(void)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     struct err err;
 
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    loop_timer_init(&stage->limit, "limit", handle_limit, stage);
-    loop_timer_init(&stage->patience, "patience", handle_patience, stage);
-    stage->port = free_port();
-    for (int at = 0; at < NODES; at++)
-        stage->places[at].address = place(at + 1);
-    for (int at = 0; at < NODES; at++) {
-        struct node *node = &stage->nodes[at];
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->timeout_timer, "limit", handle_timeout, fixture);
+    loop_timer_init(&fixture->poll_timer, "patience", handle_poll_timer, fixture);
+    fixture->port = find_free_port();
+    for (int i = 0; i < NODES; i++)
+        fixture->node_settings[i].address = loopback_address(i + 1);
+    for (int i = 0; i < NODES; i++) {
+        struct node *node = &fixture->nodes[i];
 
-        node->stage = stage;
-        node->settings = (struct settings){
-            .self = at, .node_count = NODES, .nodes = stage->places, .cluster.port = stage->port};
-        assert_int_equal(requests_new(stage->loop, handle_call, node, &node->requests, &err), 0);
-        if (at < 2)
+        node->fixture = fixture;
+        node->settings = (struct settings){.self = i,
+                                           .node_count = NODES,
+                                           .nodes = fixture->node_settings,
+                                           .cluster.port = fixture->port};
+        assert_int_equal(requests_new(fixture->loop, handle_call, node, &node->requests, &err), 0);
+        if (i < 2)
             requests_apply(node->requests, &node->settings, key, 1);
     }
-    return stage;
+    return fixture;
 }
 
-static void stage_free(struct stage *stage)
+static void fixture_free(struct fixture *fixture)
 {
-    for (int at = 0; at < NODES; at++)
-        requests_free(stage->nodes[at].requests);
-    loop_timer_cancel(stage->loop, &stage->limit);
-    loop_timer_cancel(stage->loop, &stage->patience);
-    loop_free(stage->loop);
-    free(stage);
+    for (int i = 0; i < NODES; i++)
+        requests_free(fixture->nodes[i].requests);
+    loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
+    loop_timer_cancel(fixture->loop, &fixture->poll_timer);
+    loop_free(fixture->loop);
+    free(fixture);
 }
 
-static void run(struct stage *stage)
+static void run(struct fixture *fixture)
 {
-    (void)loop_timer_set(stage->loop, &stage->limit, monotime_add(monotime_now(), LIMIT_NS));
-    assert_int_equal(loop_run(stage->loop), 0);
-    loop_timer_cancel(stage->loop, &stage->limit);
+    (void)loop_timer_set(fixture->loop, &fixture->timeout_timer,
+                         monotime_add(monotime_now(), TIMEOUT_NS));
+    assert_int_equal(loop_run(fixture->loop), 0);
+    loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
 }
 
 /* Run until a counter has this value. */
-static void run_until(struct stage *stage, const uint64_t *counter, uint64_t value)
+static void run_until(struct fixture *fixture, const uint64_t *counter, uint64_t value)
 {
-    stage->awaited = counter;
-    stage->value = value;
-    (void)loop_timer_set(stage->loop, &stage->patience, monotime_now());
-    run(stage);
-    stage->awaited = NULL;
+    fixture->awaited = counter;
+    fixture->value = value;
+    (void)loop_timer_set(fixture->loop, &fixture->poll_timer, monotime_now());
+    run(fixture);
+    fixture->awaited = NULL;
 }
 
-static int ask_for(struct stage *stage, size_t from, const struct requests_outgoing *question,
-                   int64_t patience_ns)
+static int send_request(struct fixture *fixture, size_t from,
+                        const struct requests_outgoing *request, int64_t timeout_ns)
 {
-    struct requests_outgoing whole = *question;
+    struct requests_outgoing whole = *request;
 
     whole.uid = 1000;
-    whole.deadline = monotime_add(monotime_now(), patience_ns);
+    whole.deadline = monotime_add(monotime_now(), timeout_ns);
     whole.on_reply = handle_answer;
-    whole.owner = stage;
-    return requests_send(stage->nodes[from].requests, &whole);
+    whole.owner = fixture;
+    return requests_send(fixture->nodes[from].requests, &whole);
 }
 
-static int ask(struct stage *stage, size_t from, size_t to, int type, const char *body)
+static int send_text(struct fixture *fixture, size_t from, size_t to, int type, const char *body)
 {
-    const struct requests_outgoing question = {.node = to,
-                                               .type = (enum requests_type)type,
-                                               .body = (const uint8_t *)body,
-                                               .body_bytes = strlen(body)};
+    const struct requests_outgoing request = {.node = to,
+                                              .type = (enum requests_type)type,
+                                              .body = (const uint8_t *)body,
+                                              .body_bytes = strlen(body)};
 
-    return ask_for(stage, from, &question, 5 * NS_PER_S);
+    return send_request(fixture, from, &request, 5 * NS_PER_S);
 }
 
-static int ask_and_wait(struct stage *stage, size_t from, size_t to, int type, const char *body)
+static int send_and_wait(struct fixture *fixture, size_t from, size_t to, int type,
+                         const char *body)
 {
-    assert_int_equal(ask(stage, from, to, type, body), 0);
-    assert_int_equal(stage->answers, 0); /* never from in there */
-    run(stage);
-    assert_int_equal(stage->answers, 1);
-    stage->answers = 0;
-    return stage->result;
+    assert_int_equal(send_text(fixture, from, to, type, body), 0);
+    assert_int_equal(fixture->reply_count, 0); /* never from in there */
+    run(fixture);
+    assert_int_equal(fixture->reply_count, 1);
+    fixture->reply_count = 0;
+    return fixture->result;
 }
 
-static const uint64_t *rejected(const struct stage *stage, size_t node,
-                                enum request_frame_drop drop)
+static const uint64_t *rejected_counter(const struct fixture *fixture, size_t node,
+                                        enum request_frame_drop drop)
 {
-    return &requests_counters(stage->nodes[node].requests)->rejected[drop];
+    return &requests_counters(fixture->nodes[node].requests)->rejected[drop];
 }
 
-static void nodes_ask_each_other(void **unused)
+static void request_and_reply_between_nodes(void **unused)
 {
-    struct stage *stage = stage_new();
-    const struct requests_counters *asked = requests_counters(stage->nodes[0].requests);
-    const struct requests_counters *served = requests_counters(stage->nodes[1].requests);
+    struct fixture *fixture = fixture_new();
+    const struct requests_counters *client_counters = requests_counters(fixture->nodes[0].requests);
+    const struct requests_counters *server_counters = requests_counters(fixture->nodes[1].requests);
 
     (void)unused;
-    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "hallo"), 0);
-    assert_string_equal(stage->body, "hallo");
-    assert_int_equal(stage->nodes[1].calls, 0); /* answered by requests itself */
-    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_COMMAND, "drain"), 3);
-    assert_string_equal(stage->body, "drain");
-    assert_int_equal(stage->nodes[1].calls, 1);
-    assert_int_equal(stage->nodes[1].last.node, 0);
-    assert_int_equal(stage->nodes[1].last.uid, 1000);
-    assert_int_equal(stage->nodes[1].last.type, REQUESTS_COMMAND);
-    assert_int_equal(ask_and_wait(stage, 1, 0, REQUESTS_COMMAND, ""), 3);
-    assert_int_equal(asked->sent[REQUESTS_COMMAND][REQUESTS_DONE], 1);
-    assert_int_equal(served->served[REQUESTS_COMMAND][REQUESTS_DONE], 1);
-    stage_free(stage);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "hallo"), 0);
+    assert_string_equal(fixture->body, "hallo");
+    assert_int_equal(fixture->nodes[1].calls, 0); /* answered by requests itself */
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_COMMAND, "drain"), 3);
+    assert_string_equal(fixture->body, "drain");
+    assert_int_equal(fixture->nodes[1].calls, 1);
+    assert_int_equal(fixture->nodes[1].last_call.node, 0);
+    assert_int_equal(fixture->nodes[1].last_call.uid, 1000);
+    assert_int_equal(fixture->nodes[1].last_call.type, REQUESTS_COMMAND);
+    assert_int_equal(send_and_wait(fixture, 1, 0, REQUESTS_COMMAND, ""), 3);
+    assert_int_equal(client_counters->sent[REQUESTS_COMMAND][REQUESTS_DONE], 1);
+    assert_int_equal(server_counters->served[REQUESTS_COMMAND][REQUESTS_DONE], 1);
+    fixture_free(fixture);
 }
 
-static void a_type_of_a_later_version_is_refused(void **unused)
+static void rejects_unknown_request_type(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_TYPES + 3, "?"), -EOPNOTSUPP);
-    assert_int_equal(stage->nodes[1].calls, 0);
-    stage_free(stage);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_TYPES + 3, "?"), -EOPNOTSUPP);
+    assert_int_equal(fixture->nodes[1].calls, 0);
+    fixture_free(fixture);
 }
 
-static void why_there_is_no_answer(void **unused)
+static void reports_why_request_failed(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(ask(stage, 2, 1, REQUESTS_ECHO, ""), -ENOKEY);
-    assert_int_equal(ask(stage, 0, 0, REQUESTS_ECHO, ""), -EINVAL);
-    assert_int_equal(ask(stage, 0, NODES, REQUESTS_ECHO, ""), -EINVAL);
-    assert_int_equal(ask_and_wait(stage, 0, 2, REQUESTS_ECHO, ""), -ECONNREFUSED);
-    stage->nodes[1].holds = true;
+    assert_int_equal(send_text(fixture, 2, 1, REQUESTS_ECHO, ""), -ENOKEY);
+    assert_int_equal(send_text(fixture, 0, 0, REQUESTS_ECHO, ""), -EINVAL);
+    assert_int_equal(send_text(fixture, 0, NODES, REQUESTS_ECHO, ""), -EINVAL);
+    assert_int_equal(send_and_wait(fixture, 0, 2, REQUESTS_ECHO, ""), -ECONNREFUSED);
+    fixture->nodes[1].withholds_reply = true;
     const struct requests_outgoing unanswered = {.node = 1, .type = REQUESTS_COMMAND};
-    assert_int_equal(ask_for(stage, 0, &unanswered, 50 * NS_PER_MS), 0);
-    run(stage);
-    assert_int_equal(stage->result, -ETIMEDOUT);
-    requests_send_reply(stage->nodes[1].requests, stage->nodes[1].last.call, 0, NULL,
+    assert_int_equal(send_request(fixture, 0, &unanswered, 50 * NS_PER_MS), 0);
+    run(fixture);
+    assert_int_equal(fixture->result, -ETIMEDOUT);
+    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call, 0, NULL,
                         0); /* too late */
-    assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, ""), 0);
-    stage->nodes[0].settings.node_count = 1; /* it is gone from the settings */
-    requests_apply(stage->nodes[0].requests, &stage->nodes[0].settings, key, 1);
-    run(stage);
-    assert_int_equal(stage->result, -ECANCELED);
-    stage_free(stage);
+    assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, ""), 0);
+    fixture->nodes[0].settings.node_count = 1; /* it is gone from the settings */
+    requests_apply(fixture->nodes[0].requests, &fixture->nodes[0].settings, key, 1);
+    run(fixture);
+    assert_int_equal(fixture->result, -ECANCELED);
+    fixture_free(fixture);
 }
 
 /* A node of the next major version: it greets back, so that both know. */
-static void who_speaks_otherwise_says_so(void **unused)
+static void detects_major_version_mismatch(void **unused)
 {
-    struct stage *stage = stage_new();
-    const struct address third = place(3);
+    struct fixture *fixture = fixture_new();
+    const struct address third = loopback_address(3);
     struct sockaddr_storage own;
-    const int door = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int listen_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     (void)unused;
-    assert_int_equal(bind(door, (struct sockaddr *)&own,
-                          address_to_socket(&third, (uint16_t)stage->port, 0, &own)),
+    assert_int_equal(bind(listen_fd, (struct sockaddr *)&own,
+                          address_to_socket(&third, (uint16_t)fixture->port, 0, &own)),
                      0);
-    assert_int_equal(listen(door, 1), 0);
+    assert_int_equal(listen(listen_fd, 1), 0);
     const pid_t child = fork();
     if (child == 0) {
         uint8_t hello[REQUEST_FRAME_HELLO_BYTES];
-        const int fd = accept(door, NULL, NULL);
+        const int fd = accept(listen_fd, NULL, NULL);
         const bool is_greeted = recv(fd, hello, sizeof(hello), MSG_WAITALL) == sizeof(hello);
         hello[4] = REQUEST_FRAME_MAJOR + 1;
         _exit(is_greeted && send(fd, hello, sizeof(hello), 0) == sizeof(hello) ? 0 : 1);
     }
-    assert_int_equal(ask_and_wait(stage, 0, 2, REQUESTS_ECHO, "x"), -EPROTONOSUPPORT);
-    assert_int_equal(*rejected(stage, 0, REQUEST_FRAME_VERSION), 1);
+    assert_int_equal(send_and_wait(fixture, 0, 2, REQUESTS_ECHO, "x"), -EPROTONOSUPPORT);
+    assert_int_equal(*rejected_counter(fixture, 0, REQUEST_FRAME_VERSION), 1);
     assert_int_equal(waitpid(child, NULL, 0), child);
-    close(door);
-    stage_free(stage);
+    close(listen_fd);
+    fixture_free(fixture);
 }
 
 /* Another key than ours; and while keys are changed, both are good. */
-static void keys(void **unused)
+static void accepts_only_configured_keys(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    requests_apply(stage->nodes[2].requests, &stage->nodes[2].settings, other_key, 1);
-    assert_int_equal(ask_and_wait(stage, 2, 1, REQUESTS_ECHO, "x"), -EPROTO);
-    assert_true(*rejected(stage, 1, REQUEST_FRAME_AUTH_FAILED) > 0);
-    requests_apply(stage->nodes[1].requests, &stage->nodes[1].settings, both_keys, 2);
-    assert_int_equal(ask_and_wait(stage, 2, 1, REQUESTS_ECHO, "x"), 0);
-    assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "x"), 0);
-    stage_free(stage);
+    requests_apply(fixture->nodes[2].requests, &fixture->nodes[2].settings, other_key, 1);
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), -EPROTO);
+    assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_AUTH_FAILED) > 0);
+    requests_apply(fixture->nodes[1].requests, &fixture->nodes[1].settings, both_keys, 2);
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), 0);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "x"), 0);
+    fixture_free(fixture);
 }
 
-static int connect_from(const struct stage *stage, int last)
+static int connect_from(const struct fixture *fixture, int last_octet)
 {
-    const struct address from = place(last), to = stage->places[1].address;
+    const struct address from = loopback_address(last_octet),
+                         to = fixture->node_settings[1].address;
     struct sockaddr_storage own, other;
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(&from, 0, 0, &own)), 0);
     assert_int_equal(connect(fd, (struct sockaddr *)&other,
-                             address_to_socket(&to, (uint16_t)stage->port, 0, &other)),
+                             address_to_socket(&to, (uint16_t)fixture->port, 0, &other)),
                      0);
     return fd;
 }
 
-static void strangers_are_cut(void **unused)
+static void rejects_connection_from_unknown_host(void **unused)
 {
-    struct stage *stage = stage_new();
-    const int fd = connect_from(stage, STRANGER);
+    struct fixture *fixture = fixture_new();
+    const int fd = connect_from(fixture, UNKNOWN_HOST);
 
     (void)unused;
-    run_until(stage, rejected(stage, 1, REQUEST_FRAME_UNKNOWN_SENDER), 1);
+    run_until(fixture, rejected_counter(fixture, 1, REQUEST_FRAME_UNKNOWN_SENDER), 1);
     close(fd);
-    stage_free(stage);
+    fixture_free(fixture);
 }
 
 /* Silent ones, many of them, from the address of a node: it is still heard, and they end. */
-static void the_slow_and_the_many_keep_nobody_out(void **unused)
+static void idle_connections_do_not_block_peers(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     int fds[40];
 
     (void)unused;
-    for (int at = 0; at < 40; at++)
-        fds[at] = connect_from(stage, at % 2 ? 1 : 3);
-    for (int at = 0; at < 5; at++)
-        assert_int_equal(ask_and_wait(stage, 0, 1, REQUESTS_ECHO, "x"), 0);
-    assert_true(*rejected(stage, 1, REQUEST_FRAME_BUSY) > 0);
-    requests_set_handshake_timeout(stage->nodes[1].requests, 20 * NS_PER_MS);
-    const int slow = connect_from(stage, 1);
+    for (int i = 0; i < 40; i++)
+        fds[i] = connect_from(fixture, i % 2 ? 1 : 3);
+    for (int i = 0; i < 5; i++)
+        assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "x"), 0);
+    assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_BUSY) > 0);
+    requests_set_handshake_timeout(fixture->nodes[1].requests, 20 * NS_PER_MS);
+    const int slow = connect_from(fixture, 1);
     assert_int_equal(send(slow, "RGRQ", 4, 0), 4);
-    run_until(stage, rejected(stage, 1, REQUEST_FRAME_SLOW), 1);
+    run_until(fixture, rejected_counter(fixture, 1, REQUEST_FRAME_SLOW), 1);
     close(slow);
-    for (int at = 0; at < 40; at++)
-        close(fds[at]);
-    stage_free(stage);
+    for (int i = 0; i < 40; i++)
+        close(fds[i]);
+    fixture_free(fixture);
 }
 
 /* A question by hand, with an id of our choice; -1 while there is no answer. */
-static int say(struct stage *stage, const char *id, uint32_t patience_ms)
+static int send_raw_request(struct fixture *fixture, const char *id, uint32_t timeout_ms)
 {
     const struct request_link_keys keys_of_link = {1, {request_crypto_subkey(key[0])}};
     const struct request_crypto_endpoints ends = {
-        stage->places[0].address, stage->places[1].address, {0}, {0}};
+        fixture->node_settings[0].address, fixture->node_settings[1].address, {0}, {0}};
     struct request_frame_header head = {
-        .kind = REQUEST_FRAME_REQUEST, .type = REQUESTS_COMMAND, .timeout_ms = patience_ms};
+        .kind = REQUEST_FRAME_REQUEST, .type = REQUESTS_COMMAND, .timeout_ms = timeout_ms};
     struct request_link *link = calloc(1, sizeof(*link));
-    const size_t before = stage->nodes[1].calls;
+    const size_t before = fixture->nodes[1].calls;
     const uint64_t *repeated =
-        &requests_counters(stage->nodes[1].requests)->served[REQUESTS_COMMAND][REQUESTS_REPEATED];
+        &requests_counters(fixture->nodes[1].requests)->served[REQUESTS_COMMAND][REQUESTS_REPEATED];
     const uint64_t repeated_before = *repeated;
     enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;
     int result;
 
     snprintf((char *)head.id, sizeof(head.id), "%s", id);
-    request_link_init(link, connect_from(stage, 1), true, &keys_of_link, &ends);
+    request_link_init(link, connect_from(fixture, 1), true, &keys_of_link, &ends);
     request_link_send(link, &head, NULL);
     for (int step = 0; step < 1000 && event != REQUEST_LINK_RECEIVED; step++) {
-        struct timeval moment = {0, 1000};
-        (void)setsockopt(link->fd, SOL_SOCKET, SO_RCVTIMEO, &moment, sizeof(moment));
+        struct timeval receive_timeout = {0, 1000};
+        (void)setsockopt(link->fd, SOL_SOCKET, SO_RCVTIMEO, &receive_timeout,
+                         sizeof(receive_timeout));
         event = request_link_run(link);
-        (void)loop_timer_set(stage->loop, &stage->limit, monotime_now());
-        (void)loop_run(stage->loop);
-        if (stage->nodes[1].holds && (stage->nodes[1].calls > before))
+        (void)loop_timer_set(fixture->loop, &fixture->timeout_timer, monotime_now());
+        (void)loop_run(fixture->loop);
+        if (fixture->nodes[1].withholds_reply && (fixture->nodes[1].calls > before))
             break;
         assert_int_not_equal(event, REQUEST_LINK_FAILED);
     }
     result = event == REQUEST_LINK_RECEIVED ? link->input.header.result : -1;
     if (event == REQUEST_LINK_RECEIVED)
-        assert_int_equal(stage->nodes[1].calls - before + *repeated - repeated_before, 1);
+        assert_int_equal(fixture->nodes[1].calls - before + *repeated - repeated_before, 1);
     request_link_fini(link);
     free(link);
     return result;
 }
 
-static void what_is_asked_again_is_not_done_again(void **unused)
+static void repeated_request_is_executed_once(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(say(stage, "one", 5000), 3);
-    assert_int_equal(say(stage, "one", 5000), 3);
-    assert_int_equal(stage->nodes[1].calls, 1);
-    assert_int_equal(say(stage, "two", 5000), 3);
-    assert_int_equal(stage->nodes[1].calls, 2);
+    assert_int_equal(send_raw_request(fixture, "one", 5000), 3);
+    assert_int_equal(send_raw_request(fixture, "one", 5000), 3);
+    assert_int_equal(fixture->nodes[1].calls, 1);
+    assert_int_equal(send_raw_request(fixture, "two", 5000), 3);
+    assert_int_equal(fixture->nodes[1].calls, 2);
     /* The connection broke before the answer was known. */
-    stage->nodes[1].holds = true;
-    assert_int_equal(say(stage, "three", 5000), -1);
-    assert_int_equal(stage->nodes[1].calls, 3);
-    requests_send_reply(stage->nodes[1].requests, stage->nodes[1].last.call, 4, NULL, 0);
-    assert_int_equal(say(stage, "three", 5000), 4);
-    assert_int_equal(stage->nodes[1].calls, 3);
-    stage_free(stage);
+    fixture->nodes[1].withholds_reply = true;
+    assert_int_equal(send_raw_request(fixture, "three", 5000), -1);
+    assert_int_equal(fixture->nodes[1].calls, 3);
+    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call, 4, NULL, 0);
+    assert_int_equal(send_raw_request(fixture, "three", 5000), 4);
+    assert_int_equal(fixture->nodes[1].calls, 3);
+    fixture_free(fixture);
 }
 
 /* So many are remembered; the one before them would be done again. */
-static void memory_is_bounded(void **unused)
+static void duplicate_request_cache_is_bounded(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     char id[16];
 
     (void)unused;
-    for (int at = 0; at < 65; at++) {
-        snprintf(id, sizeof(id), "number %d", at);
-        assert_int_equal(say(stage, id, 5000), 3);
+    for (int i = 0; i < 65; i++) {
+        snprintf(id, sizeof(id), "number %d", i);
+        assert_int_equal(send_raw_request(fixture, id, 5000), 3);
     }
-    assert_int_equal(say(stage, "number 64", 5000), 3);
-    assert_int_equal(stage->nodes[1].calls, 65);
-    assert_int_equal(say(stage, "number 0", 5000), 3);
-    assert_int_equal(stage->nodes[1].calls, 66);
-    stage_free(stage);
+    assert_int_equal(send_raw_request(fixture, "number 64", 5000), 3);
+    assert_int_equal(fixture->nodes[1].calls, 65);
+    assert_int_equal(send_raw_request(fixture, "number 0", 5000), 3);
+    assert_int_equal(fixture->nodes[1].calls, 66);
+    fixture_free(fixture);
 }
 
-static void who_stops_tells_whoever_waits(void **unused)
+static void free_cancels_pending_requests(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    stage->nodes[1].holds = true;
-    for (int at = 0; at < 64; at++)
-        assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, "x"), 0);
-    assert_int_equal(ask(stage, 0, 1, REQUESTS_COMMAND, "x"), -EBUSY);
-    requests_free(stage->nodes[0].requests);
-    stage->nodes[0].requests = NULL;
-    assert_int_equal(stage->answers, 64);
-    assert_int_equal(stage->result, -ECANCELED);
-    stage_free(stage);
+    fixture->nodes[1].withholds_reply = true;
+    for (int i = 0; i < 64; i++)
+        assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, "x"), 0);
+    assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, "x"), -EBUSY);
+    requests_free(fixture->nodes[0].requests);
+    fixture->nodes[0].requests = NULL;
+    assert_int_equal(fixture->reply_count, 64);
+    assert_int_equal(fixture->result, -ECANCELED);
+    fixture_free(fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nodes_ask_each_other),
-        cmocka_unit_test(a_type_of_a_later_version_is_refused),
-        cmocka_unit_test(why_there_is_no_answer),
-        cmocka_unit_test(who_speaks_otherwise_says_so),
-        cmocka_unit_test(keys),
-        cmocka_unit_test(strangers_are_cut),
-        cmocka_unit_test(the_slow_and_the_many_keep_nobody_out),
-        cmocka_unit_test(what_is_asked_again_is_not_done_again),
-        cmocka_unit_test(memory_is_bounded),
-        cmocka_unit_test(who_stops_tells_whoever_waits),
+        cmocka_unit_test(request_and_reply_between_nodes),
+        cmocka_unit_test(rejects_unknown_request_type),
+        cmocka_unit_test(reports_why_request_failed),
+        cmocka_unit_test(detects_major_version_mismatch),
+        cmocka_unit_test(accepts_only_configured_keys),
+        cmocka_unit_test(rejects_connection_from_unknown_host),
+        cmocka_unit_test(idle_connections_do_not_block_peers),
+        cmocka_unit_test(repeated_request_is_executed_once),
+        cmocka_unit_test(duplicate_request_cache_is_bounded),
+        cmocka_unit_test(free_cancels_pending_requests),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

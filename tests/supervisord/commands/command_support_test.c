@@ -21,22 +21,22 @@
 #include "supervisord/world/redact.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define HUSH "hunter2" /* in each of them */
+#define SECRET "hunter2" /* in each of them */
 
 static const char configuration[] =
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; }, "
     "{ name = \"n2\"; address = \"10.0.0.12\"; } );\n"
     "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); version = 2; "
-    "advert_interval = \"1s\"; legacy_password = \"" HUSH "\"; } );\n"
+    "advert_interval = \"1s\"; legacy_password = \"" SECRET "\"; } );\n"
     "registries = ( { config = \"/etc/docker/registry/config.yml\"; command = ( "
-    "\"/usr/bin/podman\", \"run\", \"-e\", \"REGISTRY_STORAGE_S3_SECRETKEY=a " HUSH "\", "
-    "\"--password\", \"" HUSH "\", \"--creds-token=" HUSH "\", \"{bundle}\" ); } );\n"
+    "\"/usr/bin/podman\", \"run\", \"-e\", \"REGISTRY_STORAGE_S3_SECRETKEY=a " SECRET "\", "
+    "\"--password\", \"" SECRET "\", \"--creds-token=" SECRET "\", \"{bundle}\" ); } );\n"
     "probes = ( { name = \"mysql\"; type = \"exec\"; url = \"exec:///usr/bin/mysqladmin\"; "
-    "arguments = ( \"-p" HUSH "\", \"ping\" ); } );\n";
+    "arguments = ( \"-p" SECRET "\", \"ping\" ); } );\n";
 
 static struct settings *read_configuration(void)
 {
-    struct host_fixture fixture = {.folder = "../../golden/settings"};
+    struct host_fixture fixture = {.dir = "../../golden/settings"};
     const struct settings_host host = host_fixture_settings(&fixture);
     char path[] = "/tmp/regha-support-XXXXXX";
     struct settings *settings = NULL;
@@ -50,24 +50,24 @@ static struct settings *read_configuration(void)
     return settings;
 }
 
-static char *dump(struct core *core)
+static char *dump_support(struct core *core)
 {
     struct command_context desk = {.core = core};
     struct command_call call = {.context = &desk, .level = COMMAND_OPERATOR};
     char line[] = "dump support";
     struct line_command command = {0};
-    size_t at = 0;
+    size_t offset = 0;
 
-    assert_int_equal(line_next(line, strlen(line), &at, &command), LINE_OK);
+    assert_int_equal(line_next(line, strlen(line), &offset, &command), LINE_OK);
     assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_DONE);
     return call.text;
 }
 
-static void no_secret_is_in_it(void **unused)
+static void support_dump_contains_no_secret(void **unused)
 {
     static struct world_event events[WORLD_EVENTS] = {
-        {.number = 1, .text = "mysqladmin: password: " HUSH " is wrong"},
-        {.number = 2, .text = "http://me:" HUSH "@10.0.0.11/ refuses token=" HUSH}};
+        {.number = 1, .text = "mysqladmin: password: " SECRET " is wrong"},
+        {.number = 2, .text = "http://me:" SECRET "@10.0.0.11/ refuses token=" SECRET}};
     struct settings *settings = read_configuration();
     struct world_registry registry = {.settings = settings->registries[0]};
     struct world_router router = {.settings = settings->routers[0]};
@@ -86,10 +86,10 @@ static void no_secret_is_in_it(void **unused)
                                  "REGISTRY_HTTP_SECRET=", strlen("REGISTRY_HTTP_SECRET="));
 
     (void)unused;
-    setenv("AWS_SECRET_ACCESS_KEY", HUSH, 1);
+    setenv("AWS_SECRET_ACCESS_KEY", SECRET, 1);
     world_leader_assign(&core.world);
-    char *text = dump(&core);
-    const char *found = strstr(text, HUSH);
+    char *text = dump_support(&core);
+    const char *found = strstr(text, SECRET);
     if (found)
         fail_msg("told: %.80s", found - 60);
     assert_non_null(derived);
@@ -104,7 +104,7 @@ static void no_secret_is_in_it(void **unused)
     settings_free(settings);
 }
 
-static void what_is_hidden_and_what_is_not(void **unused)
+static void redacts_only_secrets(void **unused)
 {
     static const struct {
         const char *text, *shown;
@@ -125,22 +125,22 @@ static void what_is_hidden_and_what_is_not(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         char *got = NULL;
         size_t bytes = 0;
         FILE *out = open_memstream(&got, &bytes);
 
-        redact_write(rows[at].text, out);
+        redact_write(rows[i].text, out);
         fclose(out);
-        assert_string_equal(got, rows[at].shown ? rows[at].shown : rows[at].text);
+        assert_string_equal(got, rows[i].shown ? rows[i].shown : rows[i].text);
         free(got);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(no_secret_is_in_it),
-                                       cmocka_unit_test(what_is_hidden_and_what_is_not)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(support_dump_contains_no_secret),
+                                       cmocka_unit_test(redacts_only_secrets)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

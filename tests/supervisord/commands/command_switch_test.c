@@ -17,14 +17,14 @@ static struct command_context desk = {.core = &core_fixture.core};
 static struct command_call call;
 
 /* n2 holds "registry"; n3 is not heard, the others are eligible. */
-static void start(void)
+static void reset_fixture(void)
 {
     command_drop(&call);
     core_fixture_init();
     call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_OPERATOR};
-    core_fixture_agree();
-    for (int at = 0; at < 4; at++)
-        fixture->peers[at].settings.priority = 150 - 10 * at;
+    core_fixture_make_peers_eligible();
+    for (int i = 0; i < 4; i++)
+        fixture->peers[i].settings.priority = 150 - 10 * i;
 }
 
 /* NULL: poll. While it waits there is no answer. */
@@ -32,11 +32,11 @@ static void expect(const char *line, int result, const char *text)
 {
     static char copy[256];
     struct line_command command;
-    size_t at = 0;
+    size_t offset = 0;
 
     snprintf(copy, sizeof(copy), "%s", line ? line : "");
     if (line)
-        assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
+        assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);
@@ -44,10 +44,10 @@ static void expect(const char *line, int result, const char *text)
         fail_msg("%s: \"%s\" is not in \"%s\"", line ? line : "(poll)", text, call.text);
 }
 
-static void what_is_wrong_with_the_words(void **unused)
+static void rejects_invalid_arguments(void **unused)
 {
     (void)unused;
-    start();
+    reset_fixture();
     expect("switchover", WORLD_USAGE, "usage: switchover VROUTER [to NODE] [--dry-run]");
     expect("switchover registry n1", WORLD_USAGE, "usage: switchover");
     expect("switchover registry --force x", WORLD_USAGE, "usage: switchover");
@@ -55,16 +55,16 @@ static void what_is_wrong_with_the_words(void **unused)
     expect("switchover registry to n9", WORLD_USAGE, "there is no node \"n9\"");
     expect("failover registry", WORLD_USAGE, "usage: failover VROUTER [to NODE] --force REASON");
     expect("failover registry --force \"\"", WORLD_USAGE, "usage: failover");
-    assert_int_equal(core_fixture.handovers + core_fixture.asked, 0);
+    assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
-static void who_cannot_take_it(void **unused)
+static void rejects_ineligible_successor(void **unused)
 {
     struct world_node *n1 = &fixture->peers[0];
     const uint8_t vrid = fixture->routers[0].settings.params.vrid;
 
     (void)unused;
-    start();
+    reset_fixture();
     expect("switchover registry to n2", WORLD_DONE, "n2 holds virtual router registry already");
     expect("switchover registry to n3", WORLD_PRECONDITION,
            "n3 cannot take virtual router "
@@ -100,25 +100,25 @@ static void who_cannot_take_it(void **unused)
     fixture->routers[0].settings.params.preempt = false;
     world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
     expect("switchover registry to n1", WORLD_PRECONDITION, "paused");
-    assert_int_equal(core_fixture.handovers + core_fixture.asked, 0);
+    assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
 static void a_dry_run_changes_nothing(void **unused)
 {
     (void)unused;
-    start();
+    reset_fixture();
     expect("switchover registry --dry-run", WORLD_DONE, "registry would go to n1");
     expect("switchover registry to n4 --dry-run", WORLD_DONE, "registry would go to n4");
-    assert_int_equal(core_fixture.handovers + core_fixture.asked, 0);
+    assert_int_equal(core_fixture.handovers + core_fixture.requests_sent, 0);
 }
 
-static void one_that_goes_well(void **unused)
+static void switchover_waits_until_successor_serves(void **unused)
 {
     struct handover *handover = &fixture->routers[0].handover;
     struct world_node *n4 = &fixture->peers[3];
 
     (void)unused;
-    start();
+    reset_fixture();
     expect("switchover registry to n4", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.successor, 3);
@@ -137,12 +137,12 @@ static void one_that_goes_well(void **unused)
     assert_null(call.wait.is_done);
 }
 
-static void ones_that_do_not(void **unused)
+static void reports_failed_or_timed_out_switchover(void **unused)
 {
     struct handover *handover = &fixture->routers[0].handover;
 
     (void)unused;
-    start();
+    reset_fixture();
     expect("switchover registry to n4", COMMAND_PENDING, "");
     handover->phase = HANDOVER_FAILED;
     snprintf(handover->failure_reason, sizeof(handover->failure_reason),
@@ -159,10 +159,10 @@ static void ones_that_do_not(void **unused)
     expect(NULL, WORLD_TIMEOUT, "not done after 0 s: registry prepares");
 }
 
-static void force_asks_for_less(void **unused)
+static void forced_failover_skips_eligibility_check(void **unused)
 {
     (void)unused;
-    start();
+    reset_fixture();
     fixture->peers[0].status.routers[0].flags = 0;
     expect("failover registry --force a fan is loud", COMMAND_PENDING, "");
     assert_int_equal(fixture->routers[0].handover.successor, 0);
@@ -170,16 +170,16 @@ static void force_asks_for_less(void **unused)
 }
 
 /* The one that holds it does it, whoever is asked; and it asks nobody else. */
-static void another_node_is_asked(void **unused)
+static void switchover_is_forwarded_to_active_node(void **unused)
 {
     (void)unused;
-    start();
+    reset_fixture();
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = fixture->peers[3].settings.address;
     expect("switchover registry to n1", COMMAND_PENDING, "");
-    assert_int_equal(core_fixture.last.node, 3);
-    assert_int_equal(core_fixture.last.uid, 1000);
-    assert_string_equal(core_fixture.question, "switchover \"registry\" \"to\" \"n1\"");
+    assert_int_equal(core_fixture.last_request.node, 3);
+    assert_int_equal(core_fixture.last_request.uid, 1000);
+    assert_string_equal(core_fixture.request_body, "switchover \"registry\" \"to\" \"n1\"");
     expect(NULL, COMMAND_PENDING, "");
     core_fixture_reply(WORLD_PRECONDITION, "said there");
     expect(NULL, WORLD_PRECONDITION, "said there\n");
@@ -188,38 +188,38 @@ static void another_node_is_asked(void **unused)
     call.is_remote = false;
     fixture->routers[0].status.active = (struct address){0};
     expect("switchover registry to n1", WORLD_PRECONDITION, "no node is known to hold");
-    assert_int_equal(core_fixture.asked, 1);
+    assert_int_equal(core_fixture.requests_sent, 1);
 }
 
-static void verbs_for_another_node(void **unused)
+static void node_commands_are_forwarded(void **unused)
 {
     (void)unused;
-    start();
+    reset_fixture();
     expect("maint n4 --force", COMMAND_PENDING, "");
-    assert_int_equal(core_fixture.last.node, 3);
-    assert_string_equal(core_fixture.question, "maint \"--force\"");
+    assert_int_equal(core_fixture.last_request.node, 3);
+    assert_string_equal(core_fixture.request_body, "maint \"--force\"");
     core_fixture_reply(WORLD_DONE, "");
     expect("pause n4 30m", COMMAND_PENDING, "");
-    assert_string_equal(core_fixture.question, "pause \"30m\"");
+    assert_string_equal(core_fixture.request_body, "pause \"30m\"");
     command_drop(&call); /* the person has left */
     core_fixture_reply(WORLD_DONE, "");
     expect("ready n2", COMMAND_PENDING, ""); /* that is us: done here */
-    assert_int_equal(core_fixture.asked, 2);
+    assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_USAGE, "");
     core_fixture.result = -ENOKEY;
     expect("drain n4", WORLD_PRECONDITION, "there is no cluster key here");
     call.level = COMMAND_USER;
     expect("drain n4", WORLD_DENIED, "permission denied");
-    assert_int_equal(core_fixture.asked, 3);
+    assert_int_equal(core_fixture.requests_sent, 3);
 }
 
 /* The first of the group is asked for whichever is named, once, and it is told as one. */
-static void a_group_moves_as_one(void **unused)
+static void switchover_moves_whole_group(void **unused)
 {
     struct world_router *other = &fixture->routers[1];
 
     (void)unused;
-    start();
+    reset_fixture();
     snprintf(other->settings.params.group, sizeof(other->settings.params.group), "edge");
     world_leader_assign(world);
     other->status.state = VRRP_ACTIVE;
@@ -243,15 +243,15 @@ static void a_group_moves_as_one(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_wrong_with_the_words),
-        cmocka_unit_test(who_cannot_take_it),
+        cmocka_unit_test(rejects_invalid_arguments),
+        cmocka_unit_test(rejects_ineligible_successor),
         cmocka_unit_test(a_dry_run_changes_nothing),
-        cmocka_unit_test(one_that_goes_well),
-        cmocka_unit_test(ones_that_do_not),
-        cmocka_unit_test(force_asks_for_less),
-        cmocka_unit_test(another_node_is_asked),
-        cmocka_unit_test(verbs_for_another_node),
-        cmocka_unit_test(a_group_moves_as_one),
+        cmocka_unit_test(switchover_waits_until_successor_serves),
+        cmocka_unit_test(reports_failed_or_timed_out_switchover),
+        cmocka_unit_test(forced_failover_skips_eligibility_check),
+        cmocka_unit_test(switchover_is_forwarded_to_active_node),
+        cmocka_unit_test(node_commands_are_forwarded),
+        cmocka_unit_test(switchover_moves_whole_group),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

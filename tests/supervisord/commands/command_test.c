@@ -39,23 +39,23 @@ static int tear_down(void **state)
 }
 
 /* NULL: poll. */
-static int answer(const char *line)
+static int run_command(const char *line)
 {
     static char copy[LINE_BYTES + 1];
     struct line_command command = {0};
-    size_t at = 0;
+    size_t offset = 0;
 
     if (!line)
         return command_poll(&call, fixture->now);
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
+    assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
     return command_run(&call, &command, fixture->now);
 }
 
 /* While it waits there is no answer. */
 static void expect(const char *line, int result, const char *text)
 {
-    const int code = answer(line);
+    const int code = run_command(line);
 
     print_message("%s\n", line ? line : "(poll)");
     if (code != COMMAND_PENDING)
@@ -63,30 +63,30 @@ static void expect(const char *line, int result, const char *text)
     assert_int_equal(code, result);
 }
 
-static void expect_part(const char *line, const char *text)
+static void expect_output_contains(const char *line, const char *text)
 {
-    assert_int_equal(answer(line), WORLD_DONE);
+    assert_int_equal(run_command(line), WORLD_DONE);
     assert_non_null(strstr(call.text, text));
 }
 
-static void expect_same(const char *short_line, const char *line)
+static void expect_same_output(const char *short_line, const char *line)
 {
-    assert_int_equal(answer(short_line), WORLD_DONE);
-    char *shorted = strdup(call.text);
-    assert_int_equal(answer(line), WORLD_DONE);
-    assert_string_equal(shorted, call.text);
-    free(shorted);
+    assert_int_equal(run_command(short_line), WORLD_DONE);
+    char *short_output = strdup(call.text);
+    assert_int_equal(run_command(line), WORLD_DONE);
+    assert_string_equal(short_output, call.text);
+    free(short_output);
 }
 
-static void test_words(void **state)
+static void test_resolves_abbreviations_and_typos(void **state)
 {
     (void)state;
-    assert_int_equal(answer("show g"), WORLD_DONE);
-    expect_same("show ro", "show routers");
-    expect_same("sh rout", "show routers");
-    expect_same("show reg", "show registries");
-    expect_same("show probes minio-write", "\"show\" probes minio-write");
-    expect_same("-j show routers", "show routers -j");
+    assert_int_equal(run_command("show g"), WORLD_DONE);
+    expect_same_output("show ro", "show routers");
+    expect_same_output("sh rout", "show routers");
+    expect_same_output("show reg", "show registries");
+    expect_same_output("show probes minio-write", "\"show\" probes minio-write");
+    expect_same_output("-j show routers", "show routers -j");
     expect("show r", WORLD_USAGE, "ambiguous, may be: show routers, show registries\n");
     expect("relo", WORLD_USAGE, "write it out, for it changes something: reload\n");
     expect("regi registry restart", WORLD_USAGE,
@@ -114,7 +114,7 @@ static void test_words(void **state)
 }
 
 /* A command's own line, and those of all that begin with the word. */
-static void test_help_for_one(void **state)
+static void test_help_for_single_command(void **state)
 {
     (void)state;
     expect("help switchover", WORLD_DONE,
@@ -128,7 +128,7 @@ static void test_help_for_one(void **state)
     expect("help coffee", WORLD_USAGE, "no command begins so; try: help\n");
 }
 
-static void test_node_that_is_none(void **state)
+static void test_rejects_unknown_node(void **state)
 {
     (void)state;
     expect("drain n9", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
@@ -138,7 +138,7 @@ static void test_node_that_is_none(void **state)
     expect("resume n9", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
 }
 
-static void test_levels(void **state)
+static void test_denial_names_required_group(void **state)
 {
     (void)state;
     call.level = COMMAND_NOBODY;
@@ -159,7 +159,7 @@ static void test_levels(void **state)
 }
 
 /* Each row has the level that it is to have: the table cannot give more by a slip. */
-static void test_every_level(void **state)
+static void test_every_command_enforces_its_level(void **state)
 {
     (void)state;
     for (size_t i = 0; i < command_table_count; i++) {
@@ -168,7 +168,7 @@ static void test_every_level(void **state)
         if (entry.level == COMMAND_NOBODY)
             continue;
         call.level = (enum command_level)(entry.level - 1);
-        assert_int_equal(answer(entry.name), WORLD_DENIED);
+        assert_int_equal(run_command(entry.name), WORLD_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
@@ -181,7 +181,7 @@ static void test_every_level(void **state)
     }
 }
 
-static void test_session(void **state)
+static void test_session_commands_set_flags(void **state)
 {
     (void)state;
     call.level = COMMAND_NOBODY;
@@ -196,32 +196,32 @@ static void test_session(void **state)
     assert_true(call.quit);
 }
 
-static void test_help(void **state)
+static void test_help_lists_only_permitted_commands(void **state)
 {
     (void)state;
-    assert_int_equal(answer("help"), WORLD_DONE);
+    assert_int_equal(run_command("help"), WORLD_DONE);
     golden_check("help.txt", call.text);
     call.level = COMMAND_USER;
-    assert_int_equal(answer("help"), WORLD_DONE);
+    assert_int_equal(run_command("help"), WORLD_DONE);
     assert_null(strstr(call.text, "reload"));
 }
 
-static void test_reload(void **state)
+static void test_reload_reports_success_or_errors(void **state)
 {
-    char mistakes[] = "regha.conf:3: metrics.prot: unknown, the nearest key is port\n";
+    char errors[] = "regha.conf:3: metrics.prot: unknown, the nearest key is port\n";
 
     (void)state;
     expect("reload", WORLD_DONE, "the configuration has been read and applied\n");
     core_fixture.result = -EINVAL;
     expect("reload", WORLD_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    world->reload.errors = mistakes;
+    world->reload.errors = errors;
     expect("reload", WORLD_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n"
            "refused; the former configuration runs on\n");
 }
 
-static void test_configcheck(void **state)
+static void test_configcheck_reports_success_or_errors(void **state)
 {
     (void)state;
     expect("configcheck", WORLD_DONE, "the configuration file is right\n");
@@ -230,7 +230,7 @@ static void test_configcheck(void **state)
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n");
 }
 
-static void test_registry_refused(void **state)
+static void test_registry_command_checks_preconditions(void **state)
 {
     struct world_registry *registry = &fixture->registries[0];
 
@@ -251,7 +251,7 @@ static void test_registry_refused(void **state)
     assert_int_equal(registry->restart_serial, 0);
 }
 
-static void test_registry_restarted(void **state)
+static void test_registry_restart_waits_until_ready(void **state)
 {
     struct world_registry *registry = &fixture->registries[0];
 
@@ -267,7 +267,7 @@ static void test_registry_restarted(void **state)
     expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 44 ms\n");
 }
 
-static void test_registry_not_ready(void **state)
+static void test_registry_restart_reports_failure(void **state)
 {
     struct world_registry *registry = &fixture->registries[0];
 
@@ -286,13 +286,13 @@ static void test_registry_not_ready(void **state)
     expect(NULL, WORLD_PRECONDITION, "registry registry is no longer to run on this node\n");
 }
 
-static void test_nagios(void **state)
+static void test_nagios_status_reflects_health(void **state)
 {
     (void)state;
     expect("nagios", 1,
            "REGHA WARNING - mixed: probe minio-write (minio, shared) is down for 1 m 0 s: 503 in "
            "2 ms|active=1;;;0;2\n");
-    world_fixture_init_well(fixture);
+    world_fixture_init_healthy(fixture);
     *world = fixture->world;
     expect("nagios", 0, "REGHA OK - mixed|active=1;;;0;2\n");
     world->processes[WORLD_VRRP].connected = false;
@@ -310,7 +310,7 @@ static void expect_event(const char *object, const char *to)
     assert_string_equal(event->to, to);
 }
 
-static void test_clear(void **state)
+static void test_clears_counters_and_failures(void **state)
 {
     (void)state;
     expect("clear counters", WORLD_DONE, "show errors counts from now on; metrics go on\n");
@@ -327,7 +327,7 @@ static void test_clear(void **state)
 }
 
 /* Files that were edited a moment ago are compared and published. */
-static void test_bundle_reads_first(void **state)
+static void test_bundle_commands_reread_files_first(void **state)
 {
     struct registry_status *status = &fixture->registries[0].status;
 
@@ -356,7 +356,7 @@ static void test_bundle_reads_first(void **state)
     expect(NULL, WORLD_DONE, "nothing to publish: generation 7 is current, and the same\n");
 }
 
-static void test_bundle_not_read(void **state)
+static void test_bundle_publish_fails_if_files_unreadable(void **state)
 {
     struct registry_status *status = &fixture->registries[0].status;
 
@@ -378,7 +378,7 @@ static void test_bundle_not_read(void **state)
     assert_int_equal(core_fixture.published, 0);
 }
 
-static void test_bundle_goes_back(void **state)
+static void test_bundle_rollback_and_forget(void **state)
 {
     struct world_bundle_attempt *attempt = &fixture->registries[0].bundle.attempt;
 
@@ -397,19 +397,19 @@ static void test_bundle_goes_back(void **state)
     expect("bundle forget registry", WORLD_PRECONDITION, "this node votes already\n");
 }
 
-static void test_counted(void **state)
+static void test_commands_are_counted_by_result(void **state)
 {
-    size_t reload_at = 0;
+    size_t reload_index = 0;
 
     (void)state;
-    while (strcmp(command_table_rows[reload_at].name, "reload") != 0)
-        reload_at++;
+    while (strcmp(command_table_rows[reload_index].name, "reload") != 0)
+        reload_index++;
     expect("reload", WORLD_DONE, "the configuration has been read and applied\n");
-    assert_int_equal(world->command_results[reload_at][WORLD_DONE], 1);
+    assert_int_equal(world->command_results[reload_index][WORLD_DONE], 1);
     core_fixture.result = -EINVAL;
     expect("reload", WORLD_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    assert_int_equal(world->command_results[reload_at][WORLD_FAILED], 1);
+    assert_int_equal(world->command_results[reload_index][WORLD_FAILED], 1);
     world->operator_unsaved = true;
     expect("ready", COMMAND_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* it counts when it is over */
@@ -420,16 +420,16 @@ static void test_counted(void **state)
 }
 
 /* As if somebody else had taken it over, and what served here had ended. */
-static void become_empty(void)
+static void simulate_drained(void)
 {
-    for (size_t at = 0; at < world->router_count; at++)
-        fixture->routers[at].status.state = VRRP_BACKUP;
-    for (size_t at = 0; at < world->registry_count; at++)
-        fixture->registries[at].status.pid = 0;
+    for (size_t i = 0; i < world->router_count; i++)
+        fixture->routers[i].status.state = VRRP_BACKUP;
+    for (size_t i = 0; i < world->registry_count; i++)
+        fixture->registries[i].status.pid = 0;
     world->operator_unsaved = false;
 }
 
-static void test_drain(void **state)
+static void test_drain_waits_for_handover_and_exit(void **state)
 {
     (void)state;
     expect("drain --hard", WORLD_USAGE,
@@ -437,28 +437,28 @@ static void test_drain(void **state)
     expect("drain", WORLD_PRECONDITION,
            "no other node could take virtual router registry over; see show nodes, or --force\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    core_fixture_agree();
+    core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(call.wait.description, "registry prepares");
-    become_empty();
+    simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->registries[0].status.pid = 7;
     expect(NULL, COMMAND_PENDING, "");
     assert_string_equal(call.wait.description, "registry drains");
     fixture->registries[0].status.pid = 0;
-    expect_part(NULL, "drained after 0 s; reghactl ready ends it\n");
+    expect_output_contains(NULL, "drained after 0 s; reghactl ready ends it\n");
     assert_null(call.wait.is_done);
 }
 
-static void test_drain_that_fails_is_taken_back(void **state)
+static void test_failed_drain_restores_previous_mode(void **state)
 {
     (void)state;
     expect("drain --force", COMMAND_PENDING, ""); /* forced: nothing to fail */
     assert_true(world->operator_forced);
-    core_fixture_agree();
+    core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
     fixture->routers[0].handover = (struct handover){
@@ -477,26 +477,26 @@ static void test_drain_that_fails_is_taken_back(void **state)
     fixture->routers[0].handover.phase = HANDOVER_QUIESCING; /* and what it holds is on its way */
     expect("drain --once", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
-    become_empty();
+    simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
-    expect_part(NULL, "maintenance after 0 s");
+    expect_output_contains(NULL, "maintenance after 0 s");
     expect("drain --once", WORLD_DONE, "this node is maintenance already\n");
 }
 
-static void test_maint_asks_first(void **state)
+static void test_maint_checks_minio_quorum_first(void **state)
 {
-    struct maint_result *answer_of = &world->maint_result;
+    struct maint_result *minio_reply = &world->maint_result;
 
-    core_fixture_agree();
+    core_fixture_make_peers_eligible();
     (void)state;
     expect("maint", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    *answer_of = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
+    *minio_reply = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
-    *answer_of = (struct maint_result){MAINT_RESULT_UNKNOWN, "m: timeout"};
+    *minio_reply = (struct maint_result){MAINT_RESULT_UNKNOWN, "m: timeout"};
     expect(NULL, WORLD_PRECONDITION,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
@@ -505,41 +505,41 @@ static void test_maint_asks_first(void **state)
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     expect("maint", COMMAND_PENDING, "");
-    *answer_of = (struct maint_result){MAINT_RESULT_ALLOWED, "m: 200"};
+    *minio_reply = (struct maint_result){MAINT_RESULT_ALLOWED, "m: 200"};
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
-    become_empty();
-    expect_part(NULL, "MinIO may do without this node (m: 200)\n");
-    *answer_of = (struct maint_result){MAINT_RESULT_NONE, ""};
+    simulate_drained();
+    expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
+    *minio_reply = (struct maint_result){MAINT_RESULT_NONE, ""};
     expect("maint --force", COMMAND_PENDING, ""); /* whatever MinIO says: it is not asked */
-    assert_int_equal(answer_of->kind, MAINT_RESULT_NONE);
+    assert_int_equal(minio_reply->kind, MAINT_RESULT_NONE);
 }
 
 /* It goes on, but nobody says that MinIO agreed. */
-static void test_maint_without_minio(void **state)
+static void test_maint_proceeds_without_minio(void **state)
 {
     static const struct {
         struct maint_result answer;
-        const char *said;
+        const char *expected_output;
     } rows[] = {
         {{MAINT_RESULT_NO_SERVER, ""}, "MinIO was not asked: no probe of it is configured\n"},
         {{MAINT_RESULT_ABSENT, "m: connection refused"},
          "MinIO was not asked: it is not on this node (m: connection refused)\n"},
     };
 
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         assert_int_equal(set_up(state), 0);
-        core_fixture_agree();
+        core_fixture_make_peers_eligible();
         expect("maint", COMMAND_PENDING, "");
-        world->maint_result = rows[at].answer;
+        world->maint_result = rows[i].answer;
         expect(NULL, COMMAND_PENDING, "");
         assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
-        become_empty();
-        expect_part(NULL, rows[at].said);
+        simulate_drained();
+        expect_output_contains(NULL, rows[i].expected_output);
     }
 }
 
-static void test_ready_and_pause(void **state)
+static void test_ready_pause_and_resume_set_overrides(void **state)
 {
     (void)state;
     world->operator.mode = OPERATOR_DRAINED;
@@ -567,7 +567,7 @@ static void test_ready_and_pause(void **state)
     assert_int_equal(world->operator.paused_until_wall_ns, 0);
 }
 
-static void test_what_a_registry_is_told(void **state)
+static void test_registry_stop_and_readonly_overrides(void **state)
 {
     struct world_registry *registry = &fixture->registries[0];
 
@@ -595,7 +595,7 @@ static void test_what_a_registry_is_told(void **state)
            "not done after 0 s: registry registry is running, not ready; see show history\n");
 }
 
-static void test_probes(void **state)
+static void test_disables_and_enables_probe(void **state)
 {
     (void)state;
     expect("disable probe minio-reed", WORLD_USAGE,
@@ -604,8 +604,8 @@ static void test_probes(void **state)
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
-    expect_part("show probes minio-read", "disabled");
-    expect_part("show health", "probe minio-read was disabled by uid 1000, ");
+    expect_output_contains("show probes minio-read", "disabled");
+    expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_PENDING, "");
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE,
@@ -614,7 +614,7 @@ static void test_probes(void **state)
            "unknown command \"disable node n1\", the nearest one is: disable probe\n");
 }
 
-static void test_wait(void **state)
+static void test_wait_returns_on_condition_or_timeout(void **state)
 {
     struct world_registry *registry = &fixture->registries[0];
 
@@ -643,7 +643,7 @@ static void test_wait(void **state)
     expect("wait 0s heard n1", WORLD_DONE, "node n1 is heard after 0 s\n");
 }
 
-static void test_wait_for_what(void **state)
+static void test_wait_rejects_invalid_arguments(void **state)
 {
     (void)state;
     expect("wait 30 active registry", WORLD_USAGE,
@@ -659,17 +659,17 @@ static void test_wait_for_what(void **state)
 }
 
 /* With its ready probe disabled a registry that runs is one that is ready. */
-static void test_ready_without_its_probe(void **state)
+static void test_registry_is_ready_if_probe_disabled(void **state)
 {
-    const struct operator_probe word = {.name = "registry-read"};
+    const struct operator_probe override = {.name = "registry-read"};
     struct registry_status *status = &fixture->registries[0].status;
 
     (void)state;
     expect("registry registry restart", COMMAND_PENDING, "");
     status->started_ns = fixture->now.ns;
     expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(fixture->registries[0].settings.ready, word.name);
-    assert_true(operator_disable_probe(&world->operator, & word));
+    assert_string_equal(fixture->registries[0].settings.ready, override.name);
+    assert_true(operator_disable_probe(&world->operator, & override));
     status->state = REGISTRY_STARTING;
     expect(NULL, COMMAND_PENDING, "");
     status->state = REGISTRY_RUNNING;
@@ -678,7 +678,7 @@ static void test_ready_without_its_probe(void **state)
 }
 
 /* How the manual writes the arguments. */
-static const char *in_manual(const char *arguments)
+static const char *mdoc_arguments(const char *arguments)
 {
     static const struct {
         const char *arguments, *manual;
@@ -713,9 +713,9 @@ static const char *in_manual(const char *arguments)
 }
 
 /* The chapter, the line and the first words of an entry, as the manual has to have them. */
-static void manual_lines(const struct command_row *entry, char lines[2][256])
+static void format_manual_entry(const struct command_row *entry, char lines[2][256])
 {
-    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, in_manual(entry->arguments));
+    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, mdoc_arguments(entry->arguments));
     snprintf(lines[1], 256, "%c%s.\n", entry->help[0] - 'a' + 'A', entry->help + 1);
 }
 
@@ -725,7 +725,7 @@ static size_t find_entry(const char *line, const char *next)
         const struct command_row entry = command_table_rows[i];
         char lines[2][256];
 
-        manual_lines(&entry, lines);
+        format_manual_entry(&entry, lines);
         if (strcmp(line, lines[0]) == 0 && strcmp(next, lines[1]) == 0)
             return i;
     }
@@ -745,26 +745,26 @@ static enum command_level level_of(const char *title, enum command_level before)
 }
 
 /* Every command is in reghactl(1), at its level, with its help; and no other is. */
-static void test_manual(void **state)
+static void test_manual_matches_command_table(void **state)
 {
     FILE *manual = fopen("../../../man/reghactl.1", "re");
     char line[256] = "", next[256] = "";
     enum command_level level = COMMAND_NOBODY;
-    bool seen[WORLD_COMMANDS_MAX] = {false}, within = false;
+    bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
 
     (void)state;
     assert_non_null(manual);
     while (fgets(next, sizeof(next), manual)) {
-        within = (within || strcmp(next, ".Sh COMMANDS\n") == 0) &&
-                 strcmp(next, ".Ss Without reghad\n") != 0;
+        in_commands_section = (in_commands_section || strcmp(next, ".Sh COMMANDS\n") == 0) &&
+                              strcmp(next, ".Ss Without reghad\n") != 0;
         level = level_of(next, level);
-        if (within && strncmp(line, ".It Ic ", 7) == 0) {
-            const size_t at = find_entry(line, next);
+        if (in_commands_section && strncmp(line, ".It Ic ", 7) == 0) {
+            const size_t row_index = find_entry(line, next);
 
-            if (at == command_table_count)
+            if (row_index == command_table_count)
                 fail_msg("in the manual, but not in the table: %s%s", line, next);
-            assert_int_equal(command_table_rows[at].level, level);
-            seen[at] = true;
+            assert_int_equal(command_table_rows[row_index].level, level);
+            seen[row_index] = true;
         }
         memcpy(line, next, sizeof(line));
     }
@@ -780,35 +780,35 @@ static void test_manual(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_words),
-        TEST(test_help_for_one),
-        TEST(test_node_that_is_none),
-        TEST(test_levels),
-        TEST(test_every_level),
-        TEST(test_session),
-        TEST(test_help),
-        TEST(test_reload),
-        TEST(test_configcheck),
-        TEST(test_registry_refused),
-        TEST(test_registry_restarted),
-        TEST(test_registry_not_ready),
-        TEST(test_nagios),
-        TEST(test_clear),
-        TEST(test_bundle_reads_first),
-        TEST(test_bundle_not_read),
-        TEST(test_bundle_goes_back),
-        TEST(test_counted),
-        TEST(test_drain),
-        TEST(test_drain_that_fails_is_taken_back),
-        TEST(test_maint_asks_first),
-        TEST(test_maint_without_minio),
-        TEST(test_ready_and_pause),
-        TEST(test_what_a_registry_is_told),
-        TEST(test_probes),
-        TEST(test_wait),
-        TEST(test_wait_for_what),
-        TEST(test_ready_without_its_probe),
-        cmocka_unit_test(test_manual),
+        TEST(test_resolves_abbreviations_and_typos),
+        TEST(test_help_for_single_command),
+        TEST(test_rejects_unknown_node),
+        TEST(test_denial_names_required_group),
+        TEST(test_every_command_enforces_its_level),
+        TEST(test_session_commands_set_flags),
+        TEST(test_help_lists_only_permitted_commands),
+        TEST(test_reload_reports_success_or_errors),
+        TEST(test_configcheck_reports_success_or_errors),
+        TEST(test_registry_command_checks_preconditions),
+        TEST(test_registry_restart_waits_until_ready),
+        TEST(test_registry_restart_reports_failure),
+        TEST(test_nagios_status_reflects_health),
+        TEST(test_clears_counters_and_failures),
+        TEST(test_bundle_commands_reread_files_first),
+        TEST(test_bundle_publish_fails_if_files_unreadable),
+        TEST(test_bundle_rollback_and_forget),
+        TEST(test_commands_are_counted_by_result),
+        TEST(test_drain_waits_for_handover_and_exit),
+        TEST(test_failed_drain_restores_previous_mode),
+        TEST(test_maint_checks_minio_quorum_first),
+        TEST(test_maint_proceeds_without_minio),
+        TEST(test_ready_pause_and_resume_set_overrides),
+        TEST(test_registry_stop_and_readonly_overrides),
+        TEST(test_disables_and_enables_probe),
+        TEST(test_wait_returns_on_condition_or_timeout),
+        TEST(test_wait_rejects_invalid_arguments),
+        TEST(test_registry_is_ready_if_probe_disabled),
+        cmocka_unit_test(test_manual_matches_command_table),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

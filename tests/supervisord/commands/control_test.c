@@ -25,28 +25,28 @@
 #include "tests/supervisord/world_fixture.h"
 
 #define ANSWER_BYTES (4 * 1024 * 1024)
-#define PATIENCE_MS  10000
+#define TIMEOUT_MS   10000
 
 static struct world_fixture fixture;
-static char folder[] = "/tmp/regha-control-XXXXXX";
+static char dir[] = "/tmp/regha-control-XXXXXX";
 static char path[64], other_path[64];
 static struct control *control;
 
 /* Only a test that waits to be cut has limits that a busy machine could reach. */
-static const struct session_limits patient = {
+static const struct session_limits long_timeouts = {
     .line_ns = 60 * NS_PER_S,
     .prompt_ns = 60 * NS_PER_S,
     .write_ns = 60 * NS_PER_S,
     .poll_ns = 10 * NS_PER_MS,
 };
-static const struct session_limits hasty = {
+static const struct session_limits short_timeouts = {
     .line_ns = NS_PER_S,
     .prompt_ns = 2 * NS_PER_S,
     .write_ns = NS_PER_S,
     .poll_ns = 10 * NS_PER_MS,
 };
 
-static _Atomic unsigned *checks; /* that the server has run; in memory shared with it */
+static _Atomic unsigned *configcheck_count; /* that the server has run; in memory shared with it */
 static struct core core;
 static struct command_context desk = {.core = &core};
 
@@ -55,25 +55,25 @@ REPLACE(core_check);
 REPLACE(core_operator_restart);
 
 /* Moves the socket while the command that asked for it is still being answered. */
-int __wrap_core_reload(struct core *of, struct monotime now, struct err *err)
+int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err *err)
 {
-    (void)of;
+    (void)unused_core;
     (void)now;
     return control_apply(control, other_path, err);
 }
 
-int __wrap_core_check(struct core *of, FILE *out)
+int __wrap_core_check(struct core *unused_core, FILE *out)
 {
-    (void)of;
-    ++*checks;
+    (void)unused_core;
+    ++*configcheck_count;
     for (int i = 0; i < 100000; i++)
         fprintf(out, "line %d\n\n", i);
     return 0;
 }
 
-int __wrap_core_operator_restart(struct core *of, const char *name, struct err *err)
+int __wrap_core_operator_restart(struct core *unused_core, const char *name, struct err *err)
 {
-    (void)of;
+    (void)unused_core;
     (void)name;
     (void)err;
     fixture.registries[0].status.started_ns = monotime_now().ns;
@@ -117,16 +117,16 @@ static int start_server(const struct session_limits *limits)
     return 0;
 }
 
-static int start_patient(void **state)
+static int start_with_long_timeouts(void **state)
 {
     (void)state;
-    return start_server(&patient);
+    return start_server(&long_timeouts);
 }
 
-static int start_hasty(void **state)
+static int start_with_short_timeouts(void **state)
 {
     (void)state;
-    return start_server(&hasty);
+    return start_server(&short_timeouts);
 }
 
 static int stop_server(void **state)
@@ -137,13 +137,13 @@ static int stop_server(void **state)
     return 0;
 }
 
-static int try_connect(const char *at)
+static int try_connect(const char *socket_path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     assert_true(fd >= 0);
-    snprintf(address.sun_path, sizeof(address.sun_path), "%s", at);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s", socket_path);
     if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         close(fd);
         return -errno;
@@ -151,7 +151,7 @@ static int try_connect(const char *at)
     return fd;
 }
 
-static int connected(void)
+static int connect_client(void)
 {
     const int fd = try_connect(path);
 
@@ -159,13 +159,13 @@ static int connected(void)
     return fd;
 }
 
-static void say(int fd, const char *text, size_t bytes)
+static void send_text(int fd, const char *text, size_t bytes)
 {
     assert_int_equal(send(fd, text, bytes, MSG_NOSIGNAL), bytes);
 }
 
 /* All until the server ends; fails the test if it does not end. */
-static char *hear(int fd)
+static char *read_until_eof(int fd)
 {
     char *text = calloc(1, ANSWER_BYTES + 1);
     struct pollfd wait = {.fd = fd, .events = POLLIN};
@@ -174,7 +174,7 @@ static char *hear(int fd)
 
     assert_non_null(text);
     while (got > 0 && used < ANSWER_BYTES) {
-        assert_int_equal(poll(&wait, 1, PATIENCE_MS), 1);
+        assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1);
         got = recv(fd, text + used, ANSWER_BYTES - used, 0);
         used += got > 0 ? (size_t)got : 0;
     }
@@ -200,11 +200,11 @@ static void mask_time(char *text)
 
 static void expect(const char *line, const char *want)
 {
-    const int fd = connected();
+    const int fd = connect_client();
     char *got;
 
-    say(fd, line, strlen(line));
-    got = hear(fd);
+    send_text(fd, line, strlen(line));
+    got = read_until_eof(fd);
     print_message("%s", line);
     mask_time(got);
     assert_string_equal(got, want);
@@ -212,18 +212,18 @@ static void expect(const char *line, const char *want)
 }
 
 /* The server answers as before, whatever the last client did. */
-static void expect_wellbeing(void)
+static void expect_server_responds(void)
 {
-    const int fd = connected();
+    const int fd = connect_client();
     char *got;
 
-    say(fd, "show vips\n", 10);
-    got = hear(fd);
+    send_text(fd, "show vips\n", 10);
+    got = read_until_eof(fd);
     assert_non_null(strstr(got, "10.0.0.100"));
     free(got);
 }
 
-static void test_protocol(void **state)
+static void test_line_protocol_replies(void **state)
 {
     (void)state;
     expect("set exit-status on; help x; clear counters\n",
@@ -240,127 +240,127 @@ static void test_protocol(void **state)
            "usage: nagios\n# rc=2\n\n");
 }
 
-static void test_half_closed(void **state)
+static void test_half_close_drops_incomplete_line(void **state)
 {
-    const int fd = connected();
+    const int fd = connect_client();
     char *got;
 
     (void)state;
-    say(fd, "help x\nhel", 10); /* half a line is no command */
+    send_text(fd, "help x\nhel", 10); /* half a line is no command */
     shutdown(fd, SHUT_WR);
-    got = hear(fd);
+    got = read_until_eof(fd);
     assert_string_equal(got, "no command begins so; try: help\n\n");
     free(got);
 }
 
-static void test_bad_lines(void **state)
+static void test_rejects_nul_byte_and_overlong_line(void **state)
 {
     char *huge = malloc(1024 * 1024), *got;
-    int fd = connected();
+    int fd = connect_client();
 
     (void)state;
-    say(fd, "set exit-status on; show\0info\n", 30);
-    got = hear(fd);
+    send_text(fd, "set exit-status on; show\0info\n", 30);
+    got = read_until_eof(fd);
     assert_string_equal(got, "the line holds a control character\n\n");
     free(got);
 
     memset(huge, 'x', 1024 * 1024);
-    fd = connected();
+    fd = connect_client();
     (void)send(fd, huge, 1024 * 1024, MSG_NOSIGNAL); /* is cut off in the middle */
-    got = hear(fd);
+    got = read_until_eof(fd);
     assert_string_equal(got, "the line is longer than 4095 characters\n\n");
     free(got);
 
     huge[4095] = '\n'; /* as long as it may be */
-    fd = connected();
-    say(fd, huge, 4096);
-    got = hear(fd);
+    fd = connect_client();
+    send_text(fd, huge, 4096);
+    got = read_until_eof(fd);
     assert_non_null(strstr(got, "unknown command"));
     free(got);
     free(huge);
-    expect_wellbeing();
+    expect_server_responds();
 }
 
-static void test_slow_sender(void **state)
+static void test_disconnects_slow_sender(void **state)
 {
     struct pollfd wait = {.events = POLLIN};
     ssize_t sent = 1;
-    int dribbled = 0;
+    int bytes_sent = 0;
 
     (void)state;
-    wait.fd = connected();
+    wait.fd = connect_client();
     while (sent == 1 && poll(&wait, 1, 20) == 0) {
         sent = send(wait.fd, "x", 1, MSG_NOSIGNAL);
-        assert_true(dribbled++ < 200);
+        assert_true(bytes_sent++ < 200);
     }
     close(wait.fd);
-    assert_true(dribbled > 0);
-    expect_wellbeing();
+    assert_true(bytes_sent > 0);
+    expect_server_responds();
 }
 
-static void test_does_not_read(void **state)
+static void test_disconnects_client_that_does_not_read(void **state)
 {
-    const int fd = connected();
+    const int fd = connect_client();
     struct pollfd wait = {.fd = fd, .events = POLLRDHUP};
     char *got;
 
     (void)state;
-    say(fd, "configcheck\n", 12);
-    assert_int_equal(poll(&wait, 1, PATIENCE_MS), 1); /* cut, with an answer half written */
-    got = hear(fd);
+    send_text(fd, "configcheck\n", 12);
+    assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1); /* cut, with an answer half written */
+    got = read_until_eof(fd);
     assert_true(strlen(got) > 0);
     assert_null(strstr(got, "line 99999"));
     free(got);
-    expect_wellbeing();
+    expect_server_responds();
 }
 
-static void test_long_answer(void **state)
+static void test_sends_long_reply_completely(void **state)
 {
-    const int fd = connected();
+    const int fd = connect_client();
     char *got;
 
     (void)state;
-    say(fd, "configcheck\n", 12);
-    got = hear(fd);
+    send_text(fd, "configcheck\n", 12);
+    got = read_until_eof(fd);
     assert_non_null(strstr(got, "line 99999\nthe configuration file is right\n\n"));
     assert_true(strstr(got, "\n\n") - got == (ssize_t)strlen(got) - 2); /* the only empty line */
     free(got);
 }
 
-static void test_leaves(void **state)
+static void test_survives_early_disconnects(void **state)
 {
     (void)state;
     for (int i = 0; i < 50; i++) {
-        const int fd = connected();
+        const int fd = connect_client();
 
         if (i % 2)
-            say(fd, "show config; show info\n", (size_t)i % 23);
+            send_text(fd, "show config; show info\n", (size_t)i % 23);
         close(fd);
     }
-    expect_wellbeing();
+    expect_server_responds();
 }
 
-static void test_crowd(void **state)
+static void test_limits_number_of_clients(void **state)
 {
     int fds[100], refused = 0;
 
     (void)state;
     for (int i = 0; i < 100; i++)
-        fds[i] = connected();
+        fds[i] = connect_client();
     for (int i = 0; i < 100; i++) {
         char *got;
 
         /* Those that got a place are cut for saying nothing, the others at once. */
-        got = hear(fds[i]);
+        got = read_until_eof(fds[i]);
         refused += strcmp(got, "too many connections, try again\n# rc=1\n\n") == 0;
         free(got);
     }
     assert_int_equal(refused, 100 - CONTROL_CLIENTS);
-    expect_wellbeing();
+    expect_server_responds();
 }
 
 /* In a child without any right: so many connections that say nothing, until `release` is closed. */
-static pid_t crowd_of_strangers(int release, int ready)
+static pid_t fork_idle_unprivileged_clients(int release, int ready)
 {
     const pid_t child = fork();
     char byte = 0;
@@ -376,17 +376,17 @@ static pid_t crowd_of_strangers(int release, int ready)
     _exit((int)read(release, &byte, 1));
 }
 
-static void test_root_has_a_place(void **state)
+static void test_root_can_connect_when_slots_are_full(void **state)
 {
     int release[2], ready[2], status;
     char byte;
 
     (void)state;
-    assert_int_equal(chmod(folder, 0755) | chmod(path, 0666), 0);
+    assert_int_equal(chmod(dir, 0755) | chmod(path, 0666), 0);
     assert_int_equal(pipe2(release, O_CLOEXEC) | pipe2(ready, O_CLOEXEC), 0);
-    const pid_t child = crowd_of_strangers(release[0], ready[1]);
+    const pid_t child = fork_idle_unprivileged_clients(release[0], ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
-    expect_wellbeing();
+    expect_server_responds();
     close(release[1]);
     assert_int_equal(kill(child, SIGTERM), 0);
     assert_int_equal(waitpid(child, &status, 0), child);
@@ -396,11 +396,11 @@ static void test_root_has_a_place(void **state)
 }
 
 /* Hundreds of long answers: others have theirs in between. */
-static void test_long_line(void **state)
+static void test_long_command_list_does_not_starve_others(void **state)
 {
     static const char command[] = "configcheck;";
     char line[4080] = "", buffer[65536];
-    const int fd = connected();
+    const int fd = connect_client();
     struct pollfd wait = {.events = POLLIN};
     int status;
 
@@ -408,26 +408,26 @@ static void test_long_line(void **state)
     for (size_t used = 0; used + sizeof(command) < sizeof(line); used += sizeof(command) - 1)
         memcpy(line + used, command, sizeof(command) - 1);
     line[strlen(line) - 1] = '\n';
-    *checks = 0;
-    say(fd, line, strlen(line));
+    *configcheck_count = 0;
+    send_text(fd, line, strlen(line));
     const pid_t reader = fork();
     if (reader == 0) {
         while (read(fd, buffer, sizeof(buffer)) > 0)
             continue;
         _exit(0);
     }
-    wait.fd = connected();
-    say(wait.fd, "show vips\n", 10);
-    assert_int_equal(poll(&wait, 1, PATIENCE_MS), 1);
-    assert_in_range(*checks, 0, 50); /* of 339 */
+    wait.fd = connect_client();
+    send_text(wait.fd, "show vips\n", 10);
+    assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1);
+    assert_in_range(*configcheck_count, 0, 50); /* of 339 */
     close(wait.fd);
     kill(reader, SIGKILL);
     waitpid(reader, &status, 0);
     close(fd);
-    expect_wellbeing();
+    expect_server_responds();
 }
 
-static void test_second_daemon(void **state)
+static void test_open_fails_if_path_is_in_use_or_invalid(void **state)
 {
     struct control_params params = {&desk, path, NULL};
     struct control *second = NULL;
@@ -439,19 +439,19 @@ static void test_second_daemon(void **state)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(control_open(loop, &params, &second, &err), -EADDRINUSE);
     snprintf(want, sizeof(want), "another reghad answers on %s/there/real.sock; is one running?",
-             folder);
+             dir);
     assert_string_equal(err.text, want);
-    params.path = folder;
+    params.path = dir;
     assert_int_equal(control_open(loop, &params, &second, &err), -EEXIST);
     params.path = "/nonexistent/control.sock";
     assert_int_equal(control_open(loop, &params, &second, &err), -ENOENT);
     assert_string_equal(err.text, "cannot bind the control socket to /nonexistent/control.sock: No "
                                   "such file or directory");
     loop_free(loop);
-    expect_wellbeing();
+    expect_server_responds();
 }
 
-static void test_mode(void **state)
+static void test_socket_follows_symlink_with_mode_0660(void **state)
 {
     struct stat status;
 
@@ -463,7 +463,7 @@ static void test_mode(void **state)
     assert_int_equal(status.st_mode & 07777, 0660);
 }
 
-static void test_moves(void **state)
+static void test_reload_moves_socket(void **state)
 {
     int fd;
 
@@ -477,7 +477,7 @@ static void test_moves(void **state)
     close(fd);
 }
 
-static void test_who(void **state)
+static void test_level_follows_uid_and_groups(void **state)
 {
     static const struct control_socket_groups wanted = {100, 200}, none = {(gid_t)-1, (gid_t)-1};
     static const struct {
@@ -504,13 +504,13 @@ static void test_who(void **state)
 }
 
 /* A real caller without any right: the kernel's word is taken, nothing he says. */
-static void test_stranger(void **state)
+static void test_denies_unprivileged_client(void **state)
 {
     pid_t child;
     int status;
 
     (void)state;
-    assert_int_equal(chmod(folder, 0755), 0);
+    assert_int_equal(chmod(dir, 0755), 0);
     assert_int_equal(chmod(path, 0666), 0);
     child = fork();
     if (child == 0) {
@@ -519,9 +519,9 @@ static void test_stranger(void **state)
 
         if (setgid(65534) < 0 || setuid(65534) < 0)
             _exit(2);
-        fd = connected();
-        say(fd, "set exit-status on; show info; reload\n", 38);
-        got = hear(fd);
+        fd = connect_client();
+        send_text(fd, "set exit-status on; show info; reload\n", 38);
+        got = read_until_eof(fd);
         _exit(strcmp(got, "permission denied: \"show info\" is for members of group regha, uid "
                           "65534 is none of them\n# rc=4\n\n"
                           "permission denied: \"reload\" is for root, uid 65534 is none of them\n"
@@ -531,49 +531,61 @@ static void test_stranger(void **state)
     assert_int_equal(status, 0);
 }
 
-static int make_folder(void **state)
+static int make_dir(void **state)
 {
-    char there[64];
+    char target_dir[64];
 
     (void)state;
-    checks = mmap(NULL, sizeof(*checks), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    assert_true(checks != MAP_FAILED);
-    assert_non_null(mkdtemp(folder));
-    snprintf(there, sizeof(there), "%s/there", folder);
-    snprintf(path, sizeof(path), "%s/control.sock", folder);
-    snprintf(other_path, sizeof(other_path), "%s/other.sock", folder);
-    assert_int_equal(mkdir(there, 0755), 0);
+    configcheck_count = mmap(NULL, sizeof(*configcheck_count), PROT_READ | PROT_WRITE,
+                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(configcheck_count != MAP_FAILED);
+    assert_non_null(mkdtemp(dir));
+    snprintf(target_dir, sizeof(target_dir), "%s/there", dir);
+    snprintf(path, sizeof(path), "%s/control.sock", dir);
+    snprintf(other_path, sizeof(other_path), "%s/other.sock", dir);
+    assert_int_equal(mkdir(target_dir, 0755), 0);
     return symlink("there/real.sock", path);
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
     char name[96];
 
     (void)state;
     unlink(path);
     unlink(other_path);
-    snprintf(name, sizeof(name), "%s/there/real.sock", folder);
+    snprintf(name, sizeof(name), "%s/there/real.sock", dir);
     unlink(name);
-    snprintf(name, sizeof(name), "%s/there", folder);
+    snprintf(name, sizeof(name), "%s/there", dir);
     rmdir(name);
-    return rmdir(folder);
+    return rmdir(dir);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, start_patient, stop_server)
-#define CUTS(name) cmocka_unit_test_setup_teardown(name, start_hasty, stop_server)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, start_with_long_timeouts, stop_server)
+#define TIMEOUT_TEST(name)                                                                         \
+    cmocka_unit_test_setup_teardown(name, start_with_short_timeouts, stop_server)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_protocol),    TEST(test_half_closed),     TEST(test_bad_lines),
-        CUTS(test_slow_sender), CUTS(test_does_not_read),   TEST(test_long_answer),
-        TEST(test_leaves),      CUTS(test_crowd),           TEST(test_root_has_a_place),
-        TEST(test_long_line),   TEST(test_second_daemon),   TEST(test_mode),
-        TEST(test_moves),       cmocka_unit_test(test_who), TEST(test_stranger),
+        TEST(test_line_protocol_replies),
+        TEST(test_half_close_drops_incomplete_line),
+        TEST(test_rejects_nul_byte_and_overlong_line),
+        TIMEOUT_TEST(test_disconnects_slow_sender),
+        TIMEOUT_TEST(test_disconnects_client_that_does_not_read),
+        TEST(test_sends_long_reply_completely),
+        TEST(test_survives_early_disconnects),
+        TIMEOUT_TEST(test_limits_number_of_clients),
+        TEST(test_root_can_connect_when_slots_are_full),
+        TEST(test_long_command_list_does_not_starve_others),
+        TEST(test_open_fails_if_path_is_in_use_or_invalid),
+        TEST(test_socket_follows_symlink_with_mode_0660),
+        TEST(test_reload_moves_socket),
+        cmocka_unit_test(test_level_follows_uid_and_groups),
+        TEST(test_denies_unprivileged_client),
     };
 
     if (geteuid() != 0)
         return 77; /* skipped: its commands are root's */
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

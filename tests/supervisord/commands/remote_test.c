@@ -18,8 +18,8 @@
 #include "supervisord/world/event.h"
 #include "tests/supervisord/pointers.h"
 
-#define NODES    2
-#define LIMIT_NS (20 * NS_PER_S)
+#define NODES      2
+#define TIMEOUT_NS (20 * NS_PER_S)
 
 static const uint8_t key[1][32] = {{1, 2, 3}};
 
@@ -27,17 +27,17 @@ struct node {
     struct core core;
     struct settings settings;
     struct world_node nodes[NODES];
-    struct world_node *pointers[NODES];
+    struct world_node *node_pointers[NODES];
     struct world_event events[WORLD_EVENTS];
     struct command_context desk;
     struct remote *remote;
 };
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct loop_timer step;
-    struct monotime limit;
-    struct settings_node places[NODES];
+    struct monotime deadline;
+    struct settings_node node_settings[NODES];
     struct node nodes[NODES];
     struct command_call call; /* of a person at the first node */
     int result;
@@ -55,7 +55,7 @@ static void dispatch(void *owner, const struct requests_call *call, struct monot
         requests_send_reply(core->requests, call->call, -EOPNOTSUPP, NULL, 0);
 }
 
-static int free_port(const struct address *address)
+static int find_free_port(const struct address *address)
 {
     struct sockaddr_storage own;
     struct sockaddr_in ipv4;
@@ -68,26 +68,26 @@ static int free_port(const struct address *address)
     return ntohs(ipv4.sin_port);
 }
 
-static void node_init(struct stage *stage, int self, int port)
+static void node_init(struct fixture *fixture, int self, int port)
 {
-    struct node *node = &stage->nodes[self];
+    struct node *node = &fixture->nodes[self];
     struct world *world = &node->core.world;
     struct err err;
 
     node->settings = (struct settings){
-        .self = self, .node_count = NODES, .nodes = stage->places, .cluster.port = port};
-    for (int at = 0; at < NODES; at++) {
-        node->nodes[at].settings = stage->places[at];
-        node->nodes[at].self = at == self;
+        .self = self, .node_count = NODES, .nodes = fixture->node_settings, .cluster.port = port};
+    for (int i = 0; i < NODES; i++) {
+        node->nodes[i].settings = fixture->node_settings[i];
+        node->nodes[i].self = i == self;
     }
     world->settings = &node->settings;
-    POINT_AT(node->pointers, node->nodes);
-    world->nodes = node->pointers;
+    FILL_POINTERS(node->node_pointers, node->nodes);
+    world->nodes = node->node_pointers;
     world->node_count = NODES;
     world->events = node->events;
-    node->core.loop = stage->loop;
+    node->core.loop = fixture->loop;
     node->desk.core = &node->core;
-    assert_int_equal(requests_new(stage->loop, dispatch, &node->core, &node->core.requests, &err),
+    assert_int_equal(requests_new(fixture->loop, dispatch, &node->core, &node->core.requests, &err),
                      0);
     requests_apply(node->core.requests, &node->settings, key, 1);
     assert_int_equal(remote_new(&node->desk, &node->remote, &err), 0);
@@ -96,190 +96,190 @@ static void node_init(struct stage *stage, int self, int port)
 /* Until the answer is there; without a command, until nothing is under way. */
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
-    bool waits = stage->nodes[0].desk.forwarded_count > 0;
+    struct fixture *fixture = timer->owner;
+    bool waits = fixture->nodes[0].desk.forwarded_count > 0;
 
-    if (stage->call.wait.is_done) {
-        stage->result = command_poll(&stage->call, now);
-        waits = stage->result == COMMAND_PENDING;
+    if (fixture->call.wait.is_done) {
+        fixture->result = command_poll(&fixture->call, now);
+        waits = fixture->result == COMMAND_PENDING;
     }
-    if (!waits || monotime_reached(stage->limit, now))
-        loop_stop(stage->loop, 0);
+    if (!waits || monotime_reached(fixture->deadline, now))
+        loop_stop(fixture->loop, 0);
     else
-        (void)loop_timer_set(stage->loop, timer, monotime_add(now, NS_PER_MS));
+        (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));
 }
 
-static struct stage *stage_new(void)
+static struct fixture *fixture_new(void)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     struct err err;
 
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    loop_timer_init(&stage->step, "step", handle_step, stage);
-    for (int at = 0; at < NODES; at++) {
-        const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK + (uint32_t)at)};
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    loop_timer_init(&fixture->step, "step", handle_step, fixture);
+    for (int i = 0; i < NODES; i++) {
+        const struct in_addr ipv4 = {htonl(INADDR_LOOPBACK + (uint32_t)i)};
 
-        snprintf(stage->places[at].name, SETTINGS_NAME_BYTES, "n%d", at + 1);
-        stage->places[at].address = address_from_ipv4(ipv4);
+        snprintf(fixture->node_settings[i].name, SETTINGS_NAME_BYTES, "n%d", i + 1);
+        fixture->node_settings[i].address = address_from_ipv4(ipv4);
     }
-    const int port = free_port(&stage->places[0].address);
-    for (int at = 0; at < NODES; at++)
-        node_init(stage, at, port);
-    return stage;
+    const int port = find_free_port(&fixture->node_settings[0].address);
+    for (int i = 0; i < NODES; i++)
+        node_init(fixture, i, port);
+    return fixture;
 }
 
-static void stage_free(struct stage *stage)
+static void fixture_free(struct fixture *fixture)
 {
-    command_drop(&stage->call);
-    for (int at = 0; at < NODES; at++) {
-        remote_free(stage->nodes[at].remote);
-        requests_free(stage->nodes[at].core.requests);
+    command_drop(&fixture->call);
+    for (int i = 0; i < NODES; i++) {
+        remote_free(fixture->nodes[i].remote);
+        requests_free(fixture->nodes[i].core.requests);
     }
-    loop_timer_cancel(stage->loop, &stage->step);
-    loop_free(stage->loop);
-    free(stage);
+    loop_timer_cancel(fixture->loop, &fixture->step);
+    loop_free(fixture->loop);
+    free(fixture);
 }
 
-static int give(struct stage *stage, struct command_call *call, const char *line)
+static int start_command(struct fixture *fixture, struct command_call *call, const char *line)
 {
     static char copy[LINE_BYTES];
     struct line_command command;
-    size_t at = 0;
+    size_t offset = 0;
 
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &at, &command), LINE_OK);
-    call->context = &stage->nodes[0].desk;
+    assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
+    call->context = &fixture->nodes[0].desk;
     call->uid = 1000;
     call->level = COMMAND_OPERATOR;
     return command_run(call, &command, monotime_now());
 }
 
-static void run(struct stage *stage)
+static void run(struct fixture *fixture)
 {
-    stage->limit = monotime_add(monotime_now(), LIMIT_NS);
-    (void)loop_timer_set(stage->loop, &stage->step, monotime_now());
-    assert_int_equal(loop_run(stage->loop), 0);
+    fixture->deadline = monotime_add(monotime_now(), TIMEOUT_NS);
+    (void)loop_timer_set(fixture->loop, &fixture->step, monotime_now());
+    assert_int_equal(loop_run(fixture->loop), 0);
 }
 
 /* The person at the first node gets this answer. */
-static void expect(struct stage *stage, const char *line, int result, const char *text)
+static void expect(struct fixture *fixture, const char *line, int result, const char *text)
 {
-    assert_int_equal(give(stage, &stage->call, line), COMMAND_PENDING);
-    run(stage);
-    if (!strstr(stage->call.text, text))
-        fail_msg("%s: \"%s\" is not in \"%s\"", line, text, stage->call.text);
-    assert_int_equal(stage->result, result);
+    assert_int_equal(start_command(fixture, &fixture->call, line), COMMAND_PENDING);
+    run(fixture);
+    if (!strstr(fixture->call.text, text))
+        fail_msg("%s: \"%s\" is not in \"%s\"", line, text, fixture->call.text);
+    assert_int_equal(fixture->result, result);
 }
 
-static void it_is_done_there(void **unused)
+static void command_runs_on_remote_node(void **unused)
 {
-    struct stage *stage = stage_new();
-    const struct operator_state *there = &stage->nodes[1].core.world.operator;
+    struct fixture *fixture = fixture_new();
+    const struct operator_state *remote_overrides = &fixture->nodes[1].core.world.operator;
 
     (void)unused;
-    stage->nodes[1].core.world.operator.mode = OPERATOR_DRAINED;
-    expect(stage, "ready n2", WORLD_DONE, "this node takes part again\n");
-    assert_int_equal(there->mode, OPERATOR_READY);
-    assert_int_equal(there->mode_uid, 1000);
-    assert_int_equal(stage->nodes[0].core.world.event_count, 0);
-    expect(stage, "drain n2 \"--hard\"", WORLD_USAGE, "\"--hard\" is no option");
-    stage_free(stage);
+    fixture->nodes[1].core.world.operator.mode = OPERATOR_DRAINED;
+    expect(fixture, "ready n2", WORLD_DONE, "this node takes part again\n");
+    assert_int_equal(remote_overrides->mode, OPERATOR_READY);
+    assert_int_equal(remote_overrides->mode_uid, 1000);
+    assert_int_equal(fixture->nodes[0].core.world.event_count, 0);
+    expect(fixture, "drain n2 \"--hard\"", WORLD_USAGE, "\"--hard\" is no option");
+    fixture_free(fixture);
 }
 
 /* One that waits is polled there, and its answer comes when it is done. */
-static void it_is_waited_for(void **unused)
+static void waits_for_long_running_remote_command(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    expect(stage, "drain n2", WORLD_DONE, "drained after");
-    assert_int_equal(stage->nodes[1].core.world.operator.mode, OPERATOR_DRAINED);
-    stage_free(stage);
+    expect(fixture, "drain n2", WORLD_DONE, "drained after");
+    assert_int_equal(fixture->nodes[1].core.world.operator.mode, OPERATOR_DRAINED);
+    fixture_free(fixture);
 }
 
-static void take_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->result = reply->result;
-    snprintf(stage->reply, sizeof(stage->reply), "%.*s", (int)reply->body_bytes,
+    fixture->result = reply->result;
+    snprintf(fixture->reply, sizeof(fixture->reply), "%.*s", (int)reply->body_bytes,
              (const char *)reply->body);
-    loop_stop(stage->loop, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 /* A node of another version may send any line. */
-static void expect_refusal(struct stage *stage, const char *line, const char *text)
+static void expect_refusal(struct fixture *fixture, const char *line, const char *text)
 {
-    const struct requests_outgoing question = {.node = 1,
-                                               .type = REQUESTS_COMMAND,
-                                               .body = (const uint8_t *)line,
-                                               .body_bytes = strlen(line),
-                                               .deadline = monotime_add(monotime_now(), LIMIT_NS),
-                                               .on_reply = take_reply,
-                                               .owner = stage};
+    const struct requests_outgoing request = {.node = 1,
+                                              .type = REQUESTS_COMMAND,
+                                              .body = (const uint8_t *)line,
+                                              .body_bytes = strlen(line),
+                                              .deadline = monotime_add(monotime_now(), TIMEOUT_NS),
+                                              .on_reply = handle_reply,
+                                              .owner = fixture};
 
-    assert_int_equal(requests_send(stage->nodes[0].core.requests, &question), 0);
-    assert_int_equal(loop_run(stage->loop), 0);
-    assert_string_equal(stage->reply, text);
-    assert_int_equal(stage->result, WORLD_USAGE);
+    assert_int_equal(requests_send(fixture->nodes[0].core.requests, &request), 0);
+    assert_int_equal(loop_run(fixture->loop), 0);
+    assert_string_equal(fixture->reply, text);
+    assert_int_equal(fixture->result, WORLD_USAGE);
 }
 
-static void not_everything_is_done_for_others(void **unused)
+static void rejects_commands_not_allowed_remotely(void **unused)
 {
     static const char *const lines[] = {
         "reload", "show env", "registry r restart", "prompt", "ready; reload", "", "\"ready"};
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     char longest[LINE_BYTES + 10];
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(lines); at++)
-        expect_refusal(stage, lines[at], "that is not done for other nodes\n");
+    for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
+        expect_refusal(fixture, lines[i], "that is not done for other nodes\n");
     memset(longest, 'x', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
-    expect_refusal(stage, longest, "the line is too long\n");
-    assert_int_equal(stage->nodes[1].core.world.event_count, 0);
-    stage_free(stage);
+    expect_refusal(fixture, longest, "the line is too long\n");
+    assert_int_equal(fixture->nodes[1].core.world.event_count, 0);
+    fixture_free(fixture);
 }
 
-static void why_there_is_no_answer(void **unused)
+static void reports_why_remote_command_failed(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
 
     (void)unused;
-    stage->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
-    expect(stage, "ready n2", WORLD_FAILED, "n2 cannot do that");
-    requests_apply(stage->nodes[1].core.requests, &stage->nodes[1].settings, key, 0);
-    expect(stage, "ready n2", WORLD_PRECONDITION, "n2 cannot be asked: Connection refused");
-    stage_free(stage);
+    fixture->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
+    expect(fixture, "ready n2", WORLD_FAILED, "n2 cannot do that");
+    requests_apply(fixture->nodes[1].core.requests, &fixture->nodes[1].settings, key, 0);
+    expect(fixture, "ready n2", WORLD_PRECONDITION, "n2 cannot be asked: Connection refused");
+    fixture_free(fixture);
 }
 
 /* Those whose person has left make room when they are answered. */
-static void errands_are_bounded(void **unused)
+static void pending_remote_commands_are_limited(void **unused)
 {
-    struct stage *stage = stage_new();
+    struct fixture *fixture = fixture_new();
     struct command_call call = {.uid = 1000};
 
     (void)unused;
-    for (int at = 0; at < COMMAND_REMOTE_PENDING_MAX; at++)
-        assert_int_equal(give(stage, &call, "ready n2"), COMMAND_PENDING);
-    assert_int_equal(give(stage, &call, "ready n2"), WORLD_PRECONDITION);
+    for (int i = 0; i < COMMAND_REMOTE_PENDING_MAX; i++)
+        assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_PENDING);
+    assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_PRECONDITION);
     assert_string_equal(call.text, "n2 cannot be asked: Device or resource busy\n");
     command_drop(&call);
-    run(stage);
-    assert_int_equal(stage->nodes[0].desk.forwarded_count, 0);
-    expect(stage, "ready n2", WORLD_DONE, "this node takes part again");
-    stage_free(stage);
+    run(fixture);
+    assert_int_equal(fixture->nodes[0].desk.forwarded_count, 0);
+    expect(fixture, "ready n2", WORLD_DONE, "this node takes part again");
+    fixture_free(fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_done_there),
-        cmocka_unit_test(it_is_waited_for),
-        cmocka_unit_test(not_everything_is_done_for_others),
-        cmocka_unit_test(why_there_is_no_answer),
-        cmocka_unit_test(errands_are_bounded),
+        cmocka_unit_test(command_runs_on_remote_node),
+        cmocka_unit_test(waits_for_long_running_remote_command),
+        cmocka_unit_test(rejects_commands_not_allowed_remotely),
+        cmocka_unit_test(reports_why_remote_command_failed),
+        cmocka_unit_test(pending_remote_commands_are_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,17 +27,17 @@ struct thing {
     struct part *part;
 };
 
-static const char *color(int value)
+static const char *color_name(int value)
 {
     static const char *const names[] = {"red", "green", "blue"};
 
     return names[value];
 }
 
-FIELD_DEFINE_NUMBER(half, thing, it->number < 0 ? FIELD_NONE : it->number / 2)
-FIELD_DEFINE_TEXT(write_words, thing, it->flag ? "a b" : "")
-FIELD_DEFINE_NUMBER(is_flagged, thing, it->flag)
-FIELD_DEFINE_CONTAINER(part_of, thing, it->part)
+FIELD_DEFINE_NUMBER(half, thing, object->number < 0 ? FIELD_NONE : object->number / 2)
+FIELD_DEFINE_TEXT(write_words, thing, object->flag ? "a b" : "")
+FIELD_DEFINE_NUMBER(is_flagged, thing, object->flag)
+FIELD_DEFINE_CONTAINER(part_of, thing, object->part)
 
 #define IS(kind, member) FIELD_VALUE(kind, thing, member)
 #define HELP             .help = "It is."
@@ -48,16 +48,17 @@ static const struct field fields[] = {
     {"digest", "DIGEST", IS(DIGEST, digest), HELP},
     {"elsewhere", "ELSEWHERE", IS(TEXT, elsewhere), HELP},
     {"address", "ADDRESS", IS(ADDRESS, address), HELP},
-    {"word", "WORD", FIELD_ENUM(thing, state, color), .known = FIELD_IF_SET(thing, known), HELP},
+    {"word", "WORD", FIELD_ENUM(thing, state, color_name), .known = FIELD_IF_SET(thing, known),
+     HELP},
     {"words", "WORDS", FIELD_WRITE(LIST, write_words), HELP},
-    {"counts", "COUNTS", FIELD_COUNTS(COUNTS, thing, counts, color, 0, 3), HELP},
-    {"sum", "SUM", FIELD_COUNTS(SUM, thing, counts, color, 1, 3), HELP},
+    {"counts", "COUNTS", FIELD_COUNTS(COUNTS, thing, counts, color_name, 0, 3), HELP},
+    {"sum", "SUM", FIELD_COUNTS(SUM, thing, counts, color_name, 1, 3), HELP},
     {"number", "NUMBER", IS(NUMBER, number), .known = FIELD_IF(is_flagged), HELP},
     {"half", NULL, FIELD_GET(NUMBER, half), HELP},
     {"id", "ID", IS(ID, id), HELP},
     {"kibibytes", "KIB", IS(KIBIBYTES, bytes), HELP},
     {"flag", "FLAG", IS(FLAG, flag), HELP},
-    {"state", "STATE", FIELD_STATE(thing, state, color, 3), .known = FIELD_IF_SET(thing, name),
+    {"state", "STATE", FIELD_STATE(thing, state, color_name, 3), .known = FIELD_IF_SET(thing, name),
      HELP},
     {"span_seconds", "SPAN", IS(DURATION, span_ns), HELP},
     {"since_seconds", "SINCE", IS(SINCE, since_ns), HELP},
@@ -74,17 +75,17 @@ static struct part part = {7};
 static struct thing things[2];
 static size_t count;
 
-static void each_thing(struct field_walk *walk)
+static void visit_things(struct field_walk *walk)
 {
-    for (size_t at = 0; at < count; at++)
-        field_visit(walk, &things[at], at);
+    for (size_t i = 0; i < count; i++)
+        field_visit(walk, &things[i], i);
 }
 
 static const struct field_table table = {
-    .title = "Things", .empty_message = "no things", .fields = fields, .each = each_thing};
+    .title = "Things", .empty_message = "no things", .fields = fields, .each = visit_things};
 
 /* The first one has everything, and the second one nothing. */
-static int fill(void **state)
+static int set_up(void **state)
 {
     (void)state;
     setenv("TZ", "UTC", 1);
@@ -110,7 +111,7 @@ static int fill(void **state)
     return 0;
 }
 
-static void check(enum field_table_format form, const char *want)
+static void expect_output(enum field_table_format form, const char *want)
 {
     const struct field_context of = {.now = {202 * NS_PER_S}};
     char *text = NULL;
@@ -123,10 +124,10 @@ static void check(enum field_table_format form, const char *want)
     free(text);
 }
 
-static void test_json(void **state)
+static void test_writes_every_field_kind_as_json(void **state)
 {
     (void)state;
-    check(
+    expect_output(
         FIELD_TABLE_JSON,
         "[{\"name\":\"2?[31m?\\\"\",\"text\":\"2?[31m?\\\"\",\"digest\":\"0123456789abcdef\","
         "\"elsewhere\":\"there\",\"address\":\"10.0.0.1\",\"word\":\"blue\",\"words\":[\"a\",\"b\"],"
@@ -141,10 +142,10 @@ static void test_json(void **state)
         "\"time\":\"never\",\"size\":null}]");
 }
 
-static void test_rows(void **state)
+static void test_writes_every_field_kind_as_table(void **state)
 {
     (void)state;
-    check(
+    expect_output(
         FIELD_TABLE_ROWS,
         "NAME      TEXT      DIGEST        ELSEWHERE  ADDRESS   WORD  WORDS  COUNTS        SUM  "
         "NUMBER    ID  KIB  FLAG  STATE    SPAN   SINCE     AGO       HALF    TIME"
@@ -157,50 +158,50 @@ static void test_rows(void **state)
         "                    -\n");
 }
 
-static void test_sheet(void **state)
+static void test_writes_single_object_as_key_value_list(void **state)
 {
     (void)state;
     count = 1;
     things[0].name[0] = '\0';
-    check(FIELD_TABLE_DETAIL, "called      \n"
-                              "TEXT        -\n"
-                              "DIGEST      0123456789ab\n"
-                              "ELSEWHERE   there\n"
-                              "ADDRESS     10.0.0.1\n"
-                              "WORD        blue\n"
-                              "WORDS       a b\n"
-                              "COUNTS      red=1 blue=3\n"
-                              "SUM         3\n"
-                              "NUMBER      -5\n"
-                              "ID          4711\n"
-                              "KIB         2\n"
-                              "FLAG        yes\n"
-                              "STATE       unknown\n"
-                              "SPAN        1.5 s\n"
-                              "SINCE       3 m 12 s\n"
-                              "AGO         3 m 12 s\n"
-                              "HALF        100 us\n"
-                              "TIME        2026-11-22 15:20:00.000\n"
-                              "SIZE        7\n"
-                              "only alone  \n");
+    expect_output(FIELD_TABLE_DETAIL, "called      \n"
+                                      "TEXT        -\n"
+                                      "DIGEST      0123456789ab\n"
+                                      "ELSEWHERE   there\n"
+                                      "ADDRESS     10.0.0.1\n"
+                                      "WORD        blue\n"
+                                      "WORDS       a b\n"
+                                      "COUNTS      red=1 blue=3\n"
+                                      "SUM         3\n"
+                                      "NUMBER      -5\n"
+                                      "ID          4711\n"
+                                      "KIB         2\n"
+                                      "FLAG        yes\n"
+                                      "STATE       unknown\n"
+                                      "SPAN        1.5 s\n"
+                                      "SINCE       3 m 12 s\n"
+                                      "AGO         3 m 12 s\n"
+                                      "HALF        100 us\n"
+                                      "TIME        2026-11-22 15:20:00.000\n"
+                                      "SIZE        7\n"
+                                      "only alone  \n");
 }
 
-static void test_empty(void **state)
+static void test_writes_placeholder_for_empty_table(void **state)
 {
     (void)state;
     count = 0;
-    check(FIELD_TABLE_ROWS, "no things\n");
-    check(FIELD_TABLE_HTML, "<p class=\"calm\">no things</p>\n");
-    check(FIELD_TABLE_JSON, "[]");
+    expect_output(FIELD_TABLE_ROWS, "no things\n");
+    expect_output(FIELD_TABLE_HTML, "<p class=\"calm\">no things</p>\n");
+    expect_output(FIELD_TABLE_JSON, "[]");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_json, fill),
-        cmocka_unit_test_setup(test_rows, fill),
-        cmocka_unit_test_setup(test_sheet, fill),
-        cmocka_unit_test_setup(test_empty, fill),
+        cmocka_unit_test_setup(test_writes_every_field_kind_as_json, set_up),
+        cmocka_unit_test_setup(test_writes_every_field_kind_as_table, set_up),
+        cmocka_unit_test_setup(test_writes_single_object_as_key_value_list, set_up),
+        cmocka_unit_test_setup(test_writes_placeholder_for_empty_table, set_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,71 +14,72 @@
 
 static struct world_fixture fixture;
 
-static struct http_page_answer ask(const char *method, const char *path, const char *vrouter)
+static struct http_page_answer request_page(const char *method, const char *path,
+                                            const char *vrouter)
 {
     const struct http_page_request request = {method, path, NULL, vrouter, false};
-    struct http_page_answer answer =
+    struct http_page_answer response =
         http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
 
-    assert_non_null(answer.body);
-    return answer;
+    assert_non_null(response.body);
+    return response;
 }
 
 static void expect(const char *method, const char *path, unsigned status, const char *body)
 {
-    struct http_page_answer answer = ask(method, path, NULL);
+    struct http_page_answer response = request_page(method, path, NULL);
 
     print_message("%s %s\n", method, path);
-    assert_int_equal(answer.status, status);
-    assert_string_equal(answer.body, body);
-    free(answer.body);
+    assert_int_equal(response.status, status);
+    assert_string_equal(response.body, body);
+    free(response.body);
 }
 
 static void expect_role(const char *path, const char *vrouter, unsigned status, const char *body)
 {
-    struct http_page_answer answer = ask("GET", path, vrouter);
+    struct http_page_answer response = request_page("GET", path, vrouter);
 
     print_message("%s?vrouter=%s\n", path, vrouter ? vrouter : "");
-    assert_int_equal(answer.status, status);
-    assert_string_equal(answer.body, body);
-    free(answer.body);
+    assert_int_equal(response.status, status);
+    assert_string_equal(response.body, body);
+    free(response.body);
 }
 
-static void test_routes(void **state)
+static void test_routes_by_method_and_path(void **state)
 {
-    static const char *const ways =
+    static const char *const not_found_body =
         "there is no such page; there are /, /metrics, /api/v1/status, /active, "
         "/backup, /ready, /live and /health\n";
-    const char *only = "only GET and HEAD are answered here\n";
+    const char *bad_method_body = "only GET and HEAD are answered here\n";
 
     (void)state;
     world_fixture_init(&fixture);
     expect("GET", "/live", 200, "live\n");
     expect("HEAD", "/live", 200, "live\n");
     expect("OPTIONS", "/live", 200, "live\n");
-    expect("OPTIONS", "/metrics", 405, only);
-    expect("POST", "/metrics", 405, only);
-    expect("get", "/live", 405, only);
-    expect("", "/", 405, only);
-    expect("GET", "/nothing", 404, ways);
-    expect("GET", "", 404, ways);
-    expect("GET", "/live/", 404, ways);
-    expect("GET", "/../etc/passwd", 404, ways);
+    expect("OPTIONS", "/metrics", 405, bad_method_body);
+    expect("POST", "/metrics", 405, bad_method_body);
+    expect("get", "/live", 405, bad_method_body);
+    expect("", "/", 405, bad_method_body);
+    expect("GET", "/nothing", 404, not_found_body);
+    expect("GET", "", 404, not_found_body);
+    expect("GET", "/live/", 404, not_found_body);
+    expect("GET", "/../etc/passwd", 404, not_found_body);
 }
 
-static void test_body(void **state)
+static void test_rejects_request_with_body(void **state)
 {
     const struct http_page_request request = {"POST", "/live", NULL, NULL, true};
-    struct http_page_answer answer;
+    struct http_page_answer response;
 
     (void)state;
     world_fixture_init(&fixture);
-    answer = http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
-    assert_int_equal(answer.status, 413);
-    free(answer.body);
+    response = http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
+    assert_int_equal(response.status, 413);
+    free(response.body);
 }
 
-static void test_types(void **state)
+static void test_content_type_follows_path_and_accept(void **state)
 {
     static const struct {
         const char *path, *accept, *type;
@@ -96,17 +97,17 @@ static void test_types(void **state)
     world_fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct http_page_request request = {"GET", rows[i].path, rows[i].accept, NULL, false};
-        struct http_page_answer answer =
+        struct http_page_answer response =
             http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
 
-        assert_int_equal(answer.status, 200);
-        assert_string_equal(answer.type, rows[i].type);
-        free(answer.body);
+        assert_int_equal(response.status, 200);
+        assert_string_equal(response.type, rows[i].type);
+        free(response.body);
     }
 }
 
 /* "registry" is Active and "storage" is Backup here. */
-static void test_roles(void **state)
+static void test_active_and_backup_reflect_vrrp_state(void **state)
 {
     (void)state;
     world_fixture_init(&fixture);
@@ -125,9 +126,9 @@ static void test_roles(void **state)
     expect_role("/backup", NULL, 503, "not backup\n");
 }
 
-static void test_ready_and_health(void **state)
+static void test_ready_and_health_status_codes(void **state)
 {
-    struct http_page_answer answer;
+    struct http_page_answer response;
 
     (void)state;
     world_fixture_init(&fixture);
@@ -138,36 +139,36 @@ static void test_ready_and_health(void **state)
     fixture.world.processes[WORLD_NET].connected = false;
     expect("GET", "/ready", 503, "not ready\n");
     expect("GET", "/live", 200, "live\n");
-    answer = ask("GET", "/health", NULL);
-    assert_int_equal(answer.status, 503);
-    assert_non_null(strstr(answer.body, "down: regha-net is away"));
-    free(answer.body);
+    response = request_page("GET", "/health", NULL);
+    assert_int_equal(response.status, 503);
+    assert_non_null(strstr(response.body, "down: regha-net is away"));
+    free(response.body);
     world_fixture_init(&fixture);
-    answer = ask("GET", "/health", NULL);
-    assert_int_equal(answer.status, 200);
-    assert_non_null(strstr(answer.body, "degraded: "));
-    free(answer.body);
+    response = request_page("GET", "/health", NULL);
+    assert_int_equal(response.status, 200);
+    assert_non_null(strstr(response.body, "degraded: "));
+    free(response.body);
 }
 
-static void test_page(void **state)
+static void test_status_page_matches_golden_file(void **state)
 {
-    struct http_page_answer answer;
+    struct http_page_answer response;
 
     (void)state;
     world_fixture_init(&fixture);
-    world_fixture_ask(&fixture, 0, PROBE_DOWN);
-    world_fixture_ask(&fixture, 3, PROBE_UP);
-    answer = ask("GET", "/", NULL);
-    assert_int_equal(answer.status, 200);
-    golden_check("page.html", answer.body);
-    free(answer.body);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
+    world_fixture_set_vip_probe(&fixture, 3, PROBE_UP);
+    response = request_page("GET", "/", NULL);
+    assert_int_equal(response.status, 200);
+    golden_check("page.html", response.body);
+    free(response.body);
 }
 
 /* What others may choose (a probe's answer, names) is text on the page, never markup. */
-static void test_escaped(void **state)
+static void test_escapes_html(void **state)
 {
     static const char evil[] = "<script>alert('1')</script>&\"";
-    struct http_page_answer answer;
+    struct http_page_answer response;
     char text[256];
     FILE *out = fmemopen(text, sizeof(text), "w");
 
@@ -181,22 +182,22 @@ static void test_escaped(void **state)
     snprintf(fixture.settings.cluster.name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);
     snprintf(fixture.registries[0].reason, sizeof(fixture.registries[0].reason), "%s", evil);
-    answer = ask("GET", "/", NULL);
-    assert_null(strstr(answer.body, "<script"));
-    assert_non_null(strstr(answer.body, "&lt;script&gt;"));
-    free(answer.body);
+    response = request_page("GET", "/", NULL);
+    assert_null(strstr(response.body, "<script"));
+    assert_non_null(strstr(response.body, "&lt;script&gt;"));
+    free(response.body);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_routes),
-        cmocka_unit_test(test_body),
-        cmocka_unit_test(test_types),
-        cmocka_unit_test(test_roles),
-        cmocka_unit_test(test_ready_and_health),
-        cmocka_unit_test(test_page),
-        cmocka_unit_test(test_escaped),
+        cmocka_unit_test(test_routes_by_method_and_path),
+        cmocka_unit_test(test_rejects_request_with_body),
+        cmocka_unit_test(test_content_type_follows_path_and_accept),
+        cmocka_unit_test(test_active_and_backup_reflect_vrrp_state),
+        cmocka_unit_test(test_ready_and_health_status_codes),
+        cmocka_unit_test(test_status_page_matches_golden_file),
+        cmocka_unit_test(test_escapes_html),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,14 +15,14 @@
 #include "supervisord/console/http/server.h"
 #include "tests/supervisord/world_fixture.h"
 
-#define PATIENCE_MS 10000
-#define BIG_BYTES   (1024 * 1024)
+#define TIMEOUT_MS 10000
+#define BIG_BYTES  (1024 * 1024)
 
 static struct world_fixture fixture;
 static uint16_t port;
 static pid_t server;
 
-static struct address loopback(const char *text)
+static struct address parse_address(const char *text)
 {
     struct address address = {0};
 
@@ -31,9 +31,9 @@ static struct address loopback(const char *text)
 }
 
 /* A port that nobody has: asked of the kernel, given back, and used at once. */
-static uint16_t free_port(void)
+static uint16_t find_free_port(void)
 {
-    const struct address address = loopback("127.0.0.1");
+    const struct address address = parse_address("127.0.0.1");
     struct sockaddr_in found = {0};
     socklen_t bytes = sizeof(found);
     struct err err;
@@ -54,7 +54,7 @@ static int serve(int ready_fd)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     world_fixture_init(&fixture);
     fixture.settings.metrics.port = port;
-    fixture.nodes[1].address = loopback("127.0.0.2");
+    fixture.nodes[1].address = parse_address("127.0.0.2");
     if (loop_new(20 * NS_PER_MS, &loop, &err) < 0 ||
         http_server_open(loop, &fixture.world, &fixture.settings, &http, &err) < 0) {
         fprintf(stderr, "%s\n", err.text);
@@ -72,7 +72,7 @@ static int start_server(void **state)
     char byte;
 
     (void)state;
-    port = free_port();
+    port = find_free_port();
     assert_int_equal(pipe(ready), 0);
     server = fork();
     assert_true(server >= 0);
@@ -92,9 +92,9 @@ static int stop_server(void **state)
     return 0;
 }
 
-static int connected_to(const char *host)
+static int connect_to(const char *host)
 {
-    const struct address address = loopback(host);
+    const struct address address = parse_address(host);
     struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
@@ -105,7 +105,7 @@ static int connected_to(const char *host)
 }
 
 /* All until the server ends it; heap. "" if it just ends. */
-static char *hear(int fd)
+static char *read_until_eof(int fd)
 {
     char *text = calloc(1, BIG_BYTES + 1);
     struct pollfd wait = {.fd = fd, .events = POLLIN};
@@ -114,7 +114,7 @@ static char *hear(int fd)
 
     assert_non_null(text);
     while (got > 0 && used < BIG_BYTES) {
-        assert_int_equal(poll(&wait, 1, PATIENCE_MS), 1);
+        assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1);
         got = recv(fd, text + used, BIG_BYTES - used, 0);
         used += got > 0 ? (size_t)got : 0;
     }
@@ -123,88 +123,90 @@ static char *hear(int fd)
     return text;
 }
 
-static char *ask(const char *request)
+static char *send_request(const char *request)
 {
-    const int fd = connected_to("127.0.0.1");
+    const int fd = connect_to("127.0.0.1");
 
     assert_int_equal(send(fd, request, strlen(request), MSG_NOSIGNAL), strlen(request));
-    return hear(fd);
+    return read_until_eof(fd);
 }
 
 static void expect(const char *request, const char *status, const char *part)
 {
-    char *answer = ask(request);
+    char *response = send_request(request);
 
-    if (strncmp(answer, status, strlen(status)) != 0 || !strstr(answer, part))
-        print_error("%s\ngot\n%s\n", request, answer);
-    assert_int_equal(strncmp(answer, status, strlen(status)), 0);
-    assert_non_null(strstr(answer, part));
-    free(answer);
+    if (strncmp(response, status, strlen(status)) != 0 || !strstr(response, part))
+        print_error("%s\ngot\n%s\n", request, response);
+    assert_int_equal(strncmp(response, status, strlen(status)), 0);
+    assert_non_null(strstr(response, part));
+    free(response);
 }
 
-#define END " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+#define REQUEST_END " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
 
 static void expect_alive(void)
 {
-    expect("GET /live" END, "HTTP/1.1 200", "\r\n\r\nlive\n");
+    expect("GET /live" REQUEST_END, "HTTP/1.1 200", "\r\n\r\nlive\n");
 }
 
-static void test_paths(void **state)
+static void test_serves_all_paths(void **state)
 {
     (void)state;
     expect_alive();
-    expect("GET /metrics" END, "HTTP/1.1 200", "regha_vrrp_state{vrouter=\"registry\"");
+    expect("GET /metrics" REQUEST_END, "HTTP/1.1 200", "regha_vrrp_state{vrouter=\"registry\"");
     expect("GET / HTTP/1.0\r\n\r\n", "HTTP/1.", "default-src 'none'");
-    expect("GET /api/v1/status" END, "HTTP/1.1 200", "{\"info\":{\"node\":\"n2\"");
-    expect("GET /active?vrouter=storage" END, "HTTP/1.1 503", "not active");
-    expect("GET /active?vrouter=%72egistry&x=%00" END, "HTTP/1.1 200", "active");
-    expect("OPTIONS /active" END, "HTTP/1.1 200", "Allow: GET, HEAD, OPTIONS");
+    expect("GET /api/v1/status" REQUEST_END, "HTTP/1.1 200", "{\"info\":{\"node\":\"n2\"");
+    expect("GET /active?vrouter=storage" REQUEST_END, "HTTP/1.1 503", "not active");
+    expect("GET /active?vrouter=%72egistry&x=%00" REQUEST_END, "HTTP/1.1 200", "active");
+    expect("OPTIONS /active" REQUEST_END, "HTTP/1.1 200", "Allow: GET, HEAD, OPTIONS");
     expect("GET /metrics HTTP/1.1\r\nHost: x\r\nAccept: application/openmetrics-text\r\n"
            "Connection: close\r\n\r\n",
            "HTTP/1.1 200", "# EOF\n");
 }
 
-static void test_head(void **state)
+static void test_head_response_has_no_body(void **state)
 {
-    char *answer = ask("HEAD /live" END);
+    char *response = send_request("HEAD /live" REQUEST_END);
 
     (void)state;
-    assert_non_null(strstr(answer, "HTTP/1.1 200"));
-    assert_non_null(strstr(answer, "Content-Length: 5\r\n"));
-    assert_string_equal(strstr(answer, "\r\n\r\n"), "\r\n\r\n");
-    free(answer);
+    assert_non_null(strstr(response, "HTTP/1.1 200"));
+    assert_non_null(strstr(response, "Content-Length: 5\r\n"));
+    assert_string_equal(strstr(response, "\r\n\r\n"), "\r\n\r\n");
+    free(response);
 }
 
-static void test_node_address(void **state)
+static void test_listens_on_node_address(void **state)
 {
-    const int fd = connected_to("127.0.0.2");
-    char *answer;
+    const int fd = connect_to("127.0.0.2");
+    char *response;
 
     (void)state;
-    assert_true(send(fd, "GET /live" END, strlen("GET /live" END), MSG_NOSIGNAL) > 0);
-    answer = hear(fd);
-    assert_non_null(strstr(answer, "200 OK"));
-    free(answer);
+    assert_true(send(fd, "GET /live" REQUEST_END, strlen("GET /live" REQUEST_END), MSG_NOSIGNAL) >
+                0);
+    response = read_until_eof(fd);
+    assert_non_null(strstr(response, "200 OK"));
+    free(response);
 }
 
-static void test_keep_alive(void **state)
+static void test_serves_pipelined_requests(void **state)
 {
-    char *answer = ask("GET /live HTTP/1.1\r\nHost: x\r\n\r\nGET /ready HTTP/1.1\r\nHost: "
-                       "x\r\n\r\nGET /active" END);
+    char *response =
+        send_request("GET /live HTTP/1.1\r\nHost: x\r\n\r\nGET /ready HTTP/1.1\r\nHost: "
+                     "x\r\n\r\nGET /active" REQUEST_END);
 
     (void)state;
-    assert_non_null(strstr(answer, "live\nHTTP/1.1 200 OK"));
-    assert_non_null(strstr(answer, "ready\nHTTP/1.1 200 OK"));
-    assert_non_null(strstr(answer, "\nactive\n"));
-    free(answer);
+    assert_non_null(strstr(response, "live\nHTTP/1.1 200 OK"));
+    assert_non_null(strstr(response, "ready\nHTTP/1.1 200 OK"));
+    assert_non_null(strstr(response, "\nactive\n"));
+    free(response);
 }
 
-static void test_refused(void **state)
+static void test_rejects_bad_path_method_or_body(void **state)
 {
     (void)state;
-    expect("GET /nothing" END, "HTTP/1.1 404", "no such page");
-    expect("DELETE /metrics" END, "HTTP/1.1 405", "Allow: GET, HEAD\r\n");
-    expect("BREW /metrics" END, "HTTP/1.1 405", "only GET and HEAD");
+    expect("GET /nothing" REQUEST_END, "HTTP/1.1 404", "no such page");
+    expect("DELETE /metrics" REQUEST_END, "HTTP/1.1 405", "Allow: GET, HEAD\r\n");
+    expect("BREW /metrics" REQUEST_END, "HTTP/1.1 405", "only GET and HEAD");
     expect("POST /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nbody", "HTTP/1.1 413",
            "must not have a body");
     expect("GET /live HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\nbegin", "HTTP/1.1 413",
@@ -214,41 +216,42 @@ static void test_refused(void **state)
 }
 
 /* Of `bytes`, as far as the server takes them. */
-static void expect_flood(const char *start, const char *status)
+static void expect_oversized_rejected(const char *start, const char *status)
 {
-    char *big = malloc(BIG_BYTES), *answer;
-    const int fd = connected_to("127.0.0.1");
+    char *big = malloc(BIG_BYTES), *response;
+    const int fd = connect_to("127.0.0.1");
 
     assert_non_null(big);
     memset(big, 'a', BIG_BYTES);
     memcpy(big, start, strlen(start));
     (void)send(fd, big, BIG_BYTES, MSG_NOSIGNAL); /* is reset in the middle, perhaps */
-    answer = hear(fd);
-    print_message("%.40s... -> %.30s\n", start, answer);
+    response = read_until_eof(fd);
+    print_message("%.40s... -> %.30s\n", start, response);
     /* The reset may come before the answer is read; what counts is the end, and soon. */
-    if (answer[0] != '\0' && strncmp(answer, status, strlen(status)) != 0)
-        fail_msg("%s", answer);
-    free(answer);
+    if (response[0] != '\0' && strncmp(response, status, strlen(status)) != 0)
+        fail_msg("%s", response);
+    free(response);
     free(big);
 }
 
-static void test_one_megabyte(void **state)
+static void test_rejects_oversized_requests(void **state)
 {
     (void)state;
-    expect_flood("GET /", "HTTP/1.1 4");
-    expect_flood("GET / HTTP/1.1\r\nHost: x\r\nX-Long: ", "HTTP/1.1 4");
-    expect_flood("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1048000\r\n\r\n", "HTTP/1.1 413");
-    expect_flood("\0\1\2\3", "HTTP/1.1 4");
+    expect_oversized_rejected("GET /", "HTTP/1.1 4");
+    expect_oversized_rejected("GET / HTTP/1.1\r\nHost: x\r\nX-Long: ", "HTTP/1.1 4");
+    expect_oversized_rejected("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1048000\r\n\r\n",
+                              "HTTP/1.1 413");
+    expect_oversized_rejected("\0\1\2\3", "HTTP/1.1 4");
     expect_alive();
 }
 
 /* One byte now and then does not keep a connection: the request has a time as a whole. */
-static void test_slow(void **state)
+static void test_disconnects_slow_client(void **state)
 {
     static const char request[] = "GET /live HTTP/1.1\r\nX-A: ";
-    struct pollfd wait = {.fd = connected_to("127.0.0.1"), .events = POLLIN};
+    struct pollfd wait = {.fd = connect_to("127.0.0.1"), .events = POLLIN};
     size_t sent = 0;
-    char answer;
+    char response;
 
     (void)state;
     while (sent < 500 && poll(&wait, 1, 20) == 0) {
@@ -259,25 +262,25 @@ static void test_slow(void **state)
             break;
         sent++;
     }
-    assert_true(recv(wait.fd, &answer, 1, MSG_DONTWAIT) <= 0); /* ended, not answered */
+    assert_true(recv(wait.fd, &response, 1, MSG_DONTWAIT) <= 0); /* ended, not answered */
     close(wait.fd);
     assert_true(sent > 0 && sent < 200);
     expect_alive();
 }
 
 /* More connections than one host may have, and all of them silent: they go, others are served. */
-static void test_crowd(void **state)
+static void test_closes_idle_connections(void **state)
 {
     int fds[100];
 
     (void)state;
     for (int i = 0; i < 100; i++)
-        fds[i] = connected_to(i % 2 ? "127.0.0.1" : "127.0.0.2");
+        fds[i] = connect_to(i % 2 ? "127.0.0.1" : "127.0.0.2");
     for (int i = 0; i < 100; i++) {
-        char *answer = hear(fds[i]);
+        char *response = read_until_eof(fds[i]);
 
-        assert_string_equal(answer, "");
-        free(answer);
+        assert_string_equal(response, "");
+        free(response);
     }
     expect_alive();
 }
@@ -288,34 +291,34 @@ static void expect_alive_soon(void)
     bool alive = false;
 
     for (int i = 0; i < 500 && !alive; i++) {
-        char *answer = ask("GET /live" END);
+        char *response = send_request("GET /live" REQUEST_END);
 
-        alive = strstr(answer, "200 OK") != NULL;
-        free(answer);
+        alive = strstr(response, "200 OK") != NULL;
+        free(response);
         (void)poll(NULL, 0, alive ? 0 : 20);
     }
     assert_true(alive);
 }
 
-static void test_leaves(void **state)
+static void test_survives_early_disconnects(void **state)
 {
-    static const char request[] = "GET /metrics" END;
+    static const char request[] = "GET /metrics" REQUEST_END;
 
     (void)state;
     for (size_t i = 0; i < 60; i++) {
-        const int fd = connected_to("127.0.0.1");
-        const struct linger at_once = {1, 0};
+        const int fd = connect_to("127.0.0.1");
+        const struct linger reset_on_close = {1, 0};
 
         (void)send(fd, request, i % sizeof(request), MSG_NOSIGNAL);
         if (i % 3 == 0)
-            (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+            (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset_on_close, sizeof(reset_on_close));
         close(fd);
     }
     expect_alive_soon();
 }
 
 /* A reload: what stays is not touched, what goes is closed, what cannot come changes nothing. */
-static void test_apply(void **state)
+static void test_reload_updates_listeners(void **state)
 {
     struct settings other;
     struct http_server *http = NULL;
@@ -324,8 +327,8 @@ static void test_apply(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    fixture.nodes[1].address = loopback("127.0.0.2");
-    fixture.settings.metrics.port = free_port();
+    fixture.nodes[1].address = parse_address("127.0.0.2");
+    fixture.settings.metrics.port = find_free_port();
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(http_server_open(loop, &fixture.world, &fixture.settings, &http, &err), 0);
     other = fixture.settings;
@@ -345,13 +348,13 @@ static void test_apply(void **state)
 }
 
 /* An address of either family that this host does not have yet is bound all the same. */
-static void test_absent_address(void **state)
+static void test_binds_nonlocal_address(void **state)
 {
     static const char *const addresses[] = {"192.0.2.77", "fd00:7::77"};
 
     (void)state;
     for (int i = 0; i < 2; i++) {
-        const struct address address = loopback(addresses[i]);
+        const struct address address = parse_address(addresses[i]);
         struct err err = {""};
         const int fd = http_server_listen(&address, port, &err);
 
@@ -369,10 +372,17 @@ static void test_absent_address(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_paths),      TEST(test_head),           TEST(test_node_address),
-        TEST(test_keep_alive), TEST(test_refused),        TEST(test_one_megabyte),
-        TEST(test_slow),       TEST(test_crowd),          TEST(test_leaves),
-        TEST(test_apply),      TEST(test_absent_address),
+        TEST(test_serves_all_paths),
+        TEST(test_head_response_has_no_body),
+        TEST(test_listens_on_node_address),
+        TEST(test_serves_pipelined_requests),
+        TEST(test_rejects_bad_path_method_or_body),
+        TEST(test_rejects_oversized_requests),
+        TEST(test_disconnects_slow_client),
+        TEST(test_closes_idle_connections),
+        TEST(test_survives_early_disconnects),
+        TEST(test_reload_updates_listeners),
+        TEST(test_binds_nonlocal_address),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,29 +10,29 @@
 #include "supervisord/commands/line.h"
 
 /* Commands as "word|word;word|" in order; a mistake as "!N". */
-static const char *cut(const char *text, size_t length, char shown[256])
+static const char *split_and_format(const char *text, size_t length, char formatted[256])
 {
     char line[128];
-    size_t at = 0, used = 0;
+    size_t offset = 0, used = 0;
 
     memcpy(line, text, length);
     line[length] = 'X'; /* the byte of room need not be NUL */
-    shown[0] = '\0';
+    formatted[0] = '\0';
     do {
         struct line_command command;
-        const enum line_error mistake = line_next(line, length, &at, &command);
+        const enum line_error error = line_next(line, length, &offset, &command);
 
-        if (mistake != LINE_OK)
-            used += (size_t)snprintf(shown + used, 256 - used, "!%d", mistake);
+        if (error != LINE_OK)
+            used += (size_t)snprintf(formatted + used, 256 - used, "!%d", error);
         for (size_t i = 0; i < command.count; i++)
-            used += (size_t)snprintf(shown + used, 256 - used, "%s|", command.args[i]);
-        used += (size_t)snprintf(shown + used, 256 - used, ";");
-        assert_true(at <= length);
-    } while (at < length);
-    return shown;
+            used += (size_t)snprintf(formatted + used, 256 - used, "%s|", command.args[i]);
+        used += (size_t)snprintf(formatted + used, 256 - used, ";");
+        assert_true(offset <= length);
+    } while (offset < length);
+    return formatted;
 }
 
-static void test_rows(void **state)
+static void test_splits_line_into_commands_and_words(void **state)
 {
     static const struct {
         const char *rule, *line, *want;
@@ -53,21 +53,22 @@ static void test_rows(void **state)
         {"sixteen words", "1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6", "1|2|3|4|5|6|7|8|9|0|1|2|3|4|5|6|;"},
         {"seventeen words", "1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7", "!3;"},
     };
-    char shown[256];
+    char formatted[256];
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         print_message("%s\n", rows[i].rule);
-        assert_string_equal(cut(rows[i].line, strlen(rows[i].line), shown), rows[i].want);
+        assert_string_equal(split_and_format(rows[i].line, strlen(rows[i].line), formatted),
+                            rows[i].want);
     }
-    assert_string_equal(cut("he\0lp", 5, shown), "!1;");
+    assert_string_equal(split_and_format("he\0lp", 5, formatted), "!1;");
     for (int i = LINE_CONTROL_CHARACTER; i <= LINE_TOO_MANY_ARGS; i++)
         assert_true(strlen(line_error_text((enum line_error)i)) > 0);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rows)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_splits_line_into_commands_and_words)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

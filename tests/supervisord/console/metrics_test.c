@@ -15,14 +15,14 @@
 static struct world_fixture fixture;
 static struct metrics_input input;
 
-static void start(void)
+static void reset_fixture(void)
 {
     world_fixture_init(&fixture);
     fixture.settings.metrics.compat = 1;
     input = (struct metrics_input){&fixture.world, fixture.now, 25, 1024};
 }
 
-static char *written(bool openmetrics)
+static char *render_metrics(bool openmetrics)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -33,27 +33,27 @@ static char *written(bool openmetrics)
     return text;
 }
 
-static void test_golden(void **state)
+static void test_output_matches_golden_files(void **state)
 {
     char *text;
 
     (void)state;
-    start();
-    world_fixture_ask(&fixture, 0, PROBE_DOWN);
+    reset_fixture();
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
     fixture.settings.metrics.compat = 0;
-    text = written(false);
+    text = render_metrics(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
     assert_null(strstr(text, "keepalived"));
     free(text);
-    start();
-    world_fixture_ask(&fixture, 0, PROBE_UP);
-    text = written(true);
+    reset_fixture();
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_UP);
+    text = render_metrics(true);
     golden_check_parts("metrics_open.txt", text, "# HELP ");
     free(text);
 }
 
 /* Whether promtool, if it is there, finds nothing to say. */
-static void test_promtool(void **state)
+static void test_promtool_accepts_output(void **state)
 {
     char *text;
     int pipes[2], status;
@@ -64,8 +64,8 @@ static void test_promtool(void **state)
         print_message("skipped: no promtool (package prometheus)\n");
         skip();
     }
-    start();
-    text = written(false);
+    reset_fixture();
+    text = render_metrics(false);
     assert_int_equal(pipe(pipes), 0);
     child = fork();
     if (child == 0) {
@@ -83,403 +83,436 @@ static void test_promtool(void **state)
     free(text);
 }
 
-#define ROUTER      fixture.routers[0]
-#define PROBE       fixture.probes.states[1]
-#define SHARE(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
-#define REGISTRY    fixture.registries[0]
-#define LAUNCHER    fixture.world.processes[WORLD_LAUNCHER]
+#define ROUTER             fixture.routers[0]
+#define PROBE              fixture.probes.states[1]
+#define SHARE_LABELS(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
+#define REGISTRY           fixture.registries[0]
+#define LAUNCHER           fixture.world.processes[WORLD_LAUNCHER]
 
 /* Each moves one field, as its event does. */
-#define MOVE(name, change)                                                                         \
-    static void move_##name(void)                                                                  \
+#define DEFINE_CHANGE(name, change)                                                                \
+    static void change_##name(void)                                                                \
     {                                                                                              \
         change;                                                                                    \
     }
 
-MOVE(mode, fixture.world.operator.mode = OPERATOR_DRAINED)
-MOVE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_FOREVER)
-MOVE(state, ROUTER.status.state = VRRP_BACKUP)
-MOVE(priority, ROUTER.status.priority = 5)
-MOVE(left_active, ROUTER.left_active_at.ns = fixture.now.ns - 5 * NS_PER_S)
-MOVE(eligible, ROUTER.eligible = false)
-MOVE(gap, ROUTER.status.gap = true)
-MOVE(group, ROUTER.settings.params.group[0] = 'x')
-MOVE(virtual_mac, fixture.routers[1].kernel.device[5] = '3')
-MOVE(orphaned, ROUTER.status.orphaned = true)
-MOVE(sent, ROUTER.counters.adverts_sent++)
-MOVE(received, ROUTER.counters.adverts_received++)
-MOVE(late, ROUTER.counters.adverts_late++)
-MOVE(resigned, ROUTER.counters.resignations_sent++)
-MOVE(heard_zero, ROUTER.counters.resignations_received++)
-MOVE(send_errors, ROUTER.counters.send_errors++)
-MOVE(hook_runs, ROUTER.hook.runs++)
-MOVE(hook_failures, ROUTER.hook.failures++)
-MOVE(registry_hook_runs, REGISTRY.hook.runs++)
-MOVE(registry_hook_failures, REGISTRY.hook.failures++)
-MOVE(discarded, ROUTER.counters.discarded[VRRP_DROP_TTL]++)
-MOVE(length, ROUTER.counters.discarded[VRRP_DROP_LENGTH]++)
-MOVE(interval, ROUTER.counters.discarded[VRRP_DROP_INTERVAL]++)
-MOVE(type, ROUTER.counters.discarded[VRRP_DROP_TYPE]++)
-MOVE(list, ROUTER.counters.discarded[VRRP_DROP_ADDRESS_COUNT]++)
-MOVE(stray, fixture.world.strays[0].discarded[VRRP_DROP_CARP]++)
-MOVE(transition, ROUTER.transitions[VRRP_ACTIVE][VRRP_BACKUP][VRRP_REASON_PREEMPTED]++)
-MOVE(became, ROUTER.transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT]++)
-MOVE(failover, histogram_add(&ROUTER.failover_times, 200 * NS_PER_MS))
-MOVE(present, ROUTER.kernel.present[0] = false)
-MOVE(settled, ROUTER.kernel.settled = false)
-MOVE(announced, ROUTER.kernel.announcements++)
-MOVE(restored, ROUTER.kernel.restored++)
-MOVE(strays_removed, ROUTER.kernel.removed_strays++)
-MOVE(conflict, ROUTER.conflicts[0].host = ((struct vrrp_address_conflict){
-                   .address = ROUTER.kernel.addresses[0], .count = 3}))
-MOVE(unguarded, ROUTER.kernel.guarded = false)
-MOVE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)
-MOVE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_STANDBY)
-MOVE(share_connections, fixture.world.shares[0].nodes[1].report.connections++)
-MOVE(share_sent, fixture.world.shares[0].nodes[1].report.sent_bytes++)
-MOVE(share_received, fixture.world.shares[0].nodes[1].report.received_bytes++)
-MOVE(share_ended, fixture.world.shares[0].nodes[1].report.orphans_reset++)
-MOVE(share_lost, fixture.world.shares[0].nodes[2].lost_connections++)
-MOVE(probe_up, PROBE.health = PROBE_UP)
-MOVE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
-MOVE(readable, fixture.probes.states[2].health = PROBE_DOWN)
-MOVE(duration, histogram_add(&PROBE.durations, 3 * NS_PER_MS))
-MOVE(probe_late, histogram_add(&fixture.probes.lateness, 3 * NS_PER_MS))
-MOVE(failed, PROBE.failures[PROBE_REASON_REFUSED]++)
-MOVE(shallow, PROBE.shallow = true)
-MOVE(registry_state, REGISTRY.status.state = REGISTRY_BACKOFF)
-MOVE(wanted, REGISTRY.should_run = false)
-MOVE(starts, REGISTRY.status.starts++)
+DEFINE_CHANGE(mode, fixture.world.operator.mode = OPERATOR_DRAINED)
+DEFINE_CHANGE(pause, fixture.world.operator.paused_until_wall_ns = OPERATOR_FOREVER)
+DEFINE_CHANGE(state, ROUTER.status.state = VRRP_BACKUP)
+DEFINE_CHANGE(priority, ROUTER.status.priority = 5)
+DEFINE_CHANGE(left_active, ROUTER.left_active_at.ns = fixture.now.ns - 5 * NS_PER_S)
+DEFINE_CHANGE(eligible, ROUTER.eligible = false)
+DEFINE_CHANGE(gap, ROUTER.status.gap = true)
+DEFINE_CHANGE(group, ROUTER.settings.params.group[0] = 'x')
+DEFINE_CHANGE(virtual_mac, fixture.routers[1].kernel.device[5] = '3')
+DEFINE_CHANGE(orphaned, ROUTER.status.orphaned = true)
+DEFINE_CHANGE(sent, ROUTER.counters.adverts_sent++)
+DEFINE_CHANGE(received, ROUTER.counters.adverts_received++)
+DEFINE_CHANGE(late, ROUTER.counters.adverts_late++)
+DEFINE_CHANGE(resigned, ROUTER.counters.resignations_sent++)
+DEFINE_CHANGE(resignations_received, ROUTER.counters.resignations_received++)
+DEFINE_CHANGE(send_errors, ROUTER.counters.send_errors++)
+DEFINE_CHANGE(hook_runs, ROUTER.hook.runs++)
+DEFINE_CHANGE(hook_failures, ROUTER.hook.failures++)
+DEFINE_CHANGE(registry_hook_runs, REGISTRY.hook.runs++)
+DEFINE_CHANGE(registry_hook_failures, REGISTRY.hook.failures++)
+DEFINE_CHANGE(discarded, ROUTER.counters.discarded[VRRP_DROP_TTL]++)
+DEFINE_CHANGE(length, ROUTER.counters.discarded[VRRP_DROP_LENGTH]++)
+DEFINE_CHANGE(interval, ROUTER.counters.discarded[VRRP_DROP_INTERVAL]++)
+DEFINE_CHANGE(type, ROUTER.counters.discarded[VRRP_DROP_TYPE]++)
+DEFINE_CHANGE(list, ROUTER.counters.discarded[VRRP_DROP_ADDRESS_COUNT]++)
+DEFINE_CHANGE(stray, fixture.world.strays[0].discarded[VRRP_DROP_CARP]++)
+DEFINE_CHANGE(transition, ROUTER.transitions[VRRP_ACTIVE][VRRP_BACKUP][VRRP_REASON_PREEMPTED]++)
+DEFINE_CHANGE(became, ROUTER.transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT]++)
+DEFINE_CHANGE(failover, histogram_add(&ROUTER.failover_times, 200 * NS_PER_MS))
+DEFINE_CHANGE(present, ROUTER.kernel.present[0] = false)
+DEFINE_CHANGE(settled, ROUTER.kernel.settled = false)
+DEFINE_CHANGE(announced, ROUTER.kernel.announcements++)
+DEFINE_CHANGE(restored, ROUTER.kernel.restored++)
+DEFINE_CHANGE(strays_removed, ROUTER.kernel.removed_strays++)
+DEFINE_CHANGE(conflict, ROUTER.conflicts[0].host = ((struct vrrp_address_conflict){
+                            .address = ROUTER.kernel.addresses[0], .count = 3}))
+DEFINE_CHANGE(unguarded, ROUTER.kernel.guarded = false)
+DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)
+DEFINE_CHANGE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_STANDBY)
+DEFINE_CHANGE(share_connections, fixture.world.shares[0].nodes[1].report.connections++)
+DEFINE_CHANGE(share_sent, fixture.world.shares[0].nodes[1].report.sent_bytes++)
+DEFINE_CHANGE(share_received, fixture.world.shares[0].nodes[1].report.received_bytes++)
+DEFINE_CHANGE(share_ended, fixture.world.shares[0].nodes[1].report.orphans_reset++)
+DEFINE_CHANGE(share_lost, fixture.world.shares[0].nodes[2].lost_connections++)
+DEFINE_CHANGE(probe_up, PROBE.health = PROBE_UP)
+DEFINE_CHANGE(probe_unknown, PROBE.health = PROBE_UNKNOWN)
+DEFINE_CHANGE(readable, fixture.probes.states[2].health = PROBE_DOWN)
+DEFINE_CHANGE(duration, histogram_add(&PROBE.durations, 3 * NS_PER_MS))
+DEFINE_CHANGE(probe_late, histogram_add(&fixture.probes.lateness, 3 * NS_PER_MS))
+DEFINE_CHANGE(failed, PROBE.failures[PROBE_REASON_REFUSED]++)
+DEFINE_CHANGE(shallow, PROBE.shallow = true)
+DEFINE_CHANGE(registry_state, REGISTRY.status.state = REGISTRY_BACKOFF)
+DEFINE_CHANGE(wanted, REGISTRY.should_run = false)
+DEFINE_CHANGE(starts, REGISTRY.status.starts++)
 
 /* Another node is not answered at the virtual address. */
-MOVE(clients, world_fixture_ask(&fixture, 0, PROBE_DOWN))
-MOVE(exits, REGISTRY.status.exits[REGISTRY_CAUSE_PORT_TAKEN]++)
-MOVE(ready, histogram_add(&REGISTRY.time_to_ready, 50 * NS_PER_MS))
-MOVE(digest, REGISTRY.status.digest[0] = '0')
-MOVE(votes, (REGISTRY.bundle.can_agree = true))
-MOVE(binary, (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
-MOVE(binary_differs, REGISTRY.bundle.other_binaries++)
-MOVE(returned, REGISTRY.bundle.differs = true;
-     REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK)
-MOVE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
-                                                     .stored.bytes = 900,
-                                                     .garbage.bytes = 300,
-                                                     .closed_ns = 2 * NS_PER_S},
-                                          .is_running = true,
-                                          .outcomes[GC_PHASE_FAILED] = 1,
-                                          .freed_bytes = 200,
-                                          .done_wall_ns = 1000 * NS_PER_S}))
-MOVE(closed, (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
-MOVE(strangers, REGISTRY.bundle.mismatched_nodes++)
-MOVE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_CONFLICT]++)
-MOVE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
-MOVE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
-MOVE(drift, REGISTRY.drifted = true)
-MOVE(peers, fixture.world.node_count--)
-MOVE(reachable, fixture.peers[2].reachable = true)
-MOVE(seen, fixture.peers[2].last_seen = fixture.now)
-MOVE(rejected, fixture.peers[2].rejected[VRRP_FRAME_AUTHENTICATION]++)
-MOVE(reload, fixture.world.reload.last_succeeded = false)
-MOVE(refused, fixture.world.reload.failures++)
-MOVE(event, (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t"))
-MOVE(command, fixture.world.command_results[1][WORLD_DENIED]++)
-MOVE(unknown_command, fixture.world.command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE]++)
-MOVE(lost, LAUNCHER.connected = false)
-MOVE(lost_vrrp, fixture.world.processes[WORLD_VRRP].connected = false)
-MOVE(restarted, LAUNCHER.restarts++)
-MOVE(cpu, LAUNCHER.state.cpu_ns += 1000)
-MOVE(resident, LAUNCHER.state.resident_bytes++)
-MOVE(lag, LAUNCHER.state.lag_count++)
-MOVE(stalled, LAUNCHER.state.stalls++)
-MOVE(stalled_callback, fixture.world.processes[WORLD_NET].state.stalled[0].count++)
-MOVE(own_cpu, fixture.world.processes[WORLD_REGHAD].state.cpu_ns += NS_PER_S)
-MOVE(own_resident, fixture.world.processes[WORLD_REGHAD].state.resident_bytes++)
-MOVE(open_files, input.open_files++)
-MOVE(most_files, input.max_files++)
-MOVE(asked, fixture.requests.sent[REQUESTS_COMMAND][REQUESTS_DONE]++)
-MOVE(request_rejected, fixture.requests.rejected[REQUEST_FRAME_AUTH_FAILED]++)
-MOVE(started, fixture.world.started_wall_ns++)
-MOVE(breaker_peers, fixture.world.breakers.peer_count = 0)
-MOVE(breaker_state, fixture.world.breakers.peers[0].verdict.state = BREAKER_OPEN)
-MOVE(breaker_opened, fixture.world.breakers.peers[0].open_counts[BREAKER_REASON_FROZEN]++)
-MOVE(breaker_effect, fixture.world.breakers.peers[0].has_connected = false)
-MOVE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing = true)
+DEFINE_CHANGE(clients, world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN))
+DEFINE_CHANGE(exits, REGISTRY.status.exits[REGISTRY_CAUSE_PORT_TAKEN]++)
+DEFINE_CHANGE(ready, histogram_add(&REGISTRY.time_to_ready, 50 * NS_PER_MS))
+DEFINE_CHANGE(digest, REGISTRY.status.digest[0] = '0')
+DEFINE_CHANGE(votes, (REGISTRY.bundle.can_agree = true))
+DEFINE_CHANGE(binary,
+              (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
+DEFINE_CHANGE(binary_differs, REGISTRY.bundle.other_binaries++)
+DEFINE_CHANGE(returned, REGISTRY.bundle.differs = true;
+              REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK)
+DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
+                                                              .stored.bytes = 900,
+                                                              .garbage.bytes = 300,
+                                                              .closed_ns = 2 * NS_PER_S},
+                                                   .is_running = true,
+                                                   .outcomes[GC_PHASE_FAILED] = 1,
+                                                   .freed_bytes = 200,
+                                                   .done_wall_ns = 1000 * NS_PER_S}))
+DEFINE_CHANGE(closed,
+              (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
+DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.mismatched_nodes++)
+DEFINE_CHANGE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_CONFLICT]++)
+DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
+DEFINE_CHANGE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
+DEFINE_CHANGE(drift, REGISTRY.drifted = true)
+DEFINE_CHANGE(peers, fixture.world.node_count--)
+DEFINE_CHANGE(reachable, fixture.peers[2].reachable = true)
+DEFINE_CHANGE(seen, fixture.peers[2].last_seen = fixture.now)
+DEFINE_CHANGE(rejected, fixture.peers[2].rejected[VRRP_FRAME_AUTHENTICATION]++)
+DEFINE_CHANGE(reload, fixture.world.reload.last_succeeded = false)
+DEFINE_CHANGE(refused, fixture.world.reload.failures++)
+DEFINE_CHANGE(event, (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t"))
+DEFINE_CHANGE(command, fixture.world.command_results[1][WORLD_DENIED]++)
+DEFINE_CHANGE(unknown_command, fixture.world.command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE]++)
+DEFINE_CHANGE(lost, LAUNCHER.connected = false)
+DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_VRRP].connected = false)
+DEFINE_CHANGE(restarted, LAUNCHER.restarts++)
+DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_ns += 1000)
+DEFINE_CHANGE(resident, LAUNCHER.state.resident_bytes++)
+DEFINE_CHANGE(lag, LAUNCHER.state.lag_count++)
+DEFINE_CHANGE(stalled, LAUNCHER.state.stalls++)
+DEFINE_CHANGE(stalled_callback, fixture.world.processes[WORLD_NET].state.stalled[0].count++)
+DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_REGHAD].state.cpu_ns += NS_PER_S)
+DEFINE_CHANGE(own_resident, fixture.world.processes[WORLD_REGHAD].state.resident_bytes++)
+DEFINE_CHANGE(open_files, input.open_files++)
+DEFINE_CHANGE(max_files, input.max_files++)
+DEFINE_CHANGE(requests_sent, fixture.requests.sent[REQUESTS_COMMAND][REQUESTS_DONE]++)
+DEFINE_CHANGE(request_rejected, fixture.requests.rejected[REQUEST_FRAME_AUTH_FAILED]++)
+DEFINE_CHANGE(started, fixture.world.started_wall_ns++)
+DEFINE_CHANGE(breaker_peers, fixture.world.breakers.peer_count = 0)
+DEFINE_CHANGE(breaker_state, fixture.world.breakers.peers[0].verdict.state = BREAKER_OPEN)
+DEFINE_CHANGE(breaker_opened, fixture.world.breakers.peers[0].open_counts[BREAKER_REASON_FROZEN]++)
+DEFINE_CHANGE(breaker_effect, fixture.world.breakers.peers[0].has_connected = false)
+DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing = true)
 
-#define VR "{vrouter=\"registry\",vrid=\"51\",family=\"ipv4\""
-#define KA "{iname=\"registry\",intf=\"eth0\",vrid=\"51\""
-#define SP "{peer=\"10.0.0.11:9000\""
-#define LN "{process=\"regha-launcher\""
-#define PW "{probe=\"minio-write\",type=\"minio\",scope=\"shared\""
+#define VROUTER_LABELS      "{vrouter=\"registry\",vrid=\"51\",family=\"ipv4\""
+#define KEEPALIVED_LABELS   "{iname=\"registry\",intf=\"eth0\",vrid=\"51\""
+#define STORAGE_PEER_LABELS "{peer=\"10.0.0.11:9000\""
+#define LAUNCHER_LABELS     "{process=\"regha-launcher\""
+#define WRITE_PROBE_LABELS  "{probe=\"minio-write\",type=\"minio\",scope=\"shared\""
 
-static void move_disabled(void)
+static void change_disabled(void)
 {
-    const struct operator_probe word = {.name = "minio-read"};
+    const struct operator_probe override = {.name = "minio-read"};
 
-    assert_true(operator_disable_probe(&fixture.world.operator, & word));
+    assert_true(operator_disable_probe(&fixture.world.operator, & override));
 }
 
 static const struct {
     const char *metric; /* of the table */
-    void (*move)(void);
+    void (*change)(void);
     const char *before, *after; /* lines; NULL: none */
 } rows[] = {
     {"regha_build_info", NULL, "regha_build_info{version=\"" REGHA_VERSION "\"} 1", NULL},
-    {"regha_breaker_peers", move_breaker_peers, NULL, "regha_breaker_peers 0"},
-    {"regha_breaker_state", move_breaker_state, "regha_breaker_state" SP ",state=\"closed\"} 1",
-     "regha_breaker_state" SP ",state=\"open\"} 1"},
-    {"regha_breaker_opened_total", move_breaker_opened,
-     "regha_breaker_opened_total" SP ",reason=\"host-frozen\"} 0",
-     "regha_breaker_opened_total" SP ",reason=\"host-frozen\"} 1"},
-    {"regha_breaker_effective", move_breaker_effect, "regha_breaker_effective" SP "} 1",
-     "regha_breaker_effective" SP "} 0"},
-    {"regha_breaker_peer_answering", move_breaker_refusing, "regha_breaker_peer_answering" SP "} 1",
-     "regha_breaker_peer_answering" SP "} 0"},
-    {"regha_health", move_lost_vrrp, "regha_health{state=\"down\"} 0",
+    {"regha_breaker_peers", change_breaker_peers, NULL, "regha_breaker_peers 0"},
+    {"regha_breaker_state", change_breaker_state,
+     "regha_breaker_state" STORAGE_PEER_LABELS ",state=\"closed\"} 1",
+     "regha_breaker_state" STORAGE_PEER_LABELS ",state=\"open\"} 1"},
+    {"regha_breaker_opened_total", change_breaker_opened,
+     "regha_breaker_opened_total" STORAGE_PEER_LABELS ",reason=\"host-frozen\"} 0",
+     "regha_breaker_opened_total" STORAGE_PEER_LABELS ",reason=\"host-frozen\"} 1"},
+    {"regha_breaker_effective", change_breaker_effect,
+     "regha_breaker_effective" STORAGE_PEER_LABELS "} 1",
+     "regha_breaker_effective" STORAGE_PEER_LABELS "} 0"},
+    {"regha_breaker_peer_answering", change_breaker_refusing,
+     "regha_breaker_peer_answering" STORAGE_PEER_LABELS "} 1",
+     "regha_breaker_peer_answering" STORAGE_PEER_LABELS "} 0"},
+    {"regha_health", change_lost_vrrp, "regha_health{state=\"down\"} 0",
      "regha_health{state=\"down\"} 1"},
-    {"regha_vrrp_state", move_state, "regha_vrrp_state" VR ",state=\"active\"} 1",
-     "regha_vrrp_state" VR ",state=\"backup\"} 1"},
-    {"regha_vrrp_priority", move_priority, "regha_vrrp_priority" VR "} 140",
-     "regha_vrrp_priority" VR "} 5"},
-    {"regha_vrrp_left_active_seconds", move_left_active, NULL,
-     "regha_vrrp_left_active_seconds" VR "} 5"},
-    {"regha_vrrp_eligible", move_eligible, "regha_vrrp_eligible" VR "} 1",
-     "regha_vrrp_eligible" VR "} 0"},
-    {"regha_vrrp_gap", move_gap, "regha_vrrp_gap" VR "} 0", "regha_vrrp_gap" VR "} 1"},
-    {"regha_vrrp_group_info", move_group, "regha_vrrp_group_info" VR ",group=\"edge\"} 1",
-     "regha_vrrp_group_info" VR ",group=\"xdge\"} 1"},
-    {"regha_vrrp_virtual_mac_info", move_virtual_mac,
+    {"regha_vrrp_state", change_state, "regha_vrrp_state" VROUTER_LABELS ",state=\"active\"} 1",
+     "regha_vrrp_state" VROUTER_LABELS ",state=\"backup\"} 1"},
+    {"regha_vrrp_priority", change_priority, "regha_vrrp_priority" VROUTER_LABELS "} 140",
+     "regha_vrrp_priority" VROUTER_LABELS "} 5"},
+    {"regha_vrrp_left_active_seconds", change_left_active, NULL,
+     "regha_vrrp_left_active_seconds" VROUTER_LABELS "} 5"},
+    {"regha_vrrp_eligible", change_eligible, "regha_vrrp_eligible" VROUTER_LABELS "} 1",
+     "regha_vrrp_eligible" VROUTER_LABELS "} 0"},
+    {"regha_vrrp_gap", change_gap, "regha_vrrp_gap" VROUTER_LABELS "} 0",
+     "regha_vrrp_gap" VROUTER_LABELS "} 1"},
+    {"regha_vrrp_group_info", change_group,
+     "regha_vrrp_group_info" VROUTER_LABELS ",group=\"edge\"} 1",
+     "regha_vrrp_group_info" VROUTER_LABELS ",group=\"xdge\"} 1"},
+    {"regha_vrrp_virtual_mac_info", change_virtual_mac,
      "regha_vrrp_virtual_mac_info{vrouter=\"storage\",vrid=\"52\",family=\"ipv4\",device=\"rg4-52-2\","
      "mac=\"00:00:5e:00:01:34\"} 1",
      "regha_vrrp_virtual_mac_info{vrouter=\"storage\",vrid=\"52\",family=\"ipv4\",device=\"rg4-53-2\","
      "mac=\"00:00:5e:00:01:34\"} 1"},
-    {"regha_orphaned", move_orphaned, "regha_orphaned" VR "} 0", "regha_orphaned" VR "} 1"},
-    {"regha_vrrp_adverts_sent_total", move_sent, "regha_vrrp_adverts_sent_total" VR "} 1920",
-     "regha_vrrp_adverts_sent_total" VR "} 1921"},
-    {"regha_vrrp_adverts_received_total", move_received,
-     "regha_vrrp_adverts_received_total" VR "} 7011",
-     "regha_vrrp_adverts_received_total" VR "} 7012"},
-    {"regha_vrrp_advert_late_total", move_late, "regha_vrrp_advert_late_total" VR "} 2",
-     "regha_vrrp_advert_late_total" VR "} 3"},
-    {"regha_vrrp_resignations_sent_total", move_resigned,
-     "regha_vrrp_resignations_sent_total" VR "} 0", "regha_vrrp_resignations_sent_total" VR "} 1"},
-    {"regha_vrrp_resignations_received_total", move_heard_zero,
-     "regha_vrrp_resignations_received_total" VR "} 0",
-     "regha_vrrp_resignations_received_total" VR "} 1"},
-    {"regha_vrrp_send_errors_total", move_send_errors, "regha_vrrp_send_errors_total" VR "} 0",
-     "regha_vrrp_send_errors_total" VR "} 1"},
-    {"regha_hook_runs_total", move_hook_runs, "regha_hook_runs_total" VR "} 0",
-     "regha_hook_runs_total" VR "} 1"},
-    {"regha_hook_failures_total", move_hook_failures, "regha_hook_failures_total" VR "} 0",
-     "regha_hook_failures_total" VR "} 1"},
-    {"regha_registry_hook_runs_total", move_registry_hook_runs,
+    {"regha_orphaned", change_orphaned, "regha_orphaned" VROUTER_LABELS "} 0",
+     "regha_orphaned" VROUTER_LABELS "} 1"},
+    {"regha_vrrp_adverts_sent_total", change_sent,
+     "regha_vrrp_adverts_sent_total" VROUTER_LABELS "} 1920",
+     "regha_vrrp_adverts_sent_total" VROUTER_LABELS "} 1921"},
+    {"regha_vrrp_adverts_received_total", change_received,
+     "regha_vrrp_adverts_received_total" VROUTER_LABELS "} 7011",
+     "regha_vrrp_adverts_received_total" VROUTER_LABELS "} 7012"},
+    {"regha_vrrp_advert_late_total", change_late,
+     "regha_vrrp_advert_late_total" VROUTER_LABELS "} 2",
+     "regha_vrrp_advert_late_total" VROUTER_LABELS "} 3"},
+    {"regha_vrrp_resignations_sent_total", change_resigned,
+     "regha_vrrp_resignations_sent_total" VROUTER_LABELS "} 0",
+     "regha_vrrp_resignations_sent_total" VROUTER_LABELS "} 1"},
+    {"regha_vrrp_resignations_received_total", change_resignations_received,
+     "regha_vrrp_resignations_received_total" VROUTER_LABELS "} 0",
+     "regha_vrrp_resignations_received_total" VROUTER_LABELS "} 1"},
+    {"regha_vrrp_send_errors_total", change_send_errors,
+     "regha_vrrp_send_errors_total" VROUTER_LABELS "} 0",
+     "regha_vrrp_send_errors_total" VROUTER_LABELS "} 1"},
+    {"regha_hook_runs_total", change_hook_runs, "regha_hook_runs_total" VROUTER_LABELS "} 0",
+     "regha_hook_runs_total" VROUTER_LABELS "} 1"},
+    {"regha_hook_failures_total", change_hook_failures,
+     "regha_hook_failures_total" VROUTER_LABELS "} 0",
+     "regha_hook_failures_total" VROUTER_LABELS "} 1"},
+    {"regha_registry_hook_runs_total", change_registry_hook_runs,
      "regha_registry_hook_runs_total{registry=\"registry\"} 0",
      "regha_registry_hook_runs_total{registry=\"registry\"} 1"},
-    {"regha_registry_hook_failures_total", move_registry_hook_failures,
+    {"regha_registry_hook_failures_total", change_registry_hook_failures,
      "regha_registry_hook_failures_total{registry=\"registry\"} 0",
      "regha_registry_hook_failures_total{registry=\"registry\"} 1"},
-    {"regha_vrrp_packets_discarded_total", move_discarded,
-     "regha_vrrp_packets_discarded_total" VR ",interface=\"eth0\",reason=\"ttl\"} 0",
-     "regha_vrrp_packets_discarded_total" VR ",interface=\"eth0\",reason=\"ttl\"} 1"},
-    {"regha_vrrp_packets_discarded_total", move_stray,
+    {"regha_vrrp_packets_discarded_total", change_discarded,
+     "regha_vrrp_packets_discarded_total" VROUTER_LABELS ",interface=\"eth0\",reason=\"ttl\"} 0",
+     "regha_vrrp_packets_discarded_total" VROUTER_LABELS ",interface=\"eth0\",reason=\"ttl\"} 1"},
+    {"regha_vrrp_packets_discarded_total", change_stray,
      "regha_vrrp_packets_discarded_total{interface=\"eth0\",reason=\"carp\"} 0",
      "regha_vrrp_packets_discarded_total{interface=\"eth0\",reason=\"carp\"} 1"},
-    {"regha_vrrp_transitions_total", move_transition, NULL,
-     "regha_vrrp_transitions_total" VR ",from=\"active\",to=\"backup\",reason=\"preempted\"} 1"},
-    {"regha_failover_duration_seconds", move_failover,
-     "regha_failover_duration_seconds_sum" VR "} 0.372",
-     "regha_failover_duration_seconds_sum" VR "} 0.572"},
-    {"regha_vip_present", move_present, "regha_vip_present" VR ",vip=\"10.0.0.100\"} 1",
-     "regha_vip_present" VR ",vip=\"10.0.0.100\"} 0"},
-    {"regha_vip_settled", move_settled, "regha_vip_settled" VR "} 1", "regha_vip_settled" VR "} 0"},
-    {"regha_announcements_sent_total", move_announced, "regha_announcements_sent_total" VR "} 8",
-     "regha_announcements_sent_total" VR "} 9"},
-    {"regha_address_restored_total", move_restored, "regha_address_restored_total" VR "} 1",
-     "regha_address_restored_total" VR "} 2"},
-    {"regha_address_conflicts_total", move_conflict,
-     "regha_address_conflicts_total" VR ",vip=\"10.0.0.100\"} 0",
-     "regha_address_conflicts_total" VR ",vip=\"10.0.0.100\"} 3"},
-    {"regha_guard_active", move_unguarded, "regha_guard_active" VR "} 1",
-     "regha_guard_active" VR "} 0"},
-    {"regha_guard_rebuilt_total", move_guard_rebuilt, "regha_guard_rebuilt_total" VR "} 0",
-     "regha_guard_rebuilt_total" VR "} 1"},
-    {"regha_address_strays_removed_total", move_strays_removed,
-     "regha_address_strays_removed_total" VR "} 0", "regha_address_strays_removed_total" VR "} 1"},
-    {"regha_share_state", move_share_state, "regha_share_state" SHARE("n1") ",state=\"serves\"} 1",
-     "regha_share_state" SHARE("n1") ",state=\"rests\"} 1"},
-    {"regha_share_connections_total", move_share_connections,
-     "regha_share_connections_total" SHARE("n2") "} 401",
-     "regha_share_connections_total" SHARE("n2") "} 402"},
-    {"regha_share_sent_bytes_total", move_share_sent,
-     "regha_share_sent_bytes_total" SHARE("n2") "} 2684354560",
-     "regha_share_sent_bytes_total" SHARE("n2") "} 2684354561"},
-    {"regha_share_received_bytes_total", move_share_received,
-     "regha_share_received_bytes_total" SHARE("n2") "} 16777216",
-     "regha_share_received_bytes_total" SHARE("n2") "} 16777217"},
-    {"regha_share_ended_connections_total", move_share_ended,
-     "regha_share_ended_connections_total" SHARE("n2") "} 4",
-     "regha_share_ended_connections_total" SHARE("n2") "} 5"},
-    {"regha_share_lost_connections", move_share_lost,
-     "regha_share_lost_connections" SHARE("n3") "} 12",
-     "regha_share_lost_connections" SHARE("n3") "} 13"},
-    {"regha_probe_up", move_probe_up, "regha_probe_up" PW "} 0", "regha_probe_up" PW "} 1"},
-    {"regha_probe_up", move_probe_unknown, "regha_probe_up" PW "} 0", NULL},
-    {"regha_probe_state", move_probe_unknown, "regha_probe_state" PW ",state=\"down\"} 1",
-     "regha_probe_state" PW ",state=\"unknown\"} 1"},
-    {"regha_probe_duration_seconds", move_duration,
-     "regha_probe_duration_seconds_bucket" PW ",le=\"0.005\"} 1",
-     "regha_probe_duration_seconds_bucket" PW ",le=\"0.005\"} 2"},
-    {"regha_probe_lateness_seconds", move_probe_late,
+    {"regha_vrrp_transitions_total", change_transition, NULL,
+     "regha_vrrp_transitions_total" VROUTER_LABELS
+     ",from=\"active\",to=\"backup\",reason=\"preempted\"} 1"},
+    {"regha_failover_duration_seconds", change_failover,
+     "regha_failover_duration_seconds_sum" VROUTER_LABELS "} 0.372",
+     "regha_failover_duration_seconds_sum" VROUTER_LABELS "} 0.572"},
+    {"regha_vip_present", change_present,
+     "regha_vip_present" VROUTER_LABELS ",vip=\"10.0.0.100\"} 1",
+     "regha_vip_present" VROUTER_LABELS ",vip=\"10.0.0.100\"} 0"},
+    {"regha_vip_settled", change_settled, "regha_vip_settled" VROUTER_LABELS "} 1",
+     "regha_vip_settled" VROUTER_LABELS "} 0"},
+    {"regha_announcements_sent_total", change_announced,
+     "regha_announcements_sent_total" VROUTER_LABELS "} 8",
+     "regha_announcements_sent_total" VROUTER_LABELS "} 9"},
+    {"regha_address_restored_total", change_restored,
+     "regha_address_restored_total" VROUTER_LABELS "} 1",
+     "regha_address_restored_total" VROUTER_LABELS "} 2"},
+    {"regha_address_conflicts_total", change_conflict,
+     "regha_address_conflicts_total" VROUTER_LABELS ",vip=\"10.0.0.100\"} 0",
+     "regha_address_conflicts_total" VROUTER_LABELS ",vip=\"10.0.0.100\"} 3"},
+    {"regha_guard_active", change_unguarded, "regha_guard_active" VROUTER_LABELS "} 1",
+     "regha_guard_active" VROUTER_LABELS "} 0"},
+    {"regha_guard_rebuilt_total", change_guard_rebuilt,
+     "regha_guard_rebuilt_total" VROUTER_LABELS "} 0",
+     "regha_guard_rebuilt_total" VROUTER_LABELS "} 1"},
+    {"regha_address_strays_removed_total", change_strays_removed,
+     "regha_address_strays_removed_total" VROUTER_LABELS "} 0",
+     "regha_address_strays_removed_total" VROUTER_LABELS "} 1"},
+    {"regha_share_state", change_share_state,
+     "regha_share_state" SHARE_LABELS("n1") ",state=\"serves\"} 1",
+     "regha_share_state" SHARE_LABELS("n1") ",state=\"rests\"} 1"},
+    {"regha_share_connections_total", change_share_connections,
+     "regha_share_connections_total" SHARE_LABELS("n2") "} 401",
+     "regha_share_connections_total" SHARE_LABELS("n2") "} 402"},
+    {"regha_share_sent_bytes_total", change_share_sent,
+     "regha_share_sent_bytes_total" SHARE_LABELS("n2") "} 2684354560",
+     "regha_share_sent_bytes_total" SHARE_LABELS("n2") "} 2684354561"},
+    {"regha_share_received_bytes_total", change_share_received,
+     "regha_share_received_bytes_total" SHARE_LABELS("n2") "} 16777216",
+     "regha_share_received_bytes_total" SHARE_LABELS("n2") "} 16777217"},
+    {"regha_share_ended_connections_total", change_share_ended,
+     "regha_share_ended_connections_total" SHARE_LABELS("n2") "} 4",
+     "regha_share_ended_connections_total" SHARE_LABELS("n2") "} 5"},
+    {"regha_share_lost_connections", change_share_lost,
+     "regha_share_lost_connections" SHARE_LABELS("n3") "} 12",
+     "regha_share_lost_connections" SHARE_LABELS("n3") "} 13"},
+    {"regha_probe_up", change_probe_up, "regha_probe_up" WRITE_PROBE_LABELS "} 0",
+     "regha_probe_up" WRITE_PROBE_LABELS "} 1"},
+    {"regha_probe_up", change_probe_unknown, "regha_probe_up" WRITE_PROBE_LABELS "} 0", NULL},
+    {"regha_probe_state", change_probe_unknown,
+     "regha_probe_state" WRITE_PROBE_LABELS ",state=\"down\"} 1",
+     "regha_probe_state" WRITE_PROBE_LABELS ",state=\"unknown\"} 1"},
+    {"regha_probe_duration_seconds", change_duration,
+     "regha_probe_duration_seconds_bucket" WRITE_PROBE_LABELS ",le=\"0.005\"} 1",
+     "regha_probe_duration_seconds_bucket" WRITE_PROBE_LABELS ",le=\"0.005\"} 2"},
+    {"regha_probe_lateness_seconds", change_probe_late,
      "regha_probe_lateness_seconds_bucket{le=\"0.1\"} 1",
      "regha_probe_lateness_seconds_bucket{le=\"0.1\"} 2"},
-    {"regha_probe_failures_total", move_failed,
-     "regha_probe_failures_total" PW ",reason=\"refused\"} 0",
-     "regha_probe_failures_total" PW ",reason=\"refused\"} 1"},
-    {"regha_probe_disabled", move_disabled, NULL, "regha_probe_disabled{probe=\"minio-read\"} 1"},
-    {"regha_probe_shallow", move_shallow, "regha_probe_shallow" PW "} 0",
-     "regha_probe_shallow" PW "} 1"},
-    {"regha_store_writable", move_probe_up, "regha_store_writable{probe=\"minio-write\"} 0",
+    {"regha_probe_failures_total", change_failed,
+     "regha_probe_failures_total" WRITE_PROBE_LABELS ",reason=\"refused\"} 0",
+     "regha_probe_failures_total" WRITE_PROBE_LABELS ",reason=\"refused\"} 1"},
+    {"regha_probe_disabled", change_disabled, NULL, "regha_probe_disabled{probe=\"minio-read\"} 1"},
+    {"regha_probe_shallow", change_shallow, "regha_probe_shallow" WRITE_PROBE_LABELS "} 0",
+     "regha_probe_shallow" WRITE_PROBE_LABELS "} 1"},
+    {"regha_store_writable", change_probe_up, "regha_store_writable{probe=\"minio-write\"} 0",
      "regha_store_writable{probe=\"minio-write\"} 1"},
-    {"regha_store_readable", move_readable, "regha_store_readable{probe=\"minio-read\"} 1",
+    {"regha_store_readable", change_readable, "regha_store_readable{probe=\"minio-read\"} 1",
      "regha_store_readable{probe=\"minio-read\"} 0"},
-    {"regha_registry_state", move_registry_state,
+    {"regha_registry_state", change_registry_state,
      "regha_registry_state{registry=\"registry\",state=\"running\"} 1",
      "regha_registry_state{registry=\"registry\",state=\"running\"} 0"},
-    {"regha_registry_wanted", move_wanted, "regha_registry_wanted{registry=\"registry\"} 1",
+    {"regha_registry_wanted", change_wanted, "regha_registry_wanted{registry=\"registry\"} 1",
      "regha_registry_wanted{registry=\"registry\"} 0"},
-    {"regha_registry_clients_served", move_clients, NULL,
+    {"regha_registry_clients_served", change_clients, NULL,
      "regha_registry_clients_served{registry=\"registry\"} 0"},
-    {"regha_registry_starts_total", move_starts,
+    {"regha_registry_starts_total", change_starts,
      "regha_registry_starts_total{registry=\"registry\"} 2",
      "regha_registry_starts_total{registry=\"registry\"} 3"},
-    {"regha_registry_exits_total", move_exits,
+    {"regha_registry_exits_total", change_exits,
      "regha_registry_exits_total{registry=\"registry\",cause=\"port-taken\"} 0",
      "regha_registry_exits_total{registry=\"registry\",cause=\"port-taken\"} 1"},
-    {"regha_registry_ready_seconds", move_ready,
+    {"regha_registry_ready_seconds", change_ready,
      "regha_registry_ready_seconds_count{registry=\"registry\"} 1",
      "regha_registry_ready_seconds_count{registry=\"registry\"} 2"},
-    {"regha_bundle_info", move_digest,
+    {"regha_bundle_info", change_digest,
      "regha_bundle_info{registry=\"registry\",digest=\"3f2a9c0de1b24f6788990a1b2c3d4e5f60718293a4b5"
      "c6d7e8f9010203040506\",generation=\"0\"} 1",
      "regha_bundle_info{registry=\"registry\",digest=\"0f2a9c0de1b24f6788990a1b2c3d4e5f60718293a4b5"
      "c6d7e8f9010203040506\",generation=\"0\"} 1"},
-    {"regha_bundle_confirmed", move_confirmed, "regha_bundle_confirmed{registry=\"registry\"} 0",
+    {"regha_bundle_confirmed", change_confirmed, "regha_bundle_confirmed{registry=\"registry\"} 0",
      "regha_bundle_confirmed{registry=\"registry\"} 1"},
-    {"regha_bundle_drift", move_drift, "regha_bundle_drift{registry=\"registry\"} 0",
+    {"regha_bundle_drift", change_drift, "regha_bundle_drift{registry=\"registry\"} 0",
      "regha_bundle_drift{registry=\"registry\"} 1"},
-    {"regha_bundle_votes", move_votes, "regha_bundle_votes{registry=\"registry\"} 0",
+    {"regha_bundle_votes", change_votes, "regha_bundle_votes{registry=\"registry\"} 0",
      "regha_bundle_votes{registry=\"registry\"} 1"},
-    {"regha_registry_binary_info", move_binary, NULL,
+    {"regha_registry_binary_info", change_binary, NULL,
      "regha_registry_binary_info{registry=\"registry\",digest=\"e\"} 1"},
-    {"regha_registry_binary_differs", move_binary_differs,
+    {"regha_registry_binary_differs", change_binary_differs,
      "regha_registry_binary_differs{registry=\"registry\"} 0",
      "regha_registry_binary_differs{registry=\"registry\"} 1"},
-    {"regha_bundle_returned", move_returned, "regha_bundle_returned{registry=\"registry\"} 0",
+    {"regha_bundle_returned", change_returned, "regha_bundle_returned{registry=\"registry\"} 0",
      "regha_bundle_returned{registry=\"registry\"} 1"},
-    {"regha_gc_running", move_gc, "regha_gc_running{registry=\"registry\"} 0",
+    {"regha_gc_running", change_gc, "regha_gc_running{registry=\"registry\"} 0",
      "regha_gc_running{registry=\"registry\"} 1"},
-    {"regha_gc_closed", move_closed, "regha_gc_closed{registry=\"registry\"} 0",
+    {"regha_gc_closed", change_closed, "regha_gc_closed{registry=\"registry\"} 0",
      "regha_gc_closed{registry=\"registry\"} 1"},
-    {"regha_gc_stored_bytes", move_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
-    {"regha_gc_garbage_bytes", move_gc, NULL, "regha_gc_garbage_bytes{registry=\"registry\"} 300"},
-    {"regha_gc_longest_close_seconds", move_gc, NULL,
+    {"regha_gc_stored_bytes", change_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
+    {"regha_gc_garbage_bytes", change_gc, NULL,
+     "regha_gc_garbage_bytes{registry=\"registry\"} 300"},
+    {"regha_gc_longest_close_seconds", change_gc, NULL,
      "regha_gc_longest_close_seconds{registry=\"registry\"} 2"},
-    {"regha_gc_collections_total", move_gc,
+    {"regha_gc_collections_total", change_gc,
      "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 0",
      "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 1"},
-    {"regha_gc_freed_bytes_total", move_gc, "regha_gc_freed_bytes_total{registry=\"registry\"} 0",
+    {"regha_gc_freed_bytes_total", change_gc, "regha_gc_freed_bytes_total{registry=\"registry\"} 0",
      "regha_gc_freed_bytes_total{registry=\"registry\"} 200"},
-    {"regha_gc_last_success_timestamp_seconds", move_gc, NULL,
+    {"regha_gc_last_success_timestamp_seconds", change_gc, NULL,
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
-    {"regha_bundle_strangers", move_strangers, "regha_bundle_strangers{registry=\"registry\"} 0",
+    {"regha_bundle_strangers", change_node_list_mismatches,
+     "regha_bundle_strangers{registry=\"registry\"} 0",
      "regha_bundle_strangers{registry=\"registry\"} 1"},
-    {"regha_bundle_offers_total", move_offers,
+    {"regha_bundle_offers_total", change_offers,
      "regha_bundle_offers_total{registry=\"registry\",result=\"other\"} 0",
      "regha_bundle_offers_total{registry=\"registry\",result=\"other\"} 1"},
-    {"regha_bundle_damaged_total", move_damaged,
+    {"regha_bundle_damaged_total", change_damaged,
      "regha_bundle_damaged_total{registry=\"registry\",where=\"fetched\"} 0",
      "regha_bundle_damaged_total{registry=\"registry\",where=\"fetched\"} 1"},
-    {"regha_peers_expected", move_peers, "regha_peers_expected 3", "regha_peers_expected 2"},
-    {"regha_peers_reachable", move_reachable, "regha_peers_reachable 2", "regha_peers_reachable 3"},
-    {"regha_peer_last_seen_seconds", move_seen, "regha_peer_last_seen_seconds{node=\"n3\"} 75",
+    {"regha_peers_expected", change_peers, "regha_peers_expected 3", "regha_peers_expected 2"},
+    {"regha_peers_reachable", change_reachable, "regha_peers_reachable 2",
+     "regha_peers_reachable 3"},
+    {"regha_peer_last_seen_seconds", change_seen, "regha_peer_last_seen_seconds{node=\"n3\"} 75",
      "regha_peer_last_seen_seconds{node=\"n3\"} 0"},
-    {"regha_peer_frames_rejected_total", move_rejected,
+    {"regha_peer_frames_rejected_total", change_rejected,
      "regha_peer_frames_rejected_total{node=\"n3\",reason=\"seal\"} 0",
      "regha_peer_frames_rejected_total{node=\"n3\",reason=\"seal\"} 1"},
-    {"regha_maintenance", move_mode, "regha_maintenance{state=\"drained\"} 0",
+    {"regha_maintenance", change_mode, "regha_maintenance{state=\"drained\"} 0",
      "regha_maintenance{state=\"drained\"} 1"},
-    {"regha_paused", move_pause, "regha_paused 0", "regha_paused 1"},
-    {"regha_requests_total", move_asked,
+    {"regha_paused", change_pause, "regha_paused 0", "regha_paused 1"},
+    {"regha_requests_total", change_requests_sent,
      "regha_requests_total{side=\"asked\",type=\"verb\",result=\"done\"} 3",
      "regha_requests_total{side=\"asked\",type=\"verb\",result=\"done\"} 4"},
-    {"regha_requests_rejected_total", move_request_rejected,
+    {"regha_requests_rejected_total", change_request_rejected,
      "regha_requests_rejected_total{reason=\"seal\"} 4",
      "regha_requests_rejected_total{reason=\"seal\"} 5"},
-    {"regha_reload_success", move_reload, "regha_reload_success 1", "regha_reload_success 0"},
-    {"regha_reload_failures_total", move_refused, "regha_reload_failures_total 0",
+    {"regha_reload_success", change_reload, "regha_reload_success 1", "regha_reload_success 0"},
+    {"regha_reload_failures_total", change_refused, "regha_reload_failures_total 0",
      "regha_reload_failures_total 1"},
-    {"regha_events_total", move_event, "regha_events_total 5", "regha_events_total 6"},
-    {"regha_control_commands_total", move_command, NULL,
+    {"regha_events_total", change_event, "regha_events_total 5", "regha_events_total 6"},
+    {"regha_control_commands_total", change_command, NULL,
      "regha_control_commands_total{verb=\"show health\",result=\"denied\"} 1"},
-    {"regha_control_commands_total", move_unknown_command,
+    {"regha_control_commands_total", change_unknown_command,
      "regha_control_commands_total{verb=\"unknown\",result=\"usage\"} 1",
      "regha_control_commands_total{verb=\"unknown\",result=\"usage\"} 2"},
-    {"regha_process_up", move_lost, "regha_process_up" LN "} 1", "regha_process_up" LN "} 0"},
-    {"regha_process_restarts_total", move_restarted, "regha_process_restarts_total" LN "} 2",
-     "regha_process_restarts_total" LN "} 3"},
-    {"regha_process_cpu_seconds_total", move_cpu, "regha_process_cpu_seconds_total" LN "} 1.25",
-     "regha_process_cpu_seconds_total" LN "} 1.250001"},
-    {"regha_process_resident_memory_bytes", move_resident,
-     "regha_process_resident_memory_bytes" LN "} 5242880",
-     "regha_process_resident_memory_bytes" LN "} 5242881"},
-    {"regha_loop_lag_seconds", move_lag, "regha_loop_lag_seconds_bucket" LN ",le=\"+Inf\"} 100",
-     "regha_loop_lag_seconds_bucket" LN ",le=\"+Inf\"} 101"},
-    {"regha_loop_stalls_total", move_stalled, "regha_loop_stalls_total" LN "} 0",
-     "regha_loop_stalls_total" LN "} 1"},
-    {"regha_loop_stalled_callbacks_total", move_stalled_callback,
+    {"regha_process_up", change_lost, "regha_process_up" LAUNCHER_LABELS "} 1",
+     "regha_process_up" LAUNCHER_LABELS "} 0"},
+    {"regha_process_restarts_total", change_restarted,
+     "regha_process_restarts_total" LAUNCHER_LABELS "} 2",
+     "regha_process_restarts_total" LAUNCHER_LABELS "} 3"},
+    {"regha_process_cpu_seconds_total", change_cpu,
+     "regha_process_cpu_seconds_total" LAUNCHER_LABELS "} 1.25",
+     "regha_process_cpu_seconds_total" LAUNCHER_LABELS "} 1.250001"},
+    {"regha_process_resident_memory_bytes", change_resident,
+     "regha_process_resident_memory_bytes" LAUNCHER_LABELS "} 5242880",
+     "regha_process_resident_memory_bytes" LAUNCHER_LABELS "} 5242881"},
+    {"regha_loop_lag_seconds", change_lag,
+     "regha_loop_lag_seconds_bucket" LAUNCHER_LABELS ",le=\"+Inf\"} 100",
+     "regha_loop_lag_seconds_bucket" LAUNCHER_LABELS ",le=\"+Inf\"} 101"},
+    {"regha_loop_stalls_total", change_stalled, "regha_loop_stalls_total" LAUNCHER_LABELS "} 0",
+     "regha_loop_stalls_total" LAUNCHER_LABELS "} 1"},
+    {"regha_loop_stalled_callbacks_total", change_stalled_callback,
      "regha_loop_stalled_callbacks_total{process=\"regha-net\",callback=\"netlink\"} 1",
      "regha_loop_stalled_callbacks_total{process=\"regha-net\",callback=\"netlink\"} 2"},
-    {"process_cpu_seconds_total", move_own_cpu, "process_cpu_seconds_total 1.25",
+    {"process_cpu_seconds_total", change_own_cpu, "process_cpu_seconds_total 1.25",
      "process_cpu_seconds_total 2.25"},
-    {"process_resident_memory_bytes", move_own_resident, "process_resident_memory_bytes 5242880",
+    {"process_resident_memory_bytes", change_own_resident, "process_resident_memory_bytes 5242880",
      "process_resident_memory_bytes 5242881"},
-    {"process_open_fds", move_open_files, "process_open_fds 25", "process_open_fds 26"},
-    {"process_max_fds", move_most_files, "process_max_fds 1024", "process_max_fds 1025"},
-    {"process_start_time_seconds", move_started, "process_start_time_seconds 1795360800",
+    {"process_open_fds", change_open_files, "process_open_fds 25", "process_open_fds 26"},
+    {"process_max_fds", change_max_files, "process_max_fds 1024", "process_max_fds 1025"},
+    {"process_start_time_seconds", change_started, "process_start_time_seconds 1795360800",
      "process_start_time_seconds 1795360800.000000001"},
-    {"keepalived_up", move_lost_vrrp, "keepalived_up 1", "keepalived_up 0"},
-    {"keepalived_vrrp_state", move_state,
-     "keepalived_vrrp_state" KA ",ip_address=\"10.0.0.100\"} 2",
-     "keepalived_vrrp_state" KA ",ip_address=\"10.0.0.100\"} 1"},
-    {"keepalived_advertisements_received_total", move_received,
-     "keepalived_advertisements_received_total" KA "} 7011",
-     "keepalived_advertisements_received_total" KA "} 7012"},
-    {"keepalived_advertisements_sent_total", move_sent,
-     "keepalived_advertisements_sent_total" KA "} 1920",
-     "keepalived_advertisements_sent_total" KA "} 1921"},
-    {"keepalived_become_master_total", move_became, "keepalived_become_master_total" KA "} 1",
-     "keepalived_become_master_total" KA "} 2"},
-    {"keepalived_release_master_total", move_transition, "keepalived_release_master_total" KA "} 0",
-     "keepalived_release_master_total" KA "} 1"},
-    {"keepalived_packet_length_errors_total", move_length,
-     "keepalived_packet_length_errors_total" KA "} 0",
-     "keepalived_packet_length_errors_total" KA "} 1"},
-    {"keepalived_advertisements_interval_errors_total", move_interval,
-     "keepalived_advertisements_interval_errors_total" KA "} 0",
-     "keepalived_advertisements_interval_errors_total" KA "} 1"},
-    {"keepalived_ip_ttl_errors_total", move_discarded, "keepalived_ip_ttl_errors_total" KA "} 0",
-     "keepalived_ip_ttl_errors_total" KA "} 1"},
-    {"keepalived_invalid_type_received_total", move_type,
-     "keepalived_invalid_type_received_total" KA "} 0",
-     "keepalived_invalid_type_received_total" KA "} 1"},
-    {"keepalived_address_list_errors_total", move_list,
-     "keepalived_address_list_errors_total" KA "} 0",
-     "keepalived_address_list_errors_total" KA "} 1"},
-    {"keepalived_priority_zero_received_total", move_heard_zero,
-     "keepalived_priority_zero_received_total" KA "} 0",
-     "keepalived_priority_zero_received_total" KA "} 1"},
-    {"keepalived_priority_zero_sent_total", move_resigned,
-     "keepalived_priority_zero_sent_total" KA "} 0",
-     "keepalived_priority_zero_sent_total" KA "} 1"},
+    {"keepalived_up", change_lost_vrrp, "keepalived_up 1", "keepalived_up 0"},
+    {"keepalived_vrrp_state", change_state,
+     "keepalived_vrrp_state" KEEPALIVED_LABELS ",ip_address=\"10.0.0.100\"} 2",
+     "keepalived_vrrp_state" KEEPALIVED_LABELS ",ip_address=\"10.0.0.100\"} 1"},
+    {"keepalived_advertisements_received_total", change_received,
+     "keepalived_advertisements_received_total" KEEPALIVED_LABELS "} 7011",
+     "keepalived_advertisements_received_total" KEEPALIVED_LABELS "} 7012"},
+    {"keepalived_advertisements_sent_total", change_sent,
+     "keepalived_advertisements_sent_total" KEEPALIVED_LABELS "} 1920",
+     "keepalived_advertisements_sent_total" KEEPALIVED_LABELS "} 1921"},
+    {"keepalived_become_master_total", change_became,
+     "keepalived_become_master_total" KEEPALIVED_LABELS "} 1",
+     "keepalived_become_master_total" KEEPALIVED_LABELS "} 2"},
+    {"keepalived_release_master_total", change_transition,
+     "keepalived_release_master_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_release_master_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_packet_length_errors_total", change_length,
+     "keepalived_packet_length_errors_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_packet_length_errors_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_advertisements_interval_errors_total", change_interval,
+     "keepalived_advertisements_interval_errors_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_advertisements_interval_errors_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_ip_ttl_errors_total", change_discarded,
+     "keepalived_ip_ttl_errors_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_ip_ttl_errors_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_invalid_type_received_total", change_type,
+     "keepalived_invalid_type_received_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_invalid_type_received_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_address_list_errors_total", change_list,
+     "keepalived_address_list_errors_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_address_list_errors_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_priority_zero_received_total", change_resignations_received,
+     "keepalived_priority_zero_received_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_priority_zero_received_total" KEEPALIVED_LABELS "} 1"},
+    {"keepalived_priority_zero_sent_total", change_resigned,
+     "keepalived_priority_zero_sent_total" KEEPALIVED_LABELS "} 0",
+     "keepalived_priority_zero_sent_total" KEEPALIVED_LABELS "} 1"},
 };
 
 #define ROWS ARRAY_SIZE(rows)
@@ -488,31 +521,31 @@ static bool has_line(const char *text, const char *line)
 {
     const size_t length = strlen(line);
 
-    for (const char *at = text; (at = strstr(at, line)) != NULL; at += length) {
-        if ((at == text || at[-1] == '\n') && at[length] == '\n')
+    for (const char *match = text; (match = strstr(match, line)) != NULL; match += length) {
+        if ((match == text || match[-1] == '\n') && match[length] == '\n')
             return true;
     }
     return false;
 }
 
-static void test_moves(void **state)
+static void test_each_metric_follows_its_field(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ROWS; i++) {
         char *text;
 
-        start();
+        reset_fixture();
         print_message("%s\n", rows[i].metric);
-        text = written(false);
+        text = render_metrics(false);
         if (rows[i].before)
             assert_true(has_line(text, rows[i].before));
         if (rows[i].after)
             assert_false(has_line(text, rows[i].after));
         free(text);
-        if (!rows[i].move)
+        if (!rows[i].change)
             continue;
-        rows[i].move();
-        text = written(false);
+        rows[i].change();
+        text = render_metrics(false);
         if (rows[i].before)
             assert_false(has_line(text, rows[i].before));
         if (rows[i].after)
@@ -527,7 +560,7 @@ static size_t each_metric(void (*check)(const struct field *field))
     const struct field_table *table;
     size_t count = 0;
 
-    for (size_t at = 0; (table = fields_at(at)) != NULL; at++)
+    for (size_t i = 0; (table = fields_at(i)) != NULL; i++)
         for (const struct field *field = table->fields; field->help; field++)
             if (field->metric.name) {
                 check(field);
@@ -536,38 +569,38 @@ static size_t each_metric(void (*check)(const struct field *field))
     return count;
 }
 
-static const char *wanted;
-static bool is_there;
+static const char *wanted_metric;
+static bool metric_found;
 
-static void compare(const struct field *field)
+static void match_wanted_metric(const struct field *field)
 {
-    is_there = is_there || strcmp(field->metric.name, wanted) == 0;
+    metric_found = metric_found || strcmp(field->metric.name, wanted_metric) == 0;
 }
 
-static void check_moved(const struct field *field)
+static void check_has_row(const struct field *field)
 {
-    bool moved = false;
+    bool has_row = false;
 
     for (size_t i = 0; i < ROWS; i++)
-        moved = moved || strcmp(rows[i].metric, field->metric.name) == 0;
-    if (!moved)
+        has_row = has_row || strcmp(rows[i].metric, field->metric.name) == 0;
+    if (!has_row)
         fail_msg("%s is moved by no row", field->metric.name);
 }
 
 /* No metric without a row above, and no row without its metric. */
-static void test_every_metric_moves(void **state)
+static void test_every_metric_has_a_test_row(void **state)
 {
     (void)state;
-    assert_true(each_metric(check_moved) > 60);
+    assert_true(each_metric(check_has_row) > 60);
     for (size_t i = 0; i < ROWS; i++) {
-        wanted = rows[i].metric;
-        is_there = false;
-        (void)each_metric(compare);
-        assert_true(is_there);
+        wanted_metric = rows[i].metric;
+        metric_found = false;
+        (void)each_metric(match_wanted_metric);
+        assert_true(metric_found);
     }
 }
 
-static void test_labels(void **state)
+static void test_escapes_labels_and_drops_unusable_ones(void **state)
 {
     char text[4096] = "";
     struct metric_labels labels = {0};
@@ -587,7 +620,7 @@ static void test_labels(void **state)
     assert_string_equal(text, "m{a=\"x\\\"y\\\\z\\nend\",b=\"2\"} 7\nm -1.5\n");
 }
 
-static void test_files(void **state)
+static void test_counts_open_files(void **state)
 {
     struct metrics_input first = {0}, second = {0};
     int fd;
@@ -604,9 +637,12 @@ static void test_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_golden), cmocka_unit_test(test_promtool),
-        cmocka_unit_test(test_moves),  cmocka_unit_test(test_every_metric_moves),
-        cmocka_unit_test(test_labels), cmocka_unit_test(test_files),
+        cmocka_unit_test(test_output_matches_golden_files),
+        cmocka_unit_test(test_promtool_accepts_output),
+        cmocka_unit_test(test_each_metric_follows_its_field),
+        cmocka_unit_test(test_every_metric_has_a_test_row),
+        cmocka_unit_test(test_escapes_labels_and_drops_unusable_ones),
+        cmocka_unit_test(test_counts_open_files),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
 
 static struct world_fixture fixture;
 
-static char *shown(const struct show *show, enum show_topic what, bool json, int want)
+static char *render_show(const struct show *show, enum show_topic what, bool json, int want)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -32,9 +32,10 @@ static char *shown(const struct show *show, enum show_topic what, bool json, int
     return text;
 }
 
-static void check(const struct show *show, enum show_topic what, const char *name)
+static void check_golden(const struct show *show, enum show_topic what, const char *name)
 {
-    char *text = shown(show, what, false, 0), *json = shown(show, what, true, 0), file[64];
+    char *text = render_show(show, what, false, 0), *json = render_show(show, what, true, 0),
+         file[64];
     struct json_object *parsed = json_tokener_parse(json);
 
     snprintf(file, sizeof(file), "show_%s.txt", name);
@@ -47,7 +48,7 @@ static void check(const struct show *show, enum show_topic what, const char *nam
     free(json);
 }
 
-static void test_golden(void **state)
+static void test_output_matches_golden_files(void **state)
 {
     static const struct {
         enum show_topic what;
@@ -68,22 +69,22 @@ static void test_golden(void **state)
     world_fixture_init(&fixture);
     show.now = fixture.now;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        check(&show, rows[i].what, rows[i].name);
+        check_golden(&show, rows[i].what, rows[i].name);
     show.argument = "minio-write";
-    check(&show, SHOW_PROBES, "probe");
+    check_golden(&show, SHOW_PROBES, "probe");
     show.argument = NULL;
     fixture.settings.breaker = (struct settings_breaker){.connect_timeout_ns = 150 * NS_PER_MS,
                                                          .answer_timeout_ns = 1500 * NS_PER_MS,
                                                          .silence_ns = 500 * NS_PER_MS,
                                                          .max_open = 1,
                                                          .watch_count = 3};
-    check(&show, SHOW_TIMERS, "timers");
-    world_fixture_ask(&fixture, 0, PROBE_DOWN);
-    check(&show, SHOW_REGISTRIES, "registries_refused");
+    check_golden(&show, SHOW_TIMERS, "timers");
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
+    check_golden(&show, SHOW_REGISTRIES, "registries_refused");
 }
 
 /* Before anybody has reported, and with nothing configured, there is still an answer. */
-static void test_unknown(void **state)
+static void test_shows_unknown_and_empty_state(void **state)
 {
     struct show show = {.world = &fixture.world};
     char *text;
@@ -99,30 +100,30 @@ static void test_unknown(void **state)
         (struct monotime){0};
     fixture.peers[0].last_seen.ns = 0;
     fixture.peers[0].reachable = false;
-    check(&show, SHOW_ROUTERS, "routers_unknown");
-    check(&show, SHOW_VIPS, "vips_unknown");
-    check(&show, SHOW_GUARD, "guard_unknown");
-    check(&show, SHOW_PROBES, "probes_unknown");
-    check(&show, SHOW_REGISTRIES, "registries_unknown");
-    check(&show, SHOW_NODES, "nodes_unknown");
+    check_golden(&show, SHOW_ROUTERS, "routers_unknown");
+    check_golden(&show, SHOW_VIPS, "vips_unknown");
+    check_golden(&show, SHOW_GUARD, "guard_unknown");
+    check_golden(&show, SHOW_PROBES, "probes_unknown");
+    check_golden(&show, SHOW_REGISTRIES, "registries_unknown");
+    check_golden(&show, SHOW_NODES, "nodes_unknown");
     fixture.world.router_count = fixture.world.registry_count = fixture.world.node_count = 0;
     fixture.world.event_count = 0;
     fixture.world.probes = NULL;
     fixture.settings.self = SETTINGS_NO_NODE;
     for (int what = 0; what < SHOW_TOPICS; what++) {
-        text = shown(&show, (enum show_topic)what, false, 0);
+        text = render_show(&show, (enum show_topic)what, false, 0);
         assert_true(strlen(text) > 0);
         free(text);
     }
 }
 
-static void test_arguments(void **state)
+static void test_rejects_invalid_arguments(void **state)
 {
     static const struct {
         enum show_topic what;
         const char *argument;
         int want;
-        const char *sentence;
+        const char *message;
     } rows[] = {
         {SHOW_PROBES, "minio-wirte", -ENOENT,
          "there is no probe \"minio-wirte\", the nearest name is minio-write"},
@@ -140,32 +141,32 @@ static void test_arguments(void **state)
     world_fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct show show = {&fixture.world, fixture.now, rows[i].argument, NULL};
-        char *sentence = shown(&show, rows[i].what, false, rows[i].want);
+        char *message = render_show(&show, rows[i].what, false, rows[i].want);
 
-        assert_string_equal(sentence, rows[i].sentence);
-        free(sentence);
+        assert_string_equal(message, rows[i].message);
+        free(message);
     }
 }
 
-static void test_last_events(void **state)
+static void test_limits_output_to_last_events(void **state)
 {
     const struct show show = {&fixture.world, fixture.now, "1", NULL};
     char *text;
 
     (void)state;
     world_fixture_init(&fixture);
-    text = shown(&show, SHOW_HISTORY, false, 0);
+    text = render_show(&show, SHOW_HISTORY, false, 0);
     assert_null(strstr(text, "backup"));
     assert_non_null(strstr(text, "running"));
     free(text);
-    text = shown(&show, SHOW_EVENTS, false, 0);
+    text = render_show(&show, SHOW_EVENTS, false, 0);
     assert_null(strstr(text, "running"));
     assert_non_null(strstr(text, "decision"));
     free(text);
 }
 
 /* clear counters: show errors counts from there; a counter that began again counts whole. */
-static void test_baseline(void **state)
+static void test_errors_count_from_baseline(void **state)
 {
     struct show show = {.world = &fixture.world};
     struct show_baseline *baseline;
@@ -176,12 +177,12 @@ static void test_baseline(void **state)
     baseline = fields_errors_baseline(&fixture.world);
     assert_non_null(baseline);
     show.baseline = baseline;
-    text = shown(&show, SHOW_ERRORS, false, 0);
+    text = render_show(&show, SHOW_ERRORS, false, 0);
     assert_string_equal(text, "no errors\n");
     free(text);
     fixture.routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] += 4;
     fixture.probes.states[1].failures[PROBE_REASON_STATUS] = 2;
-    text = shown(&show, SHOW_ERRORS, false, 0);
+    text = render_show(&show, SHOW_ERRORS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"
                               "    2  probe   minio-write    failed status\n");
@@ -189,7 +190,7 @@ static void test_baseline(void **state)
     fields_errors_free(baseline);
 }
 
-static void test_environment(void **state)
+static void test_environment_hides_secrets(void **state)
 {
     const struct show show = {&fixture.world, fixture.now, NULL, NULL};
     char *text;
@@ -199,14 +200,14 @@ static void test_environment(void **state)
     setenv("REGHA_TEST_WORD", "plain", 1);
     setenv("REGISTRY_HTTP_Secret", "hidden-value", 1);
     setenv("AWS_ACCESS_KEY_ID", "hidden-value", 1);
-    text = shown(&show, SHOW_ENV, false, 0);
+    text = render_show(&show, SHOW_ENV, false, 0);
     assert_non_null(strstr(text, "plain"));
     assert_non_null(strstr(text, "REGISTRY_HTTP_Secret"));
     assert_null(strstr(text, "hidden-value"));
     free(text);
 }
 
-static void test_status(void **state)
+static void test_status_json_matches_golden_file(void **state)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -227,10 +228,13 @@ static void test_status(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_golden),    cmocka_unit_test(test_unknown),
-        cmocka_unit_test(test_arguments), cmocka_unit_test(test_last_events),
-        cmocka_unit_test(test_baseline),  cmocka_unit_test(test_environment),
-        cmocka_unit_test(test_status),
+        cmocka_unit_test(test_output_matches_golden_files),
+        cmocka_unit_test(test_shows_unknown_and_empty_state),
+        cmocka_unit_test(test_rejects_invalid_arguments),
+        cmocka_unit_test(test_limits_output_to_last_events),
+        cmocka_unit_test(test_errors_count_from_baseline),
+        cmocka_unit_test(test_environment_hides_secrets),
+        cmocka_unit_test(test_status_json_matches_golden_file),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

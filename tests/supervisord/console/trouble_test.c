@@ -13,7 +13,7 @@
 
 static struct world_fixture fixture;
 
-static void test_names(void **state)
+static void test_every_enum_value_has_a_name(void **state)
 {
     (void)state;
     for (int i = 0; i < WORLD_PROCESSES; i++)
@@ -24,7 +24,7 @@ static void test_names(void **state)
         assert_non_null(world_result_name((enum world_result)i));
 }
 
-static void test_event_ring(void **state)
+static void test_event_ring_overwrites_oldest(void **state)
 {
     struct world *world = &fixture.world;
 
@@ -43,10 +43,10 @@ static void test_event_ring(void **state)
 }
 
 /* A thousand changes of probes do not push out why the address moved. */
-static void test_events_that_matter_stay(void **state)
+static void test_router_events_survive_probe_flood(void **state)
 {
     struct world *world = &fixture.world;
-    size_t moves = 0, kept = 0;
+    size_t router_events = 0, kept = 0;
 
     (void)state;
     world_fixture_init(&fixture);
@@ -59,14 +59,14 @@ static void test_events_that_matter_stay(void **state)
         if (!event)
             break;
         assert_true(event->number <= number);
-        moves += event->kind == WORLD_EVENT_ROUTER;
+        router_events += event->kind == WORLD_EVENT_ROUTER;
         number = event->number - 1;
     }
     assert_int_equal(kept, WORLD_EVENTS);
-    assert_int_equal(moves, 200);
+    assert_int_equal(router_events, 200);
 }
 
-static void test_role(void **state)
+static void test_node_role_summarizes_router_states(void **state)
 {
     static const struct {
         bool known[2];
@@ -84,9 +84,9 @@ static void test_role(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init(&fixture);
-        for (int at = 0; at < 2; at++) {
-            fixture.routers[at].is_reported = rows[i].known[at];
-            fixture.routers[at].status.state = (uint8_t)rows[i].states[at];
+        for (int j = 0; j < 2; j++) {
+            fixture.routers[j].is_reported = rows[i].known[j];
+            fixture.routers[j].status.state = (uint8_t)rows[i].states[j];
         }
         assert_string_equal(world_role(&fixture.world), rows[i].want);
     }
@@ -105,10 +105,10 @@ static void check_health(const char *golden, int want)
     assert_int_equal(health_write(&fixture.world, fixture.now, NULL), want);
 }
 
-static void test_health(void **state)
+static void test_health_report_matches_golden_files(void **state)
 {
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     check_health("health_well.txt", 0);
     world_fixture_init(&fixture);
     fixture.world.routers[1]->status.gap = true;
@@ -117,10 +117,10 @@ static void test_health(void **state)
     check_health("health_down.txt", 2);
 }
 
-static char said[8192]; /* last */
+static char last_report[8192]; /* last */
 
 /* What one change makes of a world that is well; and the line that tells of it. */
-static void expect_trouble(int want, const char *line)
+static void expect_issue(int want, const char *line)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -128,98 +128,97 @@ static void expect_trouble(int want, const char *line)
 
     assert_int_equal(health_write(&fixture.world, fixture.now, out), want);
     fclose(out);
-    snprintf(said, sizeof(said), "%s", text);
+    snprintf(last_report, sizeof(last_report), "%s", text);
     if (line)
         assert_non_null(strstr(text, line));
     free(text);
 }
 
-static void test_registry_starts(void **state)
+static void test_health_while_registry_starts(void **state)
 {
     struct world_registry *registry = &fixture.registries[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     registry->status.state = REGISTRY_STARTING; /* and its probe succeeded since */
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     fixture.probes.states[3].success_started = (struct monotime){registry->status.started_ns - 1};
-    expect_trouble(2, "registry registry is to run here and is starting");
+    expect_issue(2, "registry registry is to run here and is starting");
     registry->status.started_ns = fixture.now.ns - 50 * NS_PER_MS;
-    expect_trouble(1, "registry registry has been started and does not serve yet");
+    expect_issue(1, "registry registry has been started and does not serve yet");
     registry->settings.ready[0] = '\0';
-    expect_trouble(1, "does not serve yet");
+    expect_issue(1, "does not serve yet");
     registry->status.state = REGISTRY_RUNNING;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
 }
 
 /* After a move, before the first answer: neither well nor down. */
-static void test_registry_is_not_known_yet(void **state)
+static void test_degraded_until_first_readiness_result(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     ready->success_started = (struct monotime){0};
     ready->health = PROBE_UNKNOWN;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
-    expect_trouble(
+    expect_issue(
         1, "registry registry runs here, and whether it serves is not known yet: 500 in 2 ms");
 }
 
 /* A configuration that did not serve is named on each node, until the files there are others. */
-static void test_configuration_did_not_serve(void **state)
+static void test_reports_failed_bundle_trial(void **state)
 {
     struct world_bundle *bundle = &fixture.registries[0].bundle;
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     bundle->trial = (struct bundle_order_trial){
         9, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     bundle->differs = true;
-    expect_trouble(
+    expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
     bundle->trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
-    expect_trouble(
-        1, "registry registry serves neither with generation 9 of its configuration nor with "
-           "the former one: /etc/config.yml: 503 in 2 ms");
+    expect_issue(1,
+                 "registry registry serves neither with generation 9 of its configuration nor with "
+                 "the former one: /etc/config.yml: 503 in 2 ms");
     bundle->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
 }
 
 /* What would end the next failover is told before it. */
-static void test_registry_could_not_start(void **state)
+static void test_reports_registry_that_could_not_start(void **state)
 {
     struct world_registry *registry = &fixture.registries[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     registry->should_run = false;
     registry->status.state = REGISTRY_STOPPED;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     registry->status.cause = REGISTRY_CAUSE_PORT_TAKEN;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "port 5000 is taken by docker-registry (pid 7, docker-registry.service)");
-    expect_trouble(1,
-                   "registry registry does not run here, and could not be started: port 5000 is "
-                   "taken by docker-registry (pid 7, docker-registry.service); look at: reghactl "
-                   "show registries; journalctl -t regha-registry-registry");
+    expect_issue(1, "registry registry does not run here, and could not be started: port 5000 is "
+                    "taken by docker-registry (pid 7, docker-registry.service); look at: reghactl "
+                    "show registries; journalctl -t regha-registry-registry");
     registry->status.cause = REGISTRY_CAUSE_REFUSED;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "regha-launcher may not start units");
-    expect_trouble(1, "registry registry does not run here, and could not be started: "
-                      "regha-launcher may not start units");
+    expect_issue(1, "registry registry does not run here, and could not be started: "
+                    "regha-launcher may not start units");
 }
 
 /* All that a cache leaves when its remote is away is an exit status. */
-static void test_cache_exits(void **state)
+static void test_cache_exit_hints_at_upstream(void **state)
 {
     static const struct {
         bool is_cache, wanted;
         enum registry_state state;
         enum registry_cause cause;
-        bool is_told;
+        bool expects_hint;
     } rows[] = {
         {true, true, REGISTRY_BACKOFF, REGISTRY_CAUSE_EXITED, true},
         {true, true, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, true},
@@ -230,89 +229,89 @@ static void test_cache_exits(void **state)
     struct world_registry *registry = &fixture.registries[0];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        world_fixture_init_well(&fixture);
-        registry->settings.is_cache = rows[at].is_cache;
-        registry->should_run = rows[at].wanted;
-        registry->status.state = rows[at].state;
-        registry->status.cause = rows[at].cause;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        world_fixture_init_healthy(&fixture);
+        registry->settings.is_cache = rows[i].is_cache;
+        registry->should_run = rows[i].wanted;
+        registry->status.state = rows[i].state;
+        registry->status.cause = rows[i].cause;
         snprintf(registry->status.detail, sizeof(registry->status.detail), "exited with status 2");
-        expect_trouble(
-            rows[at].wanted ? 2 : 1,
-            rows[at].is_told
+        expect_issue(
+            rows[i].wanted ? 2 : 1,
+            rows[i].expects_hint
                 ? "exited with status 2; a pull-through cache starts only while its proxy.remoteurl answers; look at"
                 : "exited with status 2; look at");
     }
 }
 
 /* Where it shows why, not always at the probes. */
-static void test_router_is_not_eligible(void **state)
+static void test_reports_ineligible_router(void **state)
 {
     struct world_router *router = &fixture.routers[1];
 
     (void)state;
     for (int cause = 0; cause < ROLE_CAUSES; cause++) {
-        world_fixture_init_well(&fixture);
+        world_fixture_init_healthy(&fixture);
         router->eligible = false;
         router->cause = (enum role_cause)cause;
         snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s",
                  role_cause_text(router->cause));
-        expect_trouble(1, "virtual router storage may not become Active here");
+        expect_issue(1, "virtual router storage may not become Active here");
     }
     router->cause = ROLE_REGISTRY_FAILED;
-    expect_trouble(1, "look at: reghactl show registries\n");
+    expect_issue(1, "look at: reghactl show registries\n");
 }
 
 /* Alive, and every pull is a 500. */
-static void test_registry_serves_nothing(void **state)
+static void test_down_if_readiness_probe_fails(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     ready->health = PROBE_DOWN;
     ready->health_changed_at.ns = fixture.now.ns - 3 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
-    expect_trouble(2, "registry registry runs here and does not serve for 3.0 s: probe "
-                      "registry-read: 500 in 2 ms");
+    expect_issue(2, "registry registry runs here and does not serve for 3.0 s: probe "
+                    "registry-read: 500 in 2 ms");
     fixture.registries[0].should_run = false;
-    expect_trouble(1, "probe registry-read (registry, local) is down");
+    expect_issue(1, "probe registry-read (registry, local) is down");
 }
 
 /* The storage's own word comes first, and as soon as a second read failed. */
-static void test_reads_fail(void **state)
+static void test_down_if_storage_reads_fail(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3], *store = &fixture.probes.states[2];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     ready->outcome = PROBE_OUTCOME_FAILURE;
     ready->fault = PROBE_FAULT_READ_FAILS;
     ready->streak = 1;
     ready->failure_started.ns = fixture.now.ns - 2 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     ready->streak = 2;
-    expect_trouble(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry registry answers, and its "
-                      "storage does not serve it for 2.0 s");
+    expect_issue(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry registry answers, and its "
+                    "storage does not serve it for 2.0 s");
     snprintf(ready->params.depends, sizeof(ready->params.depends), "%s", store->params.name);
     store->outcome = PROBE_OUTCOME_FAILURE;
     snprintf(store->text, sizeof(store->text),
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
     store->cause_offset = strlen("404 in 1 ms, ");
-    expect_trouble(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
+    expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
     ready->health = PROBE_UNKNOWN; /* it has just been started, and one error is enough */
     ready->streak = 0;
-    expect_trouble(2, "down: reads fail: NoSuchBucket");
+    expect_issue(2, "down: reads fail: NoSuchBucket");
 }
 
 /* Full, or out of its quota. */
-static void test_pushes_fail(void **state)
+static void test_degraded_if_storage_is_full(void **state)
 {
     struct probe_state *store = &fixture.probes.states[2];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     store->params.type = PROBE_TYPE_S3;
     store->health = PROBE_DOWN;
     store->readable = PROBE_ABILITY_YES;
@@ -320,66 +319,66 @@ static void test_pushes_fail(void **state)
     snprintf(store->text, sizeof(store->text),
              "but write 507 in 2 ms, XMinioStorageFull: it is full");
     store->cause_offset = strlen("but write 507 in 2 ms, ");
-    expect_trouble(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe minio-read can "
-                      "read the storage, and not write to it");
+    expect_issue(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe minio-read can "
+                    "read the storage, and not write to it");
 }
 
 /* Without a launcher what runs goes on; what does not is started by nobody. */
-static void test_launcher_is_away(void **state)
+static void test_reports_disconnected_launcher(void **state)
 {
     struct world_process *launcher;
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     launcher = &fixture.world.processes[WORLD_LAUNCHER];
     launcher->connected = false;
-    expect_trouble(1, "registries run on, but are neither started nor stopped");
+    expect_issue(1, "registries run on, but are neither started nor stopped");
     fixture.registries[0].status.state = REGISTRY_STOPPED;
-    expect_trouble(2, "a registry that is to run here does not, and cannot be started");
+    expect_issue(2, "a registry that is to run here does not, and cannot be started");
     launcher->changed = monotime_add(fixture.now, -2 * NS_PER_S); /* it may be restarted just now */
-    expect_trouble(2, "registries run on, but are neither started nor stopped");
+    expect_issue(2, "registries run on, but are neither started nor stopped");
 }
 
 /* What fails everybody moves no address, and is no less grave for that. */
-static void test_storage_is_unreadable(void **state)
+static void test_down_if_no_node_can_read_storage(void **state)
 {
-    struct probe_state *read = &fixture.probes.states[2];
+    struct probe_state *read_probe = &fixture.probes.states[2];
     struct world_node *other = &fixture.peers[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
-    read->health = PROBE_DOWN;
-    expect_trouble(1, "probe minio-read (minio, shared) is down"); /* nobody else tells of it */
+    world_fixture_init_healthy(&fixture);
+    read_probe->health = PROBE_DOWN;
+    expect_issue(1, "probe minio-read (minio, shared) is down"); /* nobody else tells of it */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
         (struct peer_status_probe){peer_status_hash("minio-read"), PROBE_UP, 0, -1, 0};
-    expect_trouble(1, "probe minio-read (minio, shared) is down");
+    expect_issue(1, "probe minio-read (minio, shared) is down");
     other->status.probes[0].health = PROBE_DOWN;
-    expect_trouble(
+    expect_issue(
         2, "no node that is heard can read the storage for 14 m 59 s, so no image can be pulled: "
            "minio-read: 200 in 2 ms");
-    read->params.scope = PROBE_SCOPE_LOCAL;
-    expect_trouble(1, "probe minio-read (minio, local) is down");
-    read->params.scope = PROBE_SCOPE_SHARED;
+    read_probe->params.scope = PROBE_SCOPE_LOCAL;
+    expect_issue(1, "probe minio-read (minio, local) is down");
+    read_probe->params.scope = PROBE_SCOPE_SHARED;
     other->status_at.ns = 1; /* of a reghad that is not there */
-    expect_trouble(1, "probe minio-read (minio, shared) is down");
-    for (size_t at = 0; at < fixture.world.node_count; at++) /* there is one to ask still */
-        fixture.peers[at].reachable = at == 3;
-    expect_trouble(1, "probe minio-read (minio, shared) is down");
+    expect_issue(1, "probe minio-read (minio, shared) is down");
+    for (size_t i = 0; i < fixture.world.node_count; i++) /* there is one to ask still */
+        fixture.peers[i].reachable = i == 3;
+    expect_issue(1, "probe minio-read (minio, shared) is down");
     fixture.peers[3].settings.witness = true; /* which has no such probe, and holds no address */
-    expect_trouble(2, "no node that is heard can read the storage");
+    expect_issue(2, "no node that is heard can read the storage");
     fixture.peers[3].reachable = false;
-    expect_trouble(2, "no node that is heard can read the storage");
+    expect_issue(2, "no node that is heard can read the storage");
     fixture.world.node_count = 0; /* there is no other node */
-    expect_trouble(2, "no node that is heard can read the storage");
-    read->params.type = PROBE_TYPE_S3;
-    read->readable = PROBE_ABILITY_YES; /* and not writable */
-    expect_trouble(1, "probe minio-read (s3, shared) is down");
+    expect_issue(2, "no node that is heard can read the storage");
+    read_probe->params.type = PROBE_TYPE_S3;
+    read_probe->readable = PROBE_ABILITY_YES; /* and not writable */
+    expect_issue(1, "probe minio-read (s3, shared) is down");
 }
 
 /* Only the nodes that do not hold the address see whether it answers. */
-static void test_clients_are_not_served(void **state)
+static void test_reports_vip_that_peers_cannot_reach(void **state)
 {
     struct world_registry *registry = &fixture.registries[0];
     static const struct {
@@ -399,8 +398,8 @@ static void test_clients_are_not_served(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        world_fixture_init_well(&fixture);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        world_fixture_init_healthy(&fixture);
         snprintf(registry->settings.vip_probe, sizeof(registry->settings.vip_probe),
                  "registry-vip");
         for (size_t node = 0; node < 2; node++) {
@@ -408,67 +407,67 @@ static void test_clients_are_not_served(void **state)
             peer->status_at = fixture.now;
             peer->status.probe_count = 1;
             peer->status.probes[0] = (struct peer_status_probe){
-                peer_status_hash("registry-vip"), (uint8_t)rows[at].seen[node], 0, 0, 0};
+                peer_status_hash("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0};
         }
-        expect_trouble(rows[at].want, rows[at].line);
+        expect_issue(rows[i].want, rows[i].line);
     }
     fixture.peers[0].status_at.ns = 1; /* long ago, as is the other's: nobody knows */
     fixture.peers[2].status_at.ns = 1;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
 }
 
-static void test_obstacle_of_pulls(void **state)
+static void test_reports_what_blocks_pulls(void **state)
 {
-    struct probe_state *own = &fixture.probes.states[2];
+    struct probe_state *local_probe = &fixture.probes.states[2];
 
     (void)state;
-    world_fixture_init_well(&fixture);
-    own->blocker = PROBE_BLOCKER_NAME;
-    snprintf(own->text, sizeof(own->text), "the cause");
-    expect_trouble(1, "pulls may fail: probe minio-read: the cause");
-    memcpy(fixture.registries[0].settings.vip_probe, own->params.name, PROBE_NAME_BYTES);
-    expect_trouble(1, "pulls from registry registry may fail at its virtual address: the cause");
-    own->blocker = PROBE_BLOCKER_NONE;
+    world_fixture_init_healthy(&fixture);
+    local_probe->blocker = PROBE_BLOCKER_NAME;
+    snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
+    expect_issue(1, "pulls may fail: probe minio-read: the cause");
+    memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);
+    expect_issue(1, "pulls from registry registry may fail at its virtual address: the cause");
+    local_probe->blocker = PROBE_BLOCKER_NONE;
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] = (struct peer_status_probe){
-        peer_status_hash(own->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
-    expect_trouble(1, "may fail at its virtual address: blobs are redirected to a server");
+        peer_status_hash(local_probe->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
+    expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_DOWN;
     fixture.peers[0].status.probes[0].blocker = UINT8_MAX;
-    expect_trouble(2, "registry fail at its virtual address: see its probe");
+    expect_issue(2, "registry fail at its virtual address: see its probe");
 }
 
 /* Each way in which an interface cannot carry adverts has its words; and nobody holds the address. */
-static void test_reason_of_no_part(void **state)
+static void test_explains_why_router_cannot_advertise(void **state)
 {
     struct world_router *router = &fixture.routers[1];
     struct kernel_link *link = &router->link;
     char why[128];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     router->status.state = VRRP_INITIALIZE;
     snprintf(link->interface, sizeof(link->interface), "eth9");
-    expect_trouble(2, "and no node holds its addresses: there is no interface eth9");
+    expect_issue(2, "and no node holds its addresses: there is no interface eth9");
     link->ifindex = 9;
-    expect_trouble(2, ": eth9 is down or has no carrier");
+    expect_issue(2, ": eth9 is down or has no carrier");
     link->up = true;
-    expect_trouble(2, ": eth9 has no IPv4 address of its own, which adverts come from");
+    expect_issue(2, ": eth9 has no IPv4 address of its own, which adverts come from");
     assert_string_equal(world_router_ineligible_reason(router, why),
                         "eth9 has no IPv4 address of its own, which adverts come from");
     router->settings.params.source = fixture.peers[1].settings.address;
     router->status.source.family = 0;
-    expect_trouble(2, ": eth9 does not have 10.0.0.12, which adverts come from");
+    expect_issue(2, ": eth9 does not have 10.0.0.12, which adverts come from");
     fixture.peers[0].active_count = 1;
     fixture.peers[0].active[0] =
         (struct world_node_active){router->settings.params.vrid, AF_INET, fixture.now};
-    expect_trouble(1, "virtual router storage takes no part in the election");
-    assert_null(strstr(said, "no node holds"));
+    expect_issue(1, "virtual router storage takes no part in the election");
+    assert_null(strstr(last_report, "no node holds"));
 }
 
 /* From three weeks before; once it has ended the holder serves nobody. */
-static void test_certificate_ends(void **state)
+static void test_reports_certificate_expiry(void **state)
 {
     static const struct {
         int64_t left_s;
@@ -482,204 +481,203 @@ static void test_certificate_ends(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        world_fixture_init_well(&fixture);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        world_fixture_init_healthy(&fixture);
         fixture.registries[0].status.certificate_expiry_s =
-            fixture.world.wall_ns / NS_PER_S + rows[at].left_s;
-        expect_trouble(rows[at].want, rows[at].line);
+            fixture.world.wall_ns / NS_PER_S + rows[i].left_s;
+        expect_issue(rows[i].want, rows[i].line);
     }
 }
 
-static void test_peers(void **state)
+static void test_reports_unreachable_or_mismatched_peers(void **state)
 {
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     fixture.peers[3].reachable = false;
     fixture.peers[3].last_seen.ns = 0;
-    expect_trouble(1, "node n4 (10.0.0.14) is silent since reghad started");
+    expect_issue(1, "node n4 (10.0.0.14) is silent since reghad started");
     fixture.peers[3].reachable = true;
     fixture.peers[3].status.settings_hash = 7;
-    expect_trouble(1, "node n4 runs with another regha.conf than this one");
+    expect_issue(1, "node n4 runs with another regha.conf than this one");
     fixture.settings.text_hash = 7;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     fixture.peers[3].reachable = false;
     fixture.world.started = fixture.now; /* too early to say */
-    expect_trouble(0, NULL);
-    world_fixture_init_well(&fixture);
+    expect_issue(0, NULL);
+    world_fixture_init_healthy(&fixture);
     fixture.peers[3].reachable = false;
     fixture.peers[3].leaving = true;
-    expect_trouble(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
+    expect_issue(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
     fixture.peers[3].last_seen.ns = 0;
     fixture.peers[3].wrong_key_at = fixture.now;
-    expect_trouble(1, "node n4 (10.0.0.14) has another cluster key");
-    world_fixture_init_well(&fixture);
+    expect_issue(1, "node n4 (10.0.0.14) has another cluster key");
+    world_fixture_init_healthy(&fixture);
     for (int i = 0; i < 4; i++) {
         fixture.peers[i].reachable = false;
         fixture.peers[i].last_seen.ns = 0;
     }
-    expect_trouble(0, "no other node has been heard");
+    expect_issue(0, "no other node has been heard");
     fixture.peers[0].wrong_key_at = fixture.now; /* it is this node's that is wrong */
-    expect_trouble(1, "node n1 (10.0.0.11) has another cluster key");
+    expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
 }
 
 /* A silent node whose adverts come is not dead. */
-static void test_frames_do_not_pass(void **state)
+static void test_reports_blocked_heartbeats(void **state)
 {
     struct vrrp_status *status = &fixture.routers[1].status;
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     assert_true(world_node_sends_from(&fixture.peers[0], &status->active)); /* Backup of n1 */
     fixture.peers[0].reachable = false;
-    expect_trouble(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
-                      "or it has no cluster key");
+    expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
+                    "or it has no cluster key");
     status->active.family = 0;
     status->state = VRRP_ACTIVE;
     fixture.peers[0].last_seen.ns = 0;
-    expect_trouble(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
-                      "UDP 9652 at firewalls, and reghad on that node");
+    expect_issue(1, "node n1 (10.0.0.11) is silent since reghad started; look at: the network, "
+                    "UDP 9652 at firewalls, and reghad on that node");
 }
 
-static void test_keys_and_nodes(void **state)
+static void test_reports_missing_key_and_unlisted_node(void **state)
 {
     struct world_node *self = &fixture.peers[1];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     fixture.registries[0].drifted = true;
     snprintf(fixture.registries[0].drift, sizeof(fixture.registries[0].drift),
              "n1 has 1, here is 2");
-    expect_trouble(1, "registry registry is not configured identically");
+    expect_issue(1, "registry registry is not configured identically");
     fixture.world.has_no_key = true;
-    expect_trouble(1, "this node has no cluster key");
-    assert_null(strstr(said, "not configured identically")); /* its secret is made of the key */
-    world_fixture_init_well(&fixture);
+    expect_issue(1, "this node has no cluster key");
+    assert_null(
+        strstr(last_report, "not configured identically")); /* its secret is made of the key */
+    world_fixture_init_healthy(&fixture);
     self->unlisted_sender = fixture.peers[2].settings.address;
     self->unlisted_sender_at = fixture.now;
-    expect_trouble(1, "10.0.0.13 speaks with our cluster key and is not in nodes");
+    expect_issue(1, "10.0.0.13 speaks with our cluster key and is not in nodes");
     self->unlisted_sender_at = monotime_add(fixture.now, -60 * NS_PER_S);
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
 }
 
-static void test_lost_words(void **state)
+static void test_reports_lost_operator_overrides(void **state)
 {
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     fixture.world.operator_state_lost = true;
-    expect_trouble(1,
-                   "what operators said of this node before could not be read, so it takes part");
+    expect_issue(1, "what operators said of this node before could not be read, so it takes part");
 }
 
-static void test_clocks(void **state)
+static void test_reports_clock_skew(void **state)
 {
     struct world_node *node = &fixture.peers[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     node->clock_ahead_ns = 29 * NS_PER_S;
-    expect_trouble(0, NULL);
-    assert_null(strstr(said, "clock"));
+    expect_issue(0, NULL);
+    assert_null(strstr(last_report, "clock"));
     node->clock_ahead_ns = 31 * NS_PER_S;
-    expect_trouble(0, "the clock of node n1 is 31 s ahead of this node's");
+    expect_issue(0, "the clock of node n1 is 31 s ahead of this node's");
     node->clock_ahead_ns = -16 * 60 * NS_PER_S;
-    expect_trouble(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 refuses");
+    expect_issue(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 refuses");
     node->reachable = false; /* it may have been set since */
-    expect_trouble(1, "is heard by its adverts alone");
-    assert_null(strstr(said, "clock"));
+    expect_issue(1, "is heard by its adverts alone");
+    assert_null(strstr(last_report, "clock"));
 }
 
 /* Two nodes hold one address: whatever else is well, clients are not served. */
-static void test_two_holders(void **state)
+static void test_reports_split_brain(void **state)
 {
     struct world_router *router = &fixture.routers[0];
     struct world_node *other = &fixture.peers[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     other->active_count = 1;
     other->active[0] = (struct world_node_active){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
-    expect_trouble(2,
-                   "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
-                   "its addresses, for adverts do not pass between them; look at: IP protocol "
-                   "112 to 224.0.0.18 on eth0");
+    expect_issue(2, "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
+                    "its addresses, for adverts do not pass between them; look at: IP protocol "
+                    "112 to 224.0.0.18 on eth0");
     other->reachable = false; /* what it said last says nothing of now */
-    expect_trouble(1, "node n1 (10.0.0.11) is heard by its adverts alone");
+    expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
     other->reachable = true;
     other->active[0].since.ns = fixture.now.ns - NS_PER_S; /* it is being handed over */
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     other->active[0].since.ns = 1;
     router->status.since_ns = fixture.now.ns - NS_PER_S;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     router->status.since_ns = 1;
     router->status.state = VRRP_BACKUP;
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
 }
 
 /* Clients are not served while it stays; one that was met once may have spoken its last words. */
-static void test_rival(void **state)
+static void test_reports_address_conflict(void **state)
 {
     struct world_conflict *conflict = &fixture.routers[0].conflicts[0];
 
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     conflict->host =
         (struct vrrp_address_conflict){.held = true,
                                        .address = fixture.routers[0].kernel.addresses[0],
                                        .count = 1,
                                        .at_ns = fixture.now.ns - 5 * NS_PER_S};
-    expect_trouble(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
+    expect_issue(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
     conflict->previous_ns = fixture.now.ns - 300 * NS_PER_S;
-    expect_trouble(0, "another host had 10.0.0.100");
+    expect_issue(0, "another host had 10.0.0.100");
     conflict->previous_ns = fixture.now.ns - 16 * NS_PER_S;
-    expect_trouble(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
+    expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
     conflict->host.held = false; /* when it was met the address was nobody's of ours */
-    expect_trouble(0, NULL);
+    expect_issue(0, NULL);
     conflict->host.held = true;
     conflict->host.at_ns -= 20 * NS_PER_S;
     conflict->previous_ns -= 20 * NS_PER_S;
-    expect_trouble(0, "another host had 10.0.0.100");
+    expect_issue(0, "another host had 10.0.0.100");
 }
 
-static void test_saved_rules(void **state)
+static void test_reports_own_rules_in_nftables_conf(void **state)
 {
     (void)state;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     fixture.world.saved_rules.path = "/etc/nftables.conf";
-    expect_trouble(1, "/etc/nftables.conf has regha's own rules");
-    expect_trouble(1, "look at: sed -i '/^table [a-z0-9]* regha/,/^}/d' /etc/nftables.conf");
+    expect_issue(1, "/etc/nftables.conf has regha's own rules");
+    expect_issue(1, "look at: sed -i '/^table [a-z0-9]* regha/,/^}/d' /etc/nftables.conf");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names),
-        cmocka_unit_test(test_event_ring),
-        cmocka_unit_test(test_events_that_matter_stay),
-        cmocka_unit_test(test_role),
-        cmocka_unit_test(test_health),
-        cmocka_unit_test(test_registry_starts),
-        cmocka_unit_test(test_registry_is_not_known_yet),
-        cmocka_unit_test(test_configuration_did_not_serve),
-        cmocka_unit_test(test_registry_could_not_start),
-        cmocka_unit_test(test_cache_exits),
-        cmocka_unit_test(test_router_is_not_eligible),
-        cmocka_unit_test(test_registry_serves_nothing),
-        cmocka_unit_test(test_reads_fail),
-        cmocka_unit_test(test_pushes_fail),
-        cmocka_unit_test(test_launcher_is_away),
-        cmocka_unit_test(test_storage_is_unreadable),
-        cmocka_unit_test(test_clients_are_not_served),
-        cmocka_unit_test(test_obstacle_of_pulls),
-        cmocka_unit_test(test_reason_of_no_part),
-        cmocka_unit_test(test_certificate_ends),
-        cmocka_unit_test(test_peers),
-        cmocka_unit_test(test_frames_do_not_pass),
-        cmocka_unit_test(test_keys_and_nodes),
-        cmocka_unit_test(test_lost_words),
-        cmocka_unit_test(test_clocks),
-        cmocka_unit_test(test_two_holders),
-        cmocka_unit_test(test_rival),
-        cmocka_unit_test(test_saved_rules),
+        cmocka_unit_test(test_every_enum_value_has_a_name),
+        cmocka_unit_test(test_event_ring_overwrites_oldest),
+        cmocka_unit_test(test_router_events_survive_probe_flood),
+        cmocka_unit_test(test_node_role_summarizes_router_states),
+        cmocka_unit_test(test_health_report_matches_golden_files),
+        cmocka_unit_test(test_health_while_registry_starts),
+        cmocka_unit_test(test_degraded_until_first_readiness_result),
+        cmocka_unit_test(test_reports_failed_bundle_trial),
+        cmocka_unit_test(test_reports_registry_that_could_not_start),
+        cmocka_unit_test(test_cache_exit_hints_at_upstream),
+        cmocka_unit_test(test_reports_ineligible_router),
+        cmocka_unit_test(test_down_if_readiness_probe_fails),
+        cmocka_unit_test(test_down_if_storage_reads_fail),
+        cmocka_unit_test(test_degraded_if_storage_is_full),
+        cmocka_unit_test(test_reports_disconnected_launcher),
+        cmocka_unit_test(test_down_if_no_node_can_read_storage),
+        cmocka_unit_test(test_reports_vip_that_peers_cannot_reach),
+        cmocka_unit_test(test_reports_what_blocks_pulls),
+        cmocka_unit_test(test_explains_why_router_cannot_advertise),
+        cmocka_unit_test(test_reports_certificate_expiry),
+        cmocka_unit_test(test_reports_unreachable_or_mismatched_peers),
+        cmocka_unit_test(test_reports_blocked_heartbeats),
+        cmocka_unit_test(test_reports_missing_key_and_unlisted_node),
+        cmocka_unit_test(test_reports_lost_operator_overrides),
+        cmocka_unit_test(test_reports_clock_skew),
+        cmocka_unit_test(test_reports_split_brain),
+        cmocka_unit_test(test_reports_address_conflict),
+        cmocka_unit_test(test_reports_own_rules_in_nftables_conf),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

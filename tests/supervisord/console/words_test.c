@@ -11,7 +11,7 @@
 #include "base/monotime.h"
 #include "supervisord/console/format/display.h"
 
-static void test_how_often(void **state)
+static void test_formats_repeat_counts(void **state)
 {
     char text[DISPLAY_DURATION_BYTES];
 
@@ -21,10 +21,10 @@ static void test_how_often(void **state)
     assert_string_equal(display_times(2, text), "2 times");
 }
 
-static void test_spans(void **state)
+static void test_formats_durations(void **state)
 {
     static const struct {
-        int64_t span_ns;
+        int64_t duration_ns;
         const char *want;
     } rows[] = {
         {-5, "0 s"},
@@ -46,10 +46,10 @@ static void test_spans(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_string_equal(display_duration(rows[i].span_ns, text), rows[i].want);
+        assert_string_equal(display_duration(rows[i].duration_ns, text), rows[i].want);
 }
 
-static void test_times(void **state)
+static void test_formats_local_and_utc_timestamps(void **state)
 {
     const int64_t wall_ns = INT64_C(1795360800) * NS_PER_S + 7 * NS_PER_MS;
     char text[DISPLAY_TIME_BYTES];
@@ -60,7 +60,7 @@ static void test_times(void **state)
     assert_string_equal(display_time_utc(wall_ns, text), "2026-11-22T15:20:00.007Z");
 }
 
-static void test_clean(void **state)
+static void test_replaces_control_chars_and_invalid_utf8(void **state)
 {
     static const struct {
         const char *rule, *given, *want;
@@ -92,10 +92,10 @@ static void test_clean(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_spans),
-        cmocka_unit_test(test_how_often),
-        cmocka_unit_test(test_times),
-        cmocka_unit_test(test_clean),
+        cmocka_unit_test(test_formats_durations),
+        cmocka_unit_test(test_formats_repeat_counts),
+        cmocka_unit_test(test_formats_local_and_utc_timestamps),
+        cmocka_unit_test(test_replaces_control_chars_and_invalid_utf8),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

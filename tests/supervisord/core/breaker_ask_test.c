@@ -12,133 +12,137 @@
 
 #include "supervisord/core/breaker/probe.h"
 
-#define PATIENCE_NS (10 * NS_PER_S)
+#define TIMEOUT_NS (10 * NS_PER_S)
 
-struct bench {
+struct fixture {
     struct loop *loop;
-    struct breaker_probe ask;
-    struct loop_timer end, look;
+    struct breaker_probe prober;
+    struct loop_timer timeout_timer, poll_timer;
     int listener;
-    struct loop_io accepting;
+    struct loop_io accept_io;
     const char *answer; /* NULL: none; "": an end */
     unsigned changes, accepted;
-    int kept[4 * BREAKER_PROBE_MAX]; /* what was accepted stays open: an end is an answer */
+    int accepted_fds[4 * BREAKER_PROBE_MAX]; /* what was accepted stays open: an end is an answer */
 };
 
 static void handle_changed(void *owner, struct monotime now)
 {
-    struct bench *bench = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    bench->changes++;
-    loop_stop(bench->loop, 0);
+    fixture->changes++;
+    loop_stop(fixture->loop, 0);
 }
 
-static void handle_end(struct loop_timer *timer, struct monotime now)
+static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
-    struct bench *bench = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    loop_stop(bench->loop, 1);
+    loop_stop(fixture->loop, 1);
 }
 
-static void handle_look(struct loop_timer *timer, struct monotime now)
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct bench *bench = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    loop_stop(bench->loop, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 static void handle_accept(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct bench *bench = io->owner;
+    struct fixture *fixture = io->owner;
     const int fd = accept(io->fd, NULL, NULL);
 
     (void)events;
     (void)now;
     assert_true(fd >= 0);
-    bench->kept[bench->accepted++] = fd;
-    if (!bench->answer)
+    fixture->accepted_fds[fixture->accepted++] = fd;
+    if (!fixture->answer)
         return;
-    if (bench->answer[0] != '\0')
-        assert_int_equal(send(fd, bench->answer, strlen(bench->answer), 0), strlen(bench->answer));
+    if (fixture->answer[0] != '\0')
+        assert_int_equal(send(fd, fixture->answer, strlen(fixture->answer), 0),
+                         strlen(fixture->answer));
     shutdown(fd, SHUT_WR);
 }
 
-static void start(struct bench *bench, const char *answer)
+static void fixture_init(struct fixture *fixture, const char *answer)
 {
     struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct err err;
 
-    memset(bench, 0, sizeof(*bench));
-    bench->answer = answer;
-    assert_int_equal(loop_new(NS_PER_S, &bench->loop, &err), 0);
-    bench->listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    assert_int_equal(bind(bench->listener, (const struct sockaddr *)&own, sizeof(own)), 0);
+    memset(fixture, 0, sizeof(*fixture));
+    fixture->answer = answer;
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    fixture->listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    assert_int_equal(bind(fixture->listener, (const struct sockaddr *)&own, sizeof(own)), 0);
     assert_int_equal(
-        getsockname(bench->listener, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}), 0);
-    assert_int_equal(listen(bench->listener, 8), 0);
-    bench->accepting = (struct loop_io){
-        .name = "accept", .fd = bench->listener, .handle = handle_accept, .owner = bench};
-    assert_int_equal(loop_io_start(bench->loop, &bench->accepting, LOOP_READ), 0);
-    bench->ask.loop = bench->loop;
-    bench->ask.address = address_from_ipv4(own.sin_addr);
-    bench->ask.port = ntohs(own.sin_port);
-    bench->ask.on_response = handle_changed;
-    bench->ask.owner = bench;
-    breaker_probe_init(&bench->ask);
-    loop_timer_init(&bench->end, "end", handle_end, bench);
-    loop_timer_init(&bench->look, "look", handle_look, bench);
-    assert_int_equal(
-        loop_timer_set(bench->loop, &bench->end, monotime_add(monotime_now(), PATIENCE_NS)), 0);
+        getsockname(fixture->listener, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}), 0);
+    assert_int_equal(listen(fixture->listener, 8), 0);
+    fixture->accept_io = (struct loop_io){
+        .name = "accept", .fd = fixture->listener, .handle = handle_accept, .owner = fixture};
+    assert_int_equal(loop_io_start(fixture->loop, &fixture->accept_io, LOOP_READ), 0);
+    fixture->prober.loop = fixture->loop;
+    fixture->prober.address = address_from_ipv4(own.sin_addr);
+    fixture->prober.port = ntohs(own.sin_port);
+    fixture->prober.on_response = handle_changed;
+    fixture->prober.owner = fixture;
+    breaker_probe_init(&fixture->prober);
+    loop_timer_init(&fixture->timeout_timer, "end", handle_timeout, fixture);
+    loop_timer_init(&fixture->poll_timer, "look", handle_poll_timer, fixture);
+    assert_int_equal(loop_timer_set(fixture->loop, &fixture->timeout_timer,
+                                    monotime_add(monotime_now(), TIMEOUT_NS)),
+                     0);
 }
 
 /* Let happen what is there; the caller looks whether that is what it waits for. */
-static void look(struct bench *bench)
+static void run_briefly(struct fixture *fixture)
 {
-    assert_int_equal(
-        loop_timer_set(bench->loop, &bench->look, monotime_add(monotime_now(), NS_PER_MS)), 0);
-    assert_int_equal(loop_run(bench->loop), 0);
+    assert_int_equal(loop_timer_set(fixture->loop, &fixture->poll_timer,
+                                    monotime_add(monotime_now(), NS_PER_MS)),
+                     0);
+    assert_int_equal(loop_run(fixture->loop), 0);
 }
 
-static void stop_listening(struct bench *bench)
+static void stop_listening(struct fixture *fixture)
 {
-    if (bench->listener < 0)
+    if (fixture->listener < 0)
         return;
-    loop_io_stop(bench->loop, &bench->accepting);
-    close(bench->listener);
-    bench->listener = -1;
+    loop_io_stop(fixture->loop, &fixture->accept_io);
+    close(fixture->listener);
+    fixture->listener = -1;
 }
 
-static void finish(struct bench *bench)
+static void fixture_fini(struct fixture *fixture)
 {
-    breaker_probe_fini(&bench->ask);
-    stop_listening(bench);
-    for (unsigned at = 0; at < bench->accepted; at++)
-        close(bench->kept[at]);
-    loop_timer_cancel(bench->loop, &bench->end);
-    loop_timer_cancel(bench->loop, &bench->look);
-    loop_free(bench->loop);
+    breaker_probe_fini(&fixture->prober);
+    stop_listening(fixture);
+    for (unsigned i = 0; i < fixture->accepted; i++)
+        close(fixture->accepted_fds[i]);
+    loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
+    loop_timer_cancel(fixture->loop, &fixture->poll_timer);
+    loop_free(fixture->loop);
 }
 
 static void check_answered(const char *answer)
 {
-    struct bench bench;
+    struct fixture fixture;
 
-    start(&bench, answer);
-    breaker_probe_start(&bench.ask, monotime_now());
-    if (bench.changes == 0)
-        assert_int_equal(loop_run(bench.loop), 0);
-    assert_true(bench.ask.results.answered_at.ns >= bench.ask.results.answered_probe_start.ns);
-    assert_true(bench.ask.results.answered_probe_start.ns > 0);
-    assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
-    assert_int_equal(bench.ask.results.attempt_count, 0);
-    assert_int_equal(bench.ask.results.refused_at.ns, 0);
-    finish(&bench);
+    fixture_init(&fixture, answer);
+    breaker_probe_start(&fixture.prober, monotime_now());
+    if (fixture.changes == 0)
+        assert_int_equal(loop_run(fixture.loop), 0);
+    assert_true(fixture.prober.results.answered_at.ns >=
+                fixture.prober.results.answered_probe_start.ns);
+    assert_true(fixture.prober.results.answered_probe_start.ns > 0);
+    assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
+    assert_int_equal(fixture.prober.results.attempt_count, 0);
+    assert_int_equal(fixture.prober.results.refused_at.ns, 0);
+    fixture_fini(&fixture);
 }
 
-static void test_any_word_is_an_answer(void **state)
+static void test_any_data_or_eof_counts_as_answer(void **state)
 {
     (void)state;
     check_answered("HTTP/1.0 400 Bad Request\r\n\r\n");
@@ -146,85 +150,85 @@ static void test_any_word_is_an_answer(void **state)
     check_answered("");
 }
 
-static void test_refused(void **state)
+static void test_records_refused_connection(void **state)
 {
-    struct bench bench;
+    struct fixture fixture;
 
     (void)state;
-    start(&bench, "");
-    stop_listening(&bench);
-    breaker_probe_start(&bench.ask, monotime_now());
-    if (bench.changes == 0)
-        assert_int_equal(loop_run(bench.loop), 0);
-    assert_true(bench.ask.results.refused_at.ns > 0);
-    assert_int_equal(bench.ask.results.answered_at.ns, 0);
-    assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
-    finish(&bench);
+    fixture_init(&fixture, "");
+    stop_listening(&fixture);
+    breaker_probe_start(&fixture.prober, monotime_now());
+    if (fixture.changes == 0)
+        assert_int_equal(loop_run(fixture.loop), 0);
+    assert_true(fixture.prober.results.refused_at.ns > 0);
+    assert_int_equal(fixture.prober.results.answered_at.ns, 0);
+    assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
+    fixture_fini(&fixture);
 }
 
 /* Connections are made, and more of them than there is room for; the first unanswered one counts. */
-static void test_mute(void **state)
+static void test_silent_peer_is_timed_from_first_probe(void **state)
 {
-    struct bench bench;
+    struct fixture fixture;
     struct monotime first = {0};
 
     (void)state;
-    start(&bench, NULL);
-    for (unsigned at = 0; at < BREAKER_PROBE_MAX + 3; at++) {
+    fixture_init(&fixture, NULL);
+    for (unsigned i = 0; i < BREAKER_PROBE_MAX + 3; i++) {
         const struct monotime now = monotime_now();
 
-        breaker_probe_start(&bench.ask, now);
-        if (at == 0)
+        breaker_probe_start(&fixture.prober, now);
+        if (i == 0)
             first = now;
-        while (bench.accepted <= at || bench.ask.results.connected_at.ns == 0)
-            look(&bench);
+        while (fixture.accepted <= i || fixture.prober.results.connected_at.ns == 0)
+            run_briefly(&fixture);
     }
-    assert_int_equal(bench.ask.results.unanswered_since.ns, first.ns);
-    assert_int_equal(bench.ask.results.attempt_count, BREAKER_PROBE_MAX + 3);
-    assert_true(bench.ask.results.second_attempt_at.ns > first.ns);
-    assert_true(bench.ask.results.connected_at.ns > 0);
-    assert_int_equal(bench.ask.results.answered_at.ns, 0);
+    assert_int_equal(fixture.prober.results.unanswered_since.ns, first.ns);
+    assert_int_equal(fixture.prober.results.attempt_count, BREAKER_PROBE_MAX + 3);
+    assert_true(fixture.prober.results.second_attempt_at.ns > first.ns);
+    assert_true(fixture.prober.results.connected_at.ns > 0);
+    assert_int_equal(fixture.prober.results.answered_at.ns, 0);
     /* The first of them is the one that may still be answered. */
-    bool is_there = false;
-    for (size_t at = 0; at < BREAKER_PROBE_MAX; at++)
-        is_there |=
-            bench.ask.attempts[at].io.fd >= 0 && bench.ask.attempts[at].started_at.ns == first.ns;
-    assert_true(is_there);
-    breaker_probe_restart(&bench.ask, monotime_now());
-    assert_int_equal(bench.ask.results.attempt_count, 1);
-    assert_int_equal(bench.ask.results.connected_at.ns, 0);
-    assert_true(bench.ask.results.unanswered_since.ns > first.ns);
-    finish(&bench);
+    bool first_is_open = false;
+    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++)
+        first_is_open |= fixture.prober.attempts[i].io.fd >= 0 &&
+                         fixture.prober.attempts[i].started_at.ns == first.ns;
+    assert_true(first_is_open);
+    breaker_probe_restart(&fixture.prober, monotime_now());
+    assert_int_equal(fixture.prober.results.attempt_count, 1);
+    assert_int_equal(fixture.prober.results.connected_at.ns, 0);
+    assert_true(fixture.prober.results.unanswered_since.ns > first.ns);
+    fixture_fini(&fixture);
 }
 
 /* Where this host has no address, or port, to ask from, nothing was asked. The last test: no way back. */
-static void test_our_own_trouble(void **state)
+static void test_local_error_does_not_count_against_peer(void **state)
 {
-    struct bench bench;
+    struct fixture fixture;
 
     (void)state;
-    start(&bench, "");
+    fixture_init(&fixture, "");
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
-        bench.ask.address = (struct address){.family = AF_INET6, .bytes[15] = 1};
-        breaker_probe_start(&bench.ask, monotime_now());
-        assert_int_equal(bench.ask.results.unanswered_since.ns, 0);
-        assert_int_equal(bench.ask.results.attempt_count, 0);
-        assert_int_equal(bench.ask.last_attempt_at.ns, 0);
-        bench.ask.address = (struct address){.family = AF_INET, .bytes = {10, 0, 0, 1}};
-        breaker_probe_start(&bench.ask, monotime_now()); /* no route: in vain */
-        assert_int_equal(bench.ask.results.attempt_count, 1);
+        fixture.prober.address = (struct address){.family = AF_INET6, .bytes[15] = 1};
+        breaker_probe_start(&fixture.prober, monotime_now());
+        assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
+        assert_int_equal(fixture.prober.results.attempt_count, 0);
+        assert_int_equal(fixture.prober.last_attempt_at.ns, 0);
+        fixture.prober.address = (struct address){.family = AF_INET, .bytes = {10, 0, 0, 1}};
+        breaker_probe_start(&fixture.prober, monotime_now()); /* no route: in vain */
+        assert_int_equal(fixture.prober.results.attempt_count, 1);
     }
-    assert_int_equal(bench.changes, 0);
-    finish(&bench);
+    assert_int_equal(fixture.changes, 0);
+    fixture_fini(&fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_any_word_is_an_answer),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_mute),
-        cmocka_unit_test(test_our_own_trouble),
+        cmocka_unit_test(test_any_data_or_eof_counts_as_answer),
+        cmocka_unit_test(test_records_refused_connection),
+        cmocka_unit_test(test_silent_peer_is_timed_from_first_probe),
+        cmocka_unit_test(test_local_error_does_not_count_against_peer),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,15 +13,16 @@
 
 #include "supervisord/configtest/configtest.h"
 
-#define RIGHT_ROUTERS "virtual_routers = ( { vrid = 51; addresses = ( \"198.51.100.100\" ); } );\n"
-#define RIGHT         "nodes = ( { name = \"here\"; address = \"198.51.100.77\"; } );\n" RIGHT_ROUTERS
+#define VALID_ROUTERS "virtual_routers = ( { vrid = 51; addresses = ( \"198.51.100.100\" ); } );\n"
+#define VALID_CONFIG                                                                               \
+    "nodes = ( { name = \"here\"; address = \"198.51.100.77\"; } );\n" VALID_ROUTERS
 
 struct outcome {
     int status;
     char *out, *err;
 };
 
-static struct outcome run(const char *text, bool dump)
+static struct outcome run_configtest(const char *text, bool dump)
 {
     char path[] = "/tmp/regha-configtest-XXXXXX";
     size_t out_bytes = 0, err_bytes = 0;
@@ -46,9 +47,9 @@ static void free_outcome(struct outcome *outcome)
     free(outcome->err);
 }
 
-static void test_valid(void **state)
+static void test_accepts_valid_config(void **state)
 {
-    struct outcome outcome = run(RIGHT, false);
+    struct outcome outcome = run_configtest(VALID_CONFIG, false);
 
     (void)state;
     assert_int_equal(outcome.status, CONFIGTEST_VALID);
@@ -60,7 +61,7 @@ static void test_valid(void **state)
 }
 
 /* While keys are being changed it must be seen what is sent, and what is understood. */
-static void test_keys(void **state)
+static void test_reports_cluster_keys_in_use(void **state)
 {
     static const char text[] = "397738f8aa6977c073b93ce22c3b9f9f"
                                "e4aae668a53f0cc0eac311868d5f7ea1\n";
@@ -82,19 +83,19 @@ static void test_keys(void **state)
              "cluster key: %s seals what this node says; what others seal with /a/old is "
              "understood, too\n",
              key);
-    struct outcome outcome = run(configuration, false);
+    struct outcome outcome = run_configtest(configuration, false);
     assert_int_equal(outcome.status, CONFIGTEST_VALID);
     assert_non_null(strstr(outcome.out, wanted));
     free_outcome(&outcome);
     unlink(key);
-    outcome = run(configuration, false);
+    outcome = run_configtest(configuration, false);
     assert_null(strstr(outcome.out, "cluster key"));
     free_outcome(&outcome);
 }
 
-static void test_invalid(void **state)
+static void test_rejects_invalid_config(void **state)
 {
-    struct outcome outcome = run("nodes = ();\n", false);
+    struct outcome outcome = run_configtest("nodes = ();\n", false);
 
     (void)state;
     assert_int_equal(outcome.status, CONFIGTEST_INVALID);
@@ -105,14 +106,14 @@ static void test_invalid(void **state)
 }
 
 /* The dump alone is on the output, so that it is a configuration again. */
-static void test_dump(void **state)
+static void test_dump_is_a_valid_config(void **state)
 {
-    struct outcome outcome = run(RIGHT, true);
+    struct outcome outcome = run_configtest(VALID_CONFIG, true);
 
     (void)state;
     assert_int_equal(outcome.status, CONFIGTEST_VALID);
     assert_non_null(strstr(outcome.err, ": configuration is valid\n"));
-    struct outcome again = run(outcome.out, true);
+    struct outcome again = run_configtest(outcome.out, true);
     assert_int_equal(again.status, CONFIGTEST_VALID);
     free_outcome(&again);
     free_outcome(&outcome);
@@ -120,8 +121,10 @@ static void test_dump(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_valid), cmocka_unit_test(test_keys),
-                                       cmocka_unit_test(test_invalid), cmocka_unit_test(test_dump)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_accepts_valid_config),
+                                       cmocka_unit_test(test_reports_cluster_keys_in_use),
+                                       cmocka_unit_test(test_rejects_invalid_config),
+                                       cmocka_unit_test(test_dump_is_a_valid_config)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

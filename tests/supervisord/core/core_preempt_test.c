@@ -17,25 +17,25 @@
 #define FORGET_NS (300 * NS_PER_S)
 
 /* The second node holds "registry", which is to be on the first one if that is well. */
-struct stage {
+struct context {
     struct core core;
     struct world_fixture fixture;
 };
 
 /* In place of the hand-over: who could take it is said here. */
-static int taker;
+static int candidate;
 
 REPLACE(core_handover_choose);
 REPLACE(core_handover_begin);
 
 int __wrap_core_handover_choose(const struct core *core, const struct world_router *router,
-                                int asked, struct monotime now)
+                                int requested_node, struct monotime now)
 {
     (void)core;
     (void)router;
     (void)now;
-    assert_int_equal(asked, HANDOVER_ANY_NODE);
-    return taker;
+    assert_int_equal(requested_node, HANDOVER_ANY_NODE);
+    return candidate;
 }
 
 int __wrap_core_handover_begin(struct core *core, struct world_router *router,
@@ -50,138 +50,138 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-static int setup(void **slot)
+static int setup(void **state)
 {
-    struct stage *stage = calloc(1, sizeof(*stage));
-    struct world_fixture *fixture = &stage->fixture;
+    struct context *context = calloc(1, sizeof(*context));
+    struct world_fixture *fixture = &context->fixture;
     struct err err;
 
-    world_fixture_init_well(fixture);
+    world_fixture_init_healthy(fixture);
     fixture->settings.policy.forget_ns = FORGET_NS;
     fixture->routers[0].settings.params.preempt = true;
     fixture->routers[0].settings.params.preempt_delay_ns = DELAY_NS;
-    taker = 0;
-    stage->core.world = fixture->world;
-    stage->core.key_count = 1;
-    assert_int_equal(loop_new(NS_PER_S, &stage->core.loop, &err), 0);
-    loop_timer_init(&stage->core.recheck_timer, "again", NULL, &stage->core);
-    *slot = stage;
+    candidate = 0;
+    context->core.world = fixture->world;
+    context->core.key_count = 1;
+    assert_int_equal(loop_new(NS_PER_S, &context->core.loop, &err), 0);
+    loop_timer_init(&context->core.recheck_timer, "again", NULL, &context->core);
+    *state = context;
     return 0;
 }
 
-static int teardown(void **slot)
+static int teardown(void **state)
 {
-    struct stage *stage = *slot;
+    struct context *context = *state;
 
-    loop_timer_cancel(stage->core.loop, &stage->core.recheck_timer);
-    loop_free(stage->core.loop);
-    free(stage);
+    loop_timer_cancel(context->core.loop, &context->core.recheck_timer);
+    loop_free(context->core.loop);
+    free(context);
     return 0;
 }
 
 /* Whether a hand-over to the first node is under way `after_ns`. */
-static bool gives(struct stage *stage, int64_t after_ns)
+static bool hands_over_at(struct context *context, int64_t after_ns)
 {
-    const struct monotime now = monotime_add(stage->fixture.now, after_ns);
-    const struct handover *handover = &stage->fixture.routers[0].handover;
+    const struct monotime now = monotime_add(context->fixture.now, after_ns);
+    const struct handover *handover = &context->fixture.routers[0].handover;
 
-    core_preempt_evaluate(&stage->core, &stage->fixture.routers[0], now);
+    core_preempt_evaluate(&context->core, &context->fixture.routers[0], now);
     return handover_is_in_progress(handover) && handover->target == 0;
 }
 
-static void it_is_given_after_the_delay(void **slot)
+static void hands_over_after_preempt_delay(void **state)
 {
-    struct stage *stage = *slot;
+    struct context *context = *state;
 
-    assert_false(gives(stage, 0));
-    assert_int_equal(stage->core.recheck_timer.deadline.ns, stage->fixture.now.ns + DELAY_NS);
-    assert_false(gives(stage, DELAY_NS - 1));
-    assert_true(gives(stage, DELAY_NS));
+    assert_false(hands_over_at(context, 0));
+    assert_int_equal(context->core.recheck_timer.deadline.ns, context->fixture.now.ns + DELAY_NS);
+    assert_false(hands_over_at(context, DELAY_NS - 1));
+    assert_true(hands_over_at(context, DELAY_NS));
 }
 
-static void one_that_falls_ill_meanwhile_begins_anew(void **slot)
+static void delay_restarts_if_candidate_becomes_unfit(void **state)
 {
-    struct stage *stage = *slot;
+    struct context *context = *state;
 
-    assert_false(gives(stage, 0));
-    taker = -1;
-    assert_false(gives(stage, DELAY_NS));
-    taker = 0;
-    assert_false(gives(stage, DELAY_NS));
-    assert_false(gives(stage, 2 * DELAY_NS - 1));
-    assert_true(gives(stage, 2 * DELAY_NS));
+    assert_false(hands_over_at(context, 0));
+    candidate = -1;
+    assert_false(hands_over_at(context, DELAY_NS));
+    candidate = 0;
+    assert_false(hands_over_at(context, DELAY_NS));
+    assert_false(hands_over_at(context, 2 * DELAY_NS - 1));
+    assert_true(hands_over_at(context, 2 * DELAY_NS));
 }
 
-static void one_with_which_it_failed_waits(void **slot)
+static void backs_off_after_failed_handover(void **state)
 {
-    struct stage *stage = *slot;
-    struct handover *handover = &stage->fixture.routers[0].handover;
+    struct context *context = *state;
+    struct handover *handover = &context->fixture.routers[0].handover;
 
-    *handover = (struct handover){.phase = HANDOVER_FAILED, .since = stage->fixture.now};
-    assert_false(gives(stage, FORGET_NS - 1));
-    assert_false(gives(stage, FORGET_NS));
-    assert_true(gives(stage, FORGET_NS + DELAY_NS));
+    *handover = (struct handover){.phase = HANDOVER_FAILED, .since = context->fixture.now};
+    assert_false(hands_over_at(context, FORGET_NS - 1));
+    assert_false(hands_over_at(context, FORGET_NS));
+    assert_true(hands_over_at(context, FORGET_NS + DELAY_NS));
 }
 
 /* It went all the same, and is back here: that is another matter. */
-static void one_of_a_former_time_does_not_count(void **slot)
+static void ignores_failure_from_earlier_active_period(void **state)
 {
-    struct stage *stage = *slot;
-    struct world_router *router = &stage->fixture.routers[0];
+    struct context *context = *state;
+    struct world_router *router = &context->fixture.routers[0];
 
-    router->handover = (struct handover){.phase = HANDOVER_FAILED, .since = stage->fixture.now};
-    router->status.since_ns = stage->fixture.now.ns + 1;
-    assert_false(gives(stage, 1));
-    assert_true(gives(stage, 1 + DELAY_NS));
+    router->handover = (struct handover){.phase = HANDOVER_FAILED, .since = context->fixture.now};
+    router->status.since_ns = context->fixture.now.ns + 1;
+    assert_false(hands_over_at(context, 1));
+    assert_true(hands_over_at(context, 1 + DELAY_NS));
 }
 
-static void it_stays(void **slot)
+static void no_preemption_unless_all_conditions_hold(void **state)
 {
-    struct stage *stage = *slot;
-    struct world_router *router = &stage->fixture.routers[0];
+    struct context *context = *state;
+    struct world_router *router = &context->fixture.routers[0];
 
     router->settings.params.preempt_delay_ns = 0;
     router->settings.params.preempt = false;
-    assert_false(gives(stage, 1));
+    assert_false(hands_over_at(context, 1));
     router->settings.params.preempt = true;
-    stage->fixture.peers[0].settings.priority = router->settings.params.priority;
-    assert_false(gives(stage, 1));
-    stage->fixture.peers[0].settings.priority++;
-    stage->fixture.routers[0].pinned_until = monotime_add(stage->fixture.now, NS_PER_S);
-    assert_false(gives(stage, 1));
-    stage->fixture.routers[0].pinned_until = (struct monotime){0};
-    stage->core.world.operator.mode = OPERATOR_MAINTENANCE; /* which hands over by itself */
-    assert_false(gives(stage, 1));
-    stage->core.world.operator.mode = OPERATOR_READY;
-    stage->core.key_count = 0; /* then the election decides */
-    assert_false(gives(stage, 1));
-    stage->core.key_count = 1;
-    stage->fixture.peers[0].status.settings_hash = 7; /* it may want the same of this node */
-    assert_false(gives(stage, 1));
-    stage->fixture.peers[0].status.settings_hash = stage->fixture.settings.text_hash;
-    assert_true(gives(stage, 1));
+    context->fixture.peers[0].settings.priority = router->settings.params.priority;
+    assert_false(hands_over_at(context, 1));
+    context->fixture.peers[0].settings.priority++;
+    context->fixture.routers[0].pinned_until = monotime_add(context->fixture.now, NS_PER_S);
+    assert_false(hands_over_at(context, 1));
+    context->fixture.routers[0].pinned_until = (struct monotime){0};
+    context->core.world.operator.mode = OPERATOR_MAINTENANCE; /* which hands over by itself */
+    assert_false(hands_over_at(context, 1));
+    context->core.world.operator.mode = OPERATOR_READY;
+    context->core.key_count = 0; /* then the election decides */
+    assert_false(hands_over_at(context, 1));
+    context->core.key_count = 1;
+    context->fixture.peers[0].status.settings_hash = 7; /* it may want the same of this node */
+    assert_false(hands_over_at(context, 1));
+    context->fixture.peers[0].status.settings_hash = context->fixture.settings.text_hash;
+    assert_true(hands_over_at(context, 1));
 }
 
 /* To whom nobody hands over, and where there is nothing to get ready, the election is quicker. */
-static void the_election_decides(void **slot)
+static void preempts_by_election_if_no_handover_applies(void **state)
 {
-    struct stage *stage = *slot;
-    struct world_router *router = &stage->fixture.routers[0];
+    struct context *context = *state;
+    struct world_router *router = &context->fixture.routers[0];
 
-    assert_false(core_preempt_by_election(&stage->core, router));
-    assert_true(core_preempt_by_election(&stage->core,
-                                         &stage->fixture.routers[1])); /* nothing follows it */
+    assert_false(core_preempt_by_election(&context->core, router));
+    assert_true(core_preempt_by_election(&context->core,
+                                         &context->fixture.routers[1])); /* nothing follows it */
     router->status.state = VRRP_BACKUP;
-    router->status.active = stage->fixture.peers[0].settings.address;
-    assert_false(core_preempt_by_election(&stage->core, router));
+    router->status.active = context->fixture.peers[0].settings.address;
+    assert_false(core_preempt_by_election(&context->core, router));
     router->status.active.bytes[3] = 200;
-    assert_true(core_preempt_by_election(&stage->core, router));
+    assert_true(core_preempt_by_election(&context->core, router));
     router->eligible = false; /* nobody hands over to it, and it may be the better of two */
-    router->status.active = stage->fixture.peers[0].settings.address;
-    assert_true(core_preempt_by_election(&stage->core, router));
+    router->status.active = context->fixture.peers[0].settings.address;
+    assert_true(core_preempt_by_election(&context->core, router));
     router->eligible = true;
     router->status.active = (struct address){0}; /* nobody is heard yet: it may be a node */
-    assert_false(core_preempt_by_election(&stage->core, router));
+    assert_false(core_preempt_by_election(&context->core, router));
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -189,9 +189,12 @@ static void the_election_decides(void **slot)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROW(it_is_given_after_the_delay),         ROW(one_that_falls_ill_meanwhile_begins_anew),
-        ROW(one_with_which_it_failed_waits),      ROW(it_stays),
-        ROW(one_of_a_former_time_does_not_count), ROW(the_election_decides),
+        ROW(hands_over_after_preempt_delay),
+        ROW(delay_restarts_if_candidate_becomes_unfit),
+        ROW(backs_off_after_failed_handover),
+        ROW(no_preemption_unless_all_conditions_hold),
+        ROW(ignores_failure_from_earlier_active_period),
+        ROW(preempts_by_election_if_no_handover_applies),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

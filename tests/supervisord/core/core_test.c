@@ -14,7 +14,7 @@
 
 #include "base/macro.h"
 
-#define FORMER 7 /* hash of the text that runs */
+#define RUNNING_HASH 7 /* hash of the text that runs */
 
 static const char nodes[] =
     "nodes = ( { name = \"n1\"; address = \"192.0.2.11\"; } );\n"
@@ -24,8 +24,8 @@ static const char registries[] = "registries = ( { name = \"one\"; config = \"/e
 
 static const struct {
     const char *rule, *policy;
-    bool has_mistake;
-    const char *said, *postponed;
+    bool has_error;
+    const char *message, *postponed;
 } rows[] = {
     {"a mistake", "one nobody /bin/true\n", true, "nodez", "nodez"},
     {"what only root may allow", "# name user binary\n", false, "systemctl reload reghad",
@@ -42,39 +42,40 @@ static void write_file(const char *path, const char *first, const char *second, 
 }
 
 /* Who looks for the reason finds it. */
-static void check(struct core *core, size_t at)
+static void expect_check_message(struct core *core, size_t row_index)
 {
-    char *said = NULL;
-    size_t said_bytes;
-    FILE *const out = open_memstream(&said, &said_bytes);
+    char *message = NULL;
+    size_t message_bytes;
+    FILE *const out = open_memstream(&message, &message_bytes);
 
     assert_non_null(out);
     const int failed = core_check(core, out);
     fclose(out);
-    if ((failed < 0) != rows[at].has_mistake || !strstr(said, rows[at].said))
-        fail_msg("%s: the check says %d, %s", rows[at].rule, failed, said);
-    free(said);
+    if ((failed < 0) != rows[row_index].has_error || !strstr(message, rows[row_index].message))
+        fail_msg("%s: the check says %d, %s", rows[row_index].rule, failed, message);
+    free(message);
 }
 
-static void refuse(struct core *core, size_t at)
+static void expect_reload_rejected(struct core *core, size_t row_index)
 {
     struct err err;
 
     write_file(core->world.settings_path, nodes, registries,
-               rows[at].has_mistake ? "nodez = 1;\n" : "");
-    write_file(core->policy_path, rows[at].policy, "", "");
+               rows[row_index].has_error ? "nodez = 1;\n" : "");
+    write_file(core->policy_path, rows[row_index].policy, "", "");
     assert_true(core_reload(core, monotime_now(), &err) < 0);
-    if (!strstr(core->world.reload.errors, rows[at].said))
-        fail_msg("%s: said %s", rows[at].rule, core->world.reload.errors);
+    if (!strstr(core->world.reload.errors, rows[row_index].message))
+        fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
     core_rederive_settings(core, monotime_now());
-    if (core->world.settings->text_hash != FORMER ||
-        !strstr(core->postponed_reason, rows[at].postponed))
-        fail_msg("%s: a registry's change applies it: %s", rows[at].rule, core->postponed_reason);
-    check(core, at);
+    if (core->world.settings->text_hash != RUNNING_HASH ||
+        !strstr(core->postponed_reason, rows[row_index].postponed))
+        fail_msg("%s: a registry's change applies it: %s", rows[row_index].rule,
+                 core->postponed_reason);
+    expect_check_message(core, row_index);
 }
 
 /* The wall clock is set an hour ahead and a day back: an hour's pause ends an hour after it was said. */
-static void test_pause_and_clock(void **unused)
+static void test_pause_survives_wall_clock_jumps(void **unused)
 {
     const int64_t hour_ns = 3600 * NS_PER_S, wall_ns = INT64_C(1795360800) * NS_PER_S;
     struct core core = {.world = {.wall_ns = wall_ns}};
@@ -93,32 +94,32 @@ static void test_pause_and_clock(void **unused)
     assert_int_equal(state->paused_until_wall_ns, OPERATOR_FOREVER);
 }
 
-static void test_refused(void **unused)
+static void test_rejected_config_is_never_applied(void **unused)
 {
-    char folder[] = "/tmp/regha-core.XXXXXX", path[64], policy[64];
-    struct settings former = {.text_hash = FORMER};
-    struct core core = {.policy_path = policy, .world = {.settings = &former}};
+    char dir[] = "/tmp/regha-core.XXXXXX", path[64], policy[64];
+    struct settings running = {.text_hash = RUNNING_HASH};
+    struct core core = {.policy_path = policy, .world = {.settings = &running}};
 
     (void)unused;
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/regha.conf", folder);
-    snprintf(policy, sizeof(policy), "%s/policy", folder);
+    assert_non_null(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/regha.conf", dir);
+    snprintf(policy, sizeof(policy), "%s/policy", dir);
     core.world.settings_path = path;
     core.world.events = calloc(WORLD_EVENTS, sizeof(*core.world.events));
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        refuse(&core, at);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        expect_reload_rejected(&core, i);
     free(core.world.reload.errors);
     free(core.world.events);
     unlink(path);
     unlink(policy);
-    rmdir(folder);
+    rmdir(dir);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pause_and_clock),
-        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_pause_survives_wall_clock_jumps),
+        cmocka_unit_test(test_rejected_config_is_never_applied),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

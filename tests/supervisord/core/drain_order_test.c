@@ -12,7 +12,7 @@
 
 #include "base/macro.h"
 
-static void test_units(void **state)
+static void test_finds_unit_in_cgroup_line(void **state)
 {
     static const struct {
         const char *line, *unit;
@@ -33,15 +33,15 @@ static void test_units(void **state)
     char unit[DRAIN_ORDER_UNIT_BYTES];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const bool found = drain_order_unit(rows[at].line, unit);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const bool found = drain_order_unit(rows[i].line, unit);
 
-        if (found != (rows[at].unit != NULL) || (found && strcmp(unit, rows[at].unit) != 0))
-            fail_msg("%s: %s", rows[at].line, found ? unit : "none");
+        if (found != (rows[i].unit != NULL) || (found && strcmp(unit, rows[i].unit) != 0))
+            fail_msg("%s: %s", rows[i].line, found ? unit : "none");
     }
 }
 
-static void test_drop_ins(void **state)
+static void test_finds_unit_in_after_directive(void **state)
 {
     static const char text[] =
         "[Unit]\n# After=other.service\nAfter=my-minio.service minio@data.service\n"
@@ -61,8 +61,8 @@ static void test_drop_ins(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_units),
-                                       cmocka_unit_test(test_drop_ins)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_finds_unit_in_cgroup_line),
+                                       cmocka_unit_test(test_finds_unit_in_after_directive)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #include "supervisord/core/evidence/gather.h"
 #include "tests/supervisord/world_fixture.h"
 
-#define BOTH (ROLE_STORE_READ | ROLE_STORE_WRITE)
+#define READ_AND_WRITE (ROLE_STORE_READ | ROLE_STORE_WRITE)
 
 static const struct row {
     const char *rule;
@@ -24,7 +24,7 @@ static const struct row {
         enum probe_health health;
     } wanted[2];
 } rows[] = {
-    {"well", true, PROBE_UP, PROBE_ABILITY_YES, 1, {{BOTH, PROBE_UP}}},
+    {"well", true, PROBE_UP, PROBE_ABILITY_YES, 1, {{READ_AND_WRITE, PROBE_UP}}},
     {"reads work, writes do not",
      true,
      PROBE_DOWN,
@@ -37,8 +37,18 @@ static const struct row {
      PROBE_ABILITY_NO,
      2,
      {{ROLE_STORE_WRITE, PROBE_DOWN}, {ROLE_STORE_READ, PROBE_DOWN}}},
-    {"of reads nothing is known", true, PROBE_DOWN, PROBE_ABILITY_UNKNOWN, 1, {{BOTH, PROBE_DOWN}}},
-    {"not yet known", true, PROBE_UNKNOWN, PROBE_ABILITY_UNKNOWN, 1, {{BOTH, PROBE_UNKNOWN}}},
+    {"of reads nothing is known",
+     true,
+     PROBE_DOWN,
+     PROBE_ABILITY_UNKNOWN,
+     1,
+     {{READ_AND_WRITE, PROBE_DOWN}}},
+    {"not yet known",
+     true,
+     PROBE_UNKNOWN,
+     PROBE_ABILITY_UNKNOWN,
+     1,
+     {{READ_AND_WRITE, PROBE_UNKNOWN}}},
     {"nothing is written", false, PROBE_DOWN, PROBE_ABILITY_NO, 1, {{ROLE_STORE_READ, PROBE_DOWN}}},
 };
 
@@ -57,7 +67,7 @@ static void gather(const struct row *row, struct world_fixture *fixture, struct 
 }
 
 /* What is read counts from when that changed, however long the writes have failed. */
-static void test_reads_change(void **unused)
+static void test_read_state_has_own_change_time(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -74,7 +84,7 @@ static void test_reads_change(void **unused)
     assert_int_equal(got.evidence.stores[3].shared.failure_started.ns, bucket->readable_changed.ns);
 }
 
-static void test_full(void **unused)
+static void test_full_storage_is_not_write_evidence(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -88,13 +98,13 @@ static void test_full(void **unused)
 }
 
 /* A registry that has served for some time without a failure has not failed here any more. */
-static void test_mended(void **unused)
+static void test_registry_recovers_after_stable_period(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
 
     (void)unused;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     struct probe_state *ready = &fixture.probes.states[3];
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
@@ -110,13 +120,13 @@ static void test_mended(void **unused)
 }
 
 /* A registry with a new configuration is not restarted just before it has the former one back. */
-static void test_trial(void **unused)
+static void test_bundle_trial_extends_start_timeout(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
 
     (void)unused;
-    world_fixture_init_well(&fixture);
+    world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
@@ -126,33 +136,33 @@ static void test_trial(void **unused)
     assert_true(got.evidence.registries[0].start_timeout_ns > usual_ns);
 }
 
-static void test_buckets(void **unused)
+static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct world_fixture fixture;
         struct gather got;
 
         world_fixture_init(&fixture);
-        gather(&rows[at], &fixture, &got);
+        gather(&rows[i], &fixture, &got);
         /* Two of MinIO's are shared: the write and the read quorum. */
-        if (got.evidence.store_count != 2 + rows[at].count)
-            fail_msg("%s: %zu stores", rows[at].rule, got.evidence.store_count);
+        if (got.evidence.store_count != 2 + rows[i].count)
+            fail_msg("%s: %zu stores", rows[i].rule, got.evidence.store_count);
         assert_int_equal(got.evidence.stores[0].uses, ROLE_STORE_WRITE);
         assert_int_equal(got.evidence.stores[1].uses, ROLE_STORE_READ);
-        for (size_t which = 0; which < rows[at].count; which++) {
-            const struct role_store *store = &got.evidence.stores[2 + which];
+        for (size_t store_index = 0; store_index < rows[i].count; store_index++) {
+            const struct role_store *store = &got.evidence.stores[2 + store_index];
 
-            if (store->uses != rows[at].wanted[which].uses ||
-                store->shared.health != rows[at].wanted[which].health)
-                fail_msg("%s: store %zu: uses %u, health %d", rows[at].rule, which, store->uses,
-                         (int)store->shared.health);
+            if (store->uses != rows[i].wanted[store_index].uses ||
+                store->shared.health != rows[i].wanted[store_index].health)
+                fail_msg("%s: store %zu: uses %u, health %d", rows[i].rule, store_index,
+                         store->uses, (int)store->shared.health);
         }
     }
 }
 
 /* What one of a group requires, and what follows it, is judged for all of them, each once. */
-static void test_groups(void **unused)
+static void test_group_merges_evidence_of_members(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -160,12 +170,12 @@ static void test_groups(void **unused)
     (void)unused;
     world_fixture_init(&fixture);
     struct core core = {.world = fixture.world};
-    struct settings_router *lead = &fixture.routers[0].settings;
+    struct settings_router *leader = &fixture.routers[0].settings;
     struct settings_router *other = &fixture.routers[1].settings;
 
-    for (size_t at = 0; at < 2; at++)
-        snprintf(other->requires[at], sizeof(other->requires[at]), "%s",
-                 at == 0 ? lead->requires[0] : fixture.probes.states[1].params.name);
+    for (size_t i = 0; i < 2; i++)
+        snprintf(other->requires[i], sizeof(other->requires[i]), "%s",
+                 i == 0 ? leader->requires[0] : fixture.probes.states[1].params.name);
     other->require_count = 2;
     snprintf(fixture.registries[0].settings.follows, VRRP_PARAMS_NAME_BYTES, "%s",
              other->params.name);
@@ -182,7 +192,7 @@ static void test_groups(void **unused)
 }
 
 /* What people keep stopped here is evidence, and what they only keep from pushes is none. */
-static void test_words(void **unused)
+static void test_stop_override_is_evidence(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -190,20 +200,20 @@ static void test_words(void **unused)
     (void)unused;
     world_fixture_init(&fixture);
     struct core core = {.world = fixture.world};
-    struct operator_registry *word =
+    struct operator_registry *override =
         operator_add_registry(&core.world.operator, fixture.registries[0].settings.params.name);
 
-    word->write = OPERATOR_WRITE_READONLY;
+    override->write = OPERATOR_WRITE_READONLY;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.registries[0].is_stopped_by_operator);
-    word->run = OPERATOR_RUN_STOP;
+    override->run = OPERATOR_RUN_STOP;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.registry_count = 1;
     fixture.peers[0].status.registries[0] = (struct peer_status_registry){
-        .name_hash = peer_status_hash(word->name), .failed_age_ns = PEER_STATUS_NEVER};
+        .name_hash = peer_status_hash(override->name), .failed_age_ns = PEER_STATUS_NEVER};
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.evidence.peers[0].stopped_mask, 0);
     fixture.peers[0].status.registries[0].flags = PEER_STATUS_STOPPED;
@@ -212,7 +222,7 @@ static void test_words(void **unused)
 }
 
 /* Where reghad is away and no frame comes the adverts tell who holds the address. */
-static void test_holder(void **unused)
+static void test_adverts_identify_unreachable_active_peer(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -239,7 +249,7 @@ static void test_holder(void **unused)
 
 /* A read fails, and the store behind it may be to blame; where people had that probe be silent
  * other nodes may know better. */
-static void test_disabled(void **unused)
+static void test_peers_substitute_for_disabled_storage_probe(void **unused)
 {
     struct world_fixture fixture;
     struct gather got;
@@ -247,22 +257,24 @@ static void test_disabled(void **unused)
     (void)unused;
     world_fixture_init(&fixture);
     struct core core = {.world = fixture.world};
-    struct probe_state *read = &fixture.probes.states[3], *behind = &fixture.probes.states[1];
+    struct probe_state *read_probe = &fixture.probes.states[3],
+                       *storage_probe = &fixture.probes.states[1];
     struct world_node *other = &fixture.peers[0];
 
-    assert_string_equal(fixture.routers[0].settings.requires[0], read -> params.name);
-    snprintf(read->params.depends, sizeof(read->params.depends), "%s", behind->params.name);
-    read->failure_started = monotime_add(fixture.now, -100 * NS_PER_S);
-    behind->health = PROBE_UNKNOWN;
+    assert_string_equal(fixture.routers[0].settings.requires[0], read_probe -> params.name);
+    snprintf(read_probe->params.depends, sizeof(read_probe->params.depends), "%s",
+             storage_probe->params.name);
+    read_probe->failure_started = monotime_add(fixture.now, -100 * NS_PER_S);
+    storage_probe->health = PROBE_UNKNOWN;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt);
-    behind->health = PROBE_NOT_APPLICABLE;
+    storage_probe->health = PROBE_NOT_APPLICABLE;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* nobody knows */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
-    other->status.probes[0] = (struct peer_status_probe){peer_status_hash(behind->params.name),
-                                                         PROBE_UP, 0, PEER_STATUS_NEVER, 0};
+    other->status.probes[0] = (struct peer_status_probe){
+        peer_status_hash(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     other->contradicts_since[0] = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt); /* what failed with it recovers */
@@ -274,11 +286,15 @@ static void test_disabled(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_mended),  cmocka_unit_test(test_trial),
-        cmocka_unit_test(test_buckets), cmocka_unit_test(test_reads_change),
-        cmocka_unit_test(test_full),    cmocka_unit_test(test_groups),
-        cmocka_unit_test(test_words),   cmocka_unit_test(test_holder),
-        cmocka_unit_test(test_disabled)};
+        cmocka_unit_test(test_registry_recovers_after_stable_period),
+        cmocka_unit_test(test_bundle_trial_extends_start_timeout),
+        cmocka_unit_test(test_bucket_probe_yields_read_and_write_evidence),
+        cmocka_unit_test(test_read_state_has_own_change_time),
+        cmocka_unit_test(test_full_storage_is_not_write_evidence),
+        cmocka_unit_test(test_group_merges_evidence_of_members),
+        cmocka_unit_test(test_stop_override_is_evidence),
+        cmocka_unit_test(test_adverts_identify_unreachable_active_peer),
+        cmocka_unit_test(test_peers_substitute_for_disabled_storage_probe)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,8 +24,8 @@
 
 REPLACE(launcher_send_with_fd);
 
-#define CLOSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
-#define WAITS  "(waits)"
+#define FULLY_PAUSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
+#define PENDING      "(waits)"
 
 static struct core *const core = &core_fixture.core;
 static struct world *const world = &core_fixture.core.world;
@@ -33,13 +33,13 @@ static struct world_registry *const registry = &core_fixture.world.registries[0]
 static struct gc_gate *gate;
 static struct gc_order order;
 static struct monotime now;
-static char said[ERR_TEXT_BYTES], folder[32], note[48];
+static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* that the launcher was asked for */
 
-int __wrap_launcher_send_with_fd(struct core *asker, const struct wire_layout *layout,
+int __wrap_launcher_send_with_fd(struct core *caller, const struct wire_layout *layout,
                                  const void *goal, int fd)
 {
-    (void)asker;
+    (void)caller;
     (void)layout;
     (void)goal;
     (void)fd;
@@ -47,32 +47,32 @@ int __wrap_launcher_send_with_fd(struct core *asker, const struct wire_layout *l
     return 0;
 }
 
-static void take_result(void *owner, const char *refusal)
+static void record_result(void *owner, const char *refusal)
 {
     (void)owner;
-    snprintf(said, sizeof(said), "%s", refusal);
+    snprintf(last_reply, sizeof(last_reply), "%s", refusal);
     loop_stop(core->loop, 0);
 }
 
-static void take_answer(void *owner, uint64_t call, const char *refusal)
+static void record_reply(void *owner, uint64_t call, const char *refusal)
 {
     (void)call;
-    take_result(owner, refusal);
+    record_result(owner, refusal);
 }
 
-static const char *give(enum gc_order_kind kind)
+static const char *send_order(enum gc_order_kind kind)
 {
     order.kind = (uint8_t)kind;
-    take_result(NULL, WAITS);
-    gc_gate_handle_order(gate, &order, (struct gc_gate_client){take_answer, NULL, 0}, now);
-    return said;
+    record_result(NULL, PENDING);
+    gc_gate_handle_order(gate, &order, (struct gc_gate_client){record_reply, NULL, 0}, now);
+    return last_reply;
 }
 
-static const char *step(int64_t span_ns)
+static const char *advance_time(int64_t duration_ns)
 {
-    now = monotime_add(now, span_ns);
+    now = monotime_add(now, duration_ns);
     gc_gate_step(gate, now);
-    return said;
+    return last_reply;
 }
 
 static int set_up(void **state)
@@ -81,19 +81,19 @@ static int set_up(void **state)
 
     (void)state;
     core_fixture_init();
-    world_fixture_init_well(&core_fixture.world);
+    world_fixture_init_healthy(&core_fixture.world);
     *world = core_fixture.world.world;
     command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
     core->may_send_goals = registry->settings.drains = registry->is_sent = registry->sent.run =
         true;
     snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
-    snprintf(folder, sizeof(folder), "/tmp/regha-gate-XXXXXX");
-    assert_non_null(mkdtemp(folder));
-    snprintf(note, sizeof(note), "%s/gc-closed", folder);
+    snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
+    assert_non_null(mkdtemp(dir));
+    snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
-    gate = gc_gate_new(core, folder, now);
+    gate = gc_gate_new(core, dir, now);
     order = (struct gc_order){.token = 7, .span_ns = NS_PER_HOUR};
     gc_precondition_fill_order(world, registry, &order);
     return 0;
@@ -105,73 +105,74 @@ static int tear_down(void **state)
     gc_coordinator_free(core);
     gc_gate_free(gate);
     loop_free(core->loop);
-    unlink(note);
-    rmdir(folder);
+    unlink(marker_path);
+    rmdir(dir);
     return 0;
 }
 
 /* Up to the step that would find it closed. */
-static void end_registry(void)
+static void pause_and_stop_registry(void)
 {
-    assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
-    step(NS_PER_MS);
+    assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
+    advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
     core->holds = (struct holds){.status.held = true, .confirmed_goal_at = now};
-    step(0);
-    step(100 * NS_PER_MS);
-    assert_int_equal(world->gc_pause.effects, CLOSED);
+    advance_time(0);
+    advance_time(100 * NS_PER_MS);
+    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
     registry->sent.run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
     registry->status.cause = REGISTRY_CAUSE_ASKED;
     registry->status.exits[REGISTRY_CAUSE_ASKED]++;
-    assert_string_equal(step(0), WAITS); /* that status may be an old one */
+    assert_string_equal(advance_time(0), PENDING); /* that status may be an old one */
     registry->status.read_serial = UINT32_MAX;
 }
 
-static const char *keep(void)
+static const char *send_keep_order(void)
 {
-    for (give(GC_ORDER_KEEP); strcmp(said, WAITS) == 0;)
+    for (send_order(GC_ORDER_KEEP); strcmp(last_reply, PENDING) == 0;)
         loop_run(core->loop);
-    return said;
+    return last_reply;
 }
 
-#define WHILE(place, value, result, words)                                                         \
+#define EXPECT_WITH_VALUE(lvalue, value, result, message)                                          \
     do {                                                                                           \
-        const __typeof__(place) former = place;                                                    \
-        place = value;                                                                             \
-        assert_non_null(strstr(result, words));                                                    \
-        place = former;                                                                            \
+        const __typeof__(lvalue) saved = lvalue;                                                   \
+        lvalue = value;                                                                            \
+        assert_non_null(strstr(result, message));                                                  \
+        lvalue = saved;                                                                            \
     } while (0)
-#define REFUSES(place, value, words) WHILE(place, value, give(GC_ORDER_CLOSE), words)
+#define EXPECT_PAUSE_REFUSED(lvalue, value, message)                                               \
+    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_ORDER_CLOSE), message)
 
-static void each_doubt_refuses(void **state)
+static void pause_is_refused_if_any_precondition_fails(void **state)
 {
     struct probe_state *probe = &core_fixture.world.probes.states[0];
     struct world_registry other = *registry, *both[] = {registry, &other};
 
     (void)state;
-    assert_string_equal(give(GC_ORDER_ASK), "");
+    assert_string_equal(send_order(GC_ORDER_ASK), "");
     probe->params.type = PROBE_TYPE_MINIO;
-    REFUSES(probe->health, PROBE_DOWN, "is down");
-    REFUSES(probe->healing_drives, 1, "healing");
-    REFUSES(world->breakers.in_doubt, true, "silent");
-    REFUSES(world->breakers.peers[0].is_refusing, true, "degraded");
-    REFUSES(world->has_no_key, true, "no cluster key");
-    REFUSES(world->nodes[2]->reachable, false, "n3 is not heard");
-    REFUSES(world->nodes[2]->settings.witness, true, "list of nodes");
-    REFUSES(world->processes[WORLD_LAUNCHER].connected, false, "is away");
-    REFUSES(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
-    REFUSES(order.bundle[0], 'x', "bundle");
-    REFUSES(order.registry[0], 'x', "not known");
-    REFUSES(registry->settings.drains, false, "draintimeout");
-    REFUSES(registry->status.draining_pid, 1, "former process");
+    EXPECT_PAUSE_REFUSED(probe->health, PROBE_DOWN, "is down");
+    EXPECT_PAUSE_REFUSED(probe->healing_drives, 1, "healing");
+    EXPECT_PAUSE_REFUSED(world->breakers.in_doubt, true, "silent");
+    EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing, true, "degraded");
+    EXPECT_PAUSE_REFUSED(world->has_no_key, true, "no cluster key");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->reachable, false, "n3 is not heard");
+    EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.witness, true, "list of nodes");
+    EXPECT_PAUSE_REFUSED(world->processes[WORLD_LAUNCHER].connected, false, "is away");
+    EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
+    EXPECT_PAUSE_REFUSED(order.bundle[0], 'x', "bundle");
+    EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
+    EXPECT_PAUSE_REFUSED(registry->settings.drains, false, "draintimeout");
+    EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
     registry->status.pid = 0;
-    REFUSES(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");
+    EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");
     world->registries = both;
-    REFUSES(world->registry_count, 2, "same storage");
-    give(GC_ORDER_OPEN);
-    assert_string_equal(give(GC_ORDER_CLOSE), "that close is over");
+    EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
+    send_order(GC_ORDER_OPEN);
+    assert_string_equal(send_order(GC_ORDER_CLOSE), "that close is over");
     assert_int_equal(world->gc_pause.effects, 0);
 }
 
@@ -207,99 +208,101 @@ static void second_writer_is_found_through_the_environment(void **state)
     world->registries = both;
     run_on_bucket(registry->settings.params.config, "images", "images");
     run_on_bucket("/other.yml", "placeholder", "images");
-    REFUSES(world->registry_count, 2, "same storage");
+    EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     run_on_bucket("/other.yml", "images", "elsewhere");
     world->registry_count = 2;
-    assert_string_equal(give(GC_ORDER_ASK), "");
+    assert_string_equal(send_order(GC_ORDER_ASK), "");
     world->registry_count = 1;
 }
 
-static void closed_when_the_process_is_gone_and_until_the_deadline(void **state)
+static void pause_lasts_from_registry_exit_until_deadline(void **state)
 {
     struct kernel_hold_goal goal;
 
     (void)state;
-    end_registry();
-    WHILE(registry->status.state, REGISTRY_STOPPING, step(0), WAITS);
-    WHILE(registry->status.draining_pid, 1, step(0), WAITS);
-    assert_string_equal(step(0), "");
+    pause_and_stop_registry();
+    EXPECT_WITH_VALUE(registry->status.state, REGISTRY_STOPPING, advance_time(0), PENDING);
+    EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
+    assert_string_equal(advance_time(0), "");
     holds_collect(world, &goal);
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
-    REFUSES(order.token, 8, "earlier close");
-    WHILE(order.token, 8, give(GC_ORDER_KEEP), "not stayed closed");
-    WHILE(order.token, 8, give(GC_ORDER_OPEN), "");
-    assert_int_equal(world->gc_pause.effects, CLOSED);
-    step(order.span_ns);
-    assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
-    step(NS_PER_MINUTE);
+    EXPECT_PAUSE_REFUSED(order.token, 8, "earlier close");
+    EXPECT_WITH_VALUE(order.token, 8, send_order(GC_ORDER_KEEP), "not stayed closed");
+    EXPECT_WITH_VALUE(order.token, 8, send_order(GC_ORDER_OPEN), "");
+    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
+    advance_time(order.span_ns);
+    assert_string_equal(send_order(GC_ORDER_KEEP), "it has not stayed closed");
+    advance_time(NS_PER_MINUTE);
     assert_int_equal(world->gc_pause.effects, 0);
 }
 
-static void read_only_when_the_registry_says_so(void **state)
+static void readonly_pause_waits_for_readonly_registry(void **state)
 {
     (void)state;
     order.readonly = true;
     registry->status.read_serial = UINT32_MAX;
-    assert_string_equal(give(GC_ORDER_CLOSE), WAITS);
+    assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
-    WHILE(registry->status.readonly, true, step(0), WAITS); /* the launcher is not told yet */
+    EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
+                      PENDING); /* the launcher is not told yet */
     registry->sent.readonly = true;
-    assert_string_equal(step(0), WAITS); /* the process that writes still runs */
+    assert_string_equal(advance_time(0), PENDING); /* the process that writes still runs */
     registry->status.readonly = true;
-    WHILE(registry->status.draining_pid, 1, step(0), WAITS);
-    assert_string_equal(step(0), "");
-    WHILE(registry->status.readonly, false, give(GC_ORDER_KEEP), "not stayed closed");
-    assert_string_equal(keep(), "");
-    give(GC_ORDER_OPEN);
+    EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
+    assert_string_equal(advance_time(0), "");
+    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_ORDER_KEEP),
+                      "not stayed closed");
+    assert_string_equal(send_keep_order(), "");
+    send_order(GC_ORDER_OPEN);
     assert_int_equal(world->gc_pause.effects, 0);
 }
 
-static void a_killed_registry_is_no_close(void **state)
+static void pause_fails_if_registry_was_killed(void **state)
 {
     (void)state;
-    end_registry();
-    WHILE(registry->status.cause, REGISTRY_CAUSE_KILLED, step(0), "good order");
+    pause_and_stop_registry();
+    EXPECT_WITH_VALUE(registry->status.cause, REGISTRY_CAUSE_KILLED, advance_time(0), "good order");
 }
 
-static void the_next_reghad_stays_closed(void **state)
+static void pause_survives_reghad_restart(void **state)
 {
     (void)state;
-    end_registry();
-    step(0);
-    WHILE(folder[strlen("/tmp/regha")], '/', keep(), "cannot be noted");
-    assert_string_equal(keep(), "");
+    pause_and_stop_registry();
+    advance_time(0);
+    EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot be noted");
+    assert_string_equal(send_keep_order(), "");
     gc_gate_free(gate);
     world->gc_pause = (struct world_gc_pause){.effects = 0};
-    gate = gc_gate_new(core, folder, now);
-    step(order.span_ns - 1);
-    assert_int_equal(world->gc_pause.effects, CLOSED);
-    assert_string_equal(give(GC_ORDER_KEEP), "it has not stayed closed");
-    step(1);
+    gate = gc_gate_new(core, dir, now);
+    advance_time(order.span_ns - 1);
+    assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
+    assert_string_equal(send_order(GC_ORDER_KEEP), "it has not stayed closed");
+    advance_time(1);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
 }
 
-static void a_round_needs_every_node(void **state)
+static void round_succeeds_only_if_all_nodes_confirm(void **state)
 {
     static const struct {
         int32_t result;
-        const char *words;
+        const char *message;
     } rows[] = {{WORLD_DONE, ""},
                 {WORLD_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
-    struct gc_round_client asker = {.done = take_result};
+    struct gc_round_client client = {.done = record_result};
 
     (void)state;
     world->nodes[3]->settings.witness = false;
     gc_precondition_fill_order(world, registry, &order);
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        take_result(NULL, WAITS);
-        gc_round_start(&asker, core, gate, &order, now);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        record_result(NULL, PENDING);
+        gc_round_start(&client, core, gate, &order, now);
         core_fixture_reply(WORLD_DONE, "");
         core_fixture_reply(WORLD_DONE, "");
-        assert_string_equal(said, WAITS);
-        core_fixture_reply(rows[at].result, "");
-        assert_string_equal(said, rows[at].words);
+        assert_string_equal(last_reply, PENDING);
+        core_fixture_reply(rows[i].result, "");
+        assert_string_equal(last_reply, rows[i].message);
     }
 }
 
@@ -323,12 +326,12 @@ static const char *tick_at(int64_t wall_ns)
     return registry->gc.postponed;
 }
 
-static void only_the_active_node_follows_the_schedule(void **state)
+static void only_active_node_runs_scheduled_gc(void **state)
 {
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_wall_ns;
-    WHILE(registry->follows->leader->status.state, VRRP_BACKUP, tick_at(due_ns), "");
+    EXPECT_WITH_VALUE(registry->follows->leader->status.state, VRRP_BACKUP, tick_at(due_ns), "");
     tick_at(due_ns + NS_PER_HOUR - 1); /* a node that is Active now does not make up for it */
     assert_int_equal(collectors, 0);
     tick_at(due_ns + NS_PER_HOUR);
@@ -336,13 +339,14 @@ static void only_the_active_node_follows_the_schedule(void **state)
     assert_int_equal(collectors, 1);
 }
 
-static void a_collection_that_is_due_waits_for_the_storage(void **state)
+static void due_gc_is_postponed_while_degraded_or_paused(void **state)
 {
     (void)state;
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_wall_ns;
-    WHILE(world->breakers.peers[0].is_refusing, true, tick_at(due_ns), "degraded");
-    WHILE(world->operator.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S), "paused");
+    EXPECT_WITH_VALUE(world->breakers.peers[0].is_refusing, true, tick_at(due_ns), "degraded");
+    EXPECT_WITH_VALUE(world->operator.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
+                      "paused");
     assert_int_equal(collectors, 0);
     assert_string_equal(tick_at(due_ns + NS_PER_MINUTE), "");
     assert_int_equal(collectors, 1);
@@ -354,15 +358,15 @@ static void a_collection_that_is_due_waits_for_the_storage(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(each_doubt_refuses),
+        TEST(pause_is_refused_if_any_precondition_fails),
         TEST(second_writer_is_found_through_the_environment),
-        TEST(closed_when_the_process_is_gone_and_until_the_deadline),
-        TEST(read_only_when_the_registry_says_so),
-        TEST(a_killed_registry_is_no_close),
-        TEST(the_next_reghad_stays_closed),
-        TEST(a_round_needs_every_node),
-        TEST(only_the_active_node_follows_the_schedule),
-        TEST(a_collection_that_is_due_waits_for_the_storage),
+        TEST(pause_lasts_from_registry_exit_until_deadline),
+        TEST(readonly_pause_waits_for_readonly_registry),
+        TEST(pause_fails_if_registry_was_killed),
+        TEST(pause_survives_reghad_restart),
+        TEST(round_succeeds_only_if_all_nodes_confirm),
+        TEST(only_active_node_runs_scheduled_gc),
+        TEST(due_gc_is_postponed_while_degraded_or_paused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@
 #include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
-struct stage {
+struct fixture {
     struct world world;
     struct world_router routers[3];
     struct world_registry registries[2];
@@ -27,9 +27,10 @@ struct stage {
     struct world_registry *registry_pointers[2];
 };
 
-static void set_router(struct stage *stage, size_t at, const char *name, const char *address)
+static void set_router(struct fixture *fixture, size_t router_index, const char *name,
+                       const char *address)
 {
-    struct vrrp_params *params = &stage->routers[at].settings.params;
+    struct vrrp_params *params = &fixture->routers[router_index].settings.params;
 
     snprintf(params->name, sizeof(params->name), "%s", name);
     assert_int_equal(address_parse(address, &params->addresses[0]), 0);
@@ -37,38 +38,41 @@ static void set_router(struct stage *stage, size_t at, const char *name, const c
     params->family = params->addresses[0].family;
 }
 
-static void set_registry(struct stage *stage, size_t at, const char *follows, const char *listen)
+static void set_registry(struct fixture *fixture, size_t registry_index, const char *follows,
+                         const char *listen)
 {
-    struct settings_registry *settings = &stage->registries[at].settings;
+    struct settings_registry *settings = &fixture->registries[registry_index].settings;
 
     snprintf(settings->follows, sizeof(settings->follows), "%s", follows);
     snprintf(settings->params.listen, sizeof(settings->params.listen), "%s", listen);
 }
 
-static void begin(struct stage *stage, size_t at, enum handover_phase phase)
+static void set_handover_phase(struct fixture *fixture, size_t router_index,
+                               enum handover_phase phase)
 {
-    stage->routers[at].handover = (struct handover){.phase = phase, .hold_ns = NS_PER_S};
+    fixture->routers[router_index].handover =
+        (struct handover){.phase = phase, .hold_ns = NS_PER_S};
 }
 
-static void lay_out(struct stage *stage)
+static void fixture_init(struct fixture *fixture)
 {
-    memset(stage, 0, sizeof(*stage));
-    set_router(stage, 0, "registry", "10.0.0.100");
-    set_router(stage, 1, "registry", "2001:db8::100");
-    set_router(stage, 2, "mirror", "10.0.0.101");
-    set_registry(stage, 0, "registry", "0.0.0.0:5000");
-    set_registry(stage, 1, "mirror", "0.0.0.0:5001");
-    POINT_AT(stage->router_pointers, stage->routers);
-    POINT_AT(stage->registry_pointers, stage->registries);
-    stage->world.routers = stage->router_pointers;
-    stage->world.router_count = 3;
-    stage->world.registries = stage->registry_pointers;
-    stage->world.registry_count = 2;
-    world_leader_assign(&stage->world);
+    memset(fixture, 0, sizeof(*fixture));
+    set_router(fixture, 0, "registry", "10.0.0.100");
+    set_router(fixture, 1, "registry", "2001:db8::100");
+    set_router(fixture, 2, "mirror", "10.0.0.101");
+    set_registry(fixture, 0, "registry", "0.0.0.0:5000");
+    set_registry(fixture, 1, "mirror", "0.0.0.0:5001");
+    FILL_POINTERS(fixture->router_pointers, fixture->routers);
+    FILL_POINTERS(fixture->registry_pointers, fixture->registries);
+    fixture->world.routers = fixture->router_pointers;
+    fixture->world.router_count = 3;
+    fixture->world.registries = fixture->registry_pointers;
+    fixture->world.registry_count = 2;
+    world_leader_assign(&fixture->world);
 }
 
 /* Each phase in which new connections wait, and two in which they do not. */
-static void both_families_wait(void **state)
+static void holds_both_families_during_handover(void **state)
 {
     static const struct {
         enum handover_phase phase;
@@ -78,37 +82,37 @@ static void both_families_wait(void **state)
                 {HANDOVER_RELEASING, 2},
                 {HANDOVER_VERIFYING, 0}};
     struct kernel_hold_goal goal;
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    lay_out(&stage);
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        begin(&stage, 0, rows[at].phase);
-        holds_collect(&stage.world, &goal);
-        assert_int_equal(goal.endpoint_count, rows[at].count);
+    fixture_init(&fixture);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        set_handover_phase(&fixture, 0, rows[i].phase);
+        holds_collect(&fixture.world, &goal);
+        assert_int_equal(goal.endpoint_count, rows[i].count);
     }
-    begin(&stage, 0, HANDOVER_QUIESCING);
-    holds_collect(&stage.world, &goal);
+    set_handover_phase(&fixture, 0, HANDOVER_QUIESCING);
+    holds_collect(&fixture.world, &goal);
     assert_int_equal(goal.endpoints[0].address.family, AF_INET);
     assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
     assert_int_equal(goal.endpoints[1].port, 5000);
 }
 
 /* As many endpoints, but another virtual router's: what is held says nothing of it. */
-static void one_after_another_is_another_goal(void **state)
+static void goals_of_different_routers_differ(void **state)
 {
     struct kernel_hold_goal one, other;
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    lay_out(&stage);
-    stage.world.routers[1]->settings.params.address_count = 0;
-    begin(&stage, 0, HANDOVER_RELEASING);
-    holds_collect(&stage.world, &one);
+    fixture_init(&fixture);
+    fixture.world.routers[1]->settings.params.address_count = 0;
+    set_handover_phase(&fixture, 0, HANDOVER_RELEASING);
+    holds_collect(&fixture.world, &one);
     assert_true(holds_is_same(&one, &one));
-    begin(&stage, 0, HANDOVER_VERIFYING);
-    begin(&stage, 2, HANDOVER_QUIESCING);
-    holds_collect(&stage.world, &other);
+    set_handover_phase(&fixture, 0, HANDOVER_VERIFYING);
+    set_handover_phase(&fixture, 2, HANDOVER_QUIESCING);
+    holds_collect(&fixture.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
     assert_false(holds_is_same(&one, &other));
 }
@@ -116,8 +120,8 @@ static void one_after_another_is_another_goal(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_families_wait),
-        cmocka_unit_test(one_after_another_is_another_goal),
+        cmocka_unit_test(holds_both_families_during_handover),
+        cmocka_unit_test(goals_of_different_routers_differ),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

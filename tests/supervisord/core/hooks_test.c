@@ -25,7 +25,7 @@ int __wrap_channel_client_send_goal_fd(struct channel_client *client,
     return 0;
 }
 
-static void test_the_launcher_reports_before_regha_vrrp(void **unused)
+static void test_hook_goal_is_sent_before_vrrp_reports(void **unused)
 {
     static struct settings settings = {.self = SETTINGS_NO_NODE};
     static struct world_router router = {.settings.params.interface = "eth0"};
@@ -46,7 +46,7 @@ static void test_the_launcher_reports_before_regha_vrrp(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_launcher_reports_before_regha_vrrp)};
+        cmocka_unit_test(test_hook_goal_is_sent_before_vrrp_reports)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

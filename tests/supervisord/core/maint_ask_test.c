@@ -13,11 +13,11 @@
 #include "supervisord/core/state/maint_query.h"
 #include "tests/probes/server.h"
 
-#define PATIENCE (60 * NS_PER_S)
-#define FAR      "192.0.2.1" /* TEST-NET-1: nobody answers there */
+#define TIMEOUT     (60 * NS_PER_S)
+#define REMOTE_HOST "192.0.2.1" /* TEST-NET-1: nobody answers there */
 
 /* MinIO on 127.0.0.1, who says that its node is needed. */
-static const struct page needed[] = {
+static const struct page node_needed_pages[] = {
     {"/minio/health/cluster?maintenance=true ",
      "HTTP/1.1 412 Precondition Failed\r\nServer: MinIO\r\nContent-Length: 0\r\n\r\n"},
     {"", "HTTP/1.1 200 OK\r\nServer: MinIO\r\nContent-Length: 0\r\n\r\n"},
@@ -32,39 +32,39 @@ static const struct row {
     enum maint_result_kind kind;
     const char *text; /* a part of it */
 } rows[] = {
-    {"a far one is not asked, but this node's", "127.0.0.1", PROBE_SCOPE_SHARED, "http", FAR, false,
-     MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
+    {"a far one is not asked, but this node's", "127.0.0.1", PROBE_SCOPE_SHARED, "http",
+     REMOTE_HOST, false, MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
     {"nor is its name looked up", "127.0.0.1", PROBE_SCOPE_SHARED, "http", "minio.invalid", false,
      MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
-    {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_SCOPE_SHARED, "http", FAR, true,
-     MAINT_RESULT_ABSENT, "connection refused"},
-    {"the endpoint's scheme is kept", "127.0.0.1", PROBE_SCOPE_SHARED, "https", FAR, false,
+    {"where nobody listens here nothing leaves", "127.0.0.1", PROBE_SCOPE_SHARED, "http",
+     REMOTE_HOST, true, MAINT_RESULT_ABSENT, "connection refused"},
+    {"the endpoint's scheme is kept", "127.0.0.1", PROBE_SCOPE_SHARED, "https", REMOTE_HOST, false,
      MAINT_RESULT_UNKNOWN, "https://127.0.0.1:"},
-    {"a local one is asked where it is", FAR, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", false,
+    {"a local one is asked where it is", REMOTE_HOST, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", false,
      MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
-    {"it is missed if it does not listen", FAR, PROBE_SCOPE_LOCAL, "http", "127.0.0.1", true,
-     MAINT_RESULT_UNKNOWN, "connection refused"},
-    {"a shared probe may ask the one here, too", FAR, PROBE_SCOPE_SHARED, "http", "127.0.0.1",
-     false, MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
-    {"who does not know where it is asks nobody else", NULL, PROBE_SCOPE_SHARED, "http", FAR, false,
-     MAINT_RESULT_UNKNOWN, "address"},
+    {"it is missed if it does not listen", REMOTE_HOST, PROBE_SCOPE_LOCAL, "http", "127.0.0.1",
+     true, MAINT_RESULT_UNKNOWN, "connection refused"},
+    {"a shared probe may ask the one here, too", REMOTE_HOST, PROBE_SCOPE_SHARED, "http",
+     "127.0.0.1", false, MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},
+    {"who does not know where it is asks nobody else", NULL, PROBE_SCOPE_SHARED, "http",
+     REMOTE_HOST, false, MAINT_RESULT_UNKNOWN, "address"},
 };
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct maint_result answer;
-    struct loop_timer look;
-    struct monotime end;
+    struct loop_timer poll_timer;
+    struct monotime deadline;
 };
 
-static void look(struct loop_timer *timer, struct monotime now)
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
-    if (stage->answer.kind != MAINT_RESULT_PENDING || monotime_reached(stage->end, now))
-        loop_stop(stage->loop, 0);
+    if (fixture->answer.kind != MAINT_RESULT_PENDING || monotime_reached(fixture->deadline, now))
+        loop_stop(fixture->loop, 0);
     else
-        (void)loop_timer_set(stage->loop, timer, monotime_add(now, NS_PER_MS));
+        (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));
 }
 
 static void check_row(const struct row *row)
@@ -80,62 +80,63 @@ static void check_row(const struct row *row)
                                       .nodes = &node,
                                       .node_count = 1,
                                       .self = row->self ? 0 : SETTINGS_NO_NODE};
-    struct stage stage = {.answer = {.kind = MAINT_RESULT_NONE}};
+    struct fixture fixture = {.answer = {.kind = MAINT_RESULT_NONE}};
     struct server server;
-    struct maint_query ask;
+    struct maint_query query;
     struct err err;
 
-    assert_int_equal(loop_new(NS_PER_S, &stage.loop, &err), 0);
-    server_open(&server, stage.loop,
-                strcmp(row->scheme, "https") == 0 ? MANNER_NOISE : MANNER_ANSWER, needed);
+    assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
+    server_open(&server, fixture.loop,
+                strcmp(row->scheme, "https") == 0 ? BEHAVIOR_GARBAGE : BEHAVIOR_RESPOND,
+                node_needed_pages);
     if (row->is_closed)
         server_close(&server);
     if (row->self)
         assert_int_equal(address_parse(row->self, &node.address), 0);
     snprintf(probe.url, sizeof(probe.url), "%s://%s:%d", row->scheme, row->host, server.port);
-    maint_query_init(&ask, stage.loop, &stage.answer);
-    maint_query_start(&ask, &settings, monotime_now());
-    stage.end = monotime_add(monotime_now(), PATIENCE);
-    loop_timer_init(&stage.look, "look", look, &stage);
-    assert_int_equal(loop_timer_set(stage.loop, &stage.look, monotime_now()), 0);
-    assert_int_equal(loop_run(stage.loop), 0);
-    if (stage.answer.kind != row->kind || !strstr(stage.answer.text, row->text))
-        fail_msg("%s: %d, \"%s\"", row->rule, (int)stage.answer.kind, stage.answer.text);
-    maint_query_fini(&ask);
+    maint_query_init(&query, fixture.loop, &fixture.answer);
+    maint_query_start(&query, &settings, monotime_now());
+    fixture.deadline = monotime_add(monotime_now(), TIMEOUT);
+    loop_timer_init(&fixture.poll_timer, "look", handle_poll_timer, &fixture);
+    assert_int_equal(loop_timer_set(fixture.loop, &fixture.poll_timer, monotime_now()), 0);
+    assert_int_equal(loop_run(fixture.loop), 0);
+    if (fixture.answer.kind != row->kind || !strstr(fixture.answer.text, row->text))
+        fail_msg("%s: %d, \"%s\"", row->rule, (int)fixture.answer.kind, fixture.answer.text);
+    maint_query_fini(&query);
     if (!row->is_closed)
         server_close(&server);
-    loop_free(stage.loop);
+    loop_free(fixture.loop);
 }
 
-static void the_one_on_this_node_is_asked(void **unused)
+static void queries_only_the_local_minio(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_row(&rows[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        check_row(&rows[i]);
 }
 
-static void without_a_probe_nobody_is_asked(void **unused)
+static void skips_query_without_minio_probe(void **unused)
 {
     const struct settings settings = {.probe_count = 0};
     struct maint_result answer = {.kind = MAINT_RESULT_NONE};
-    struct maint_query ask;
+    struct maint_query query;
     struct loop *loop;
     struct err err;
 
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    maint_query_init(&ask, loop, &answer);
-    maint_query_start(&ask, &settings, monotime_now());
+    maint_query_init(&query, loop, &answer);
+    maint_query_start(&query, &settings, monotime_now());
     assert_int_equal(answer.kind, MAINT_RESULT_NO_SERVER);
-    maint_query_fini(&ask);
+    maint_query_fini(&query);
     loop_free(loop);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(without_a_probe_nobody_is_asked),
-        cmocka_unit_test(the_one_on_this_node_is_asked),
+        cmocka_unit_test(skips_query_without_minio_probe),
+        cmocka_unit_test(queries_only_the_local_minio),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,36 +17,36 @@
 #include "supervisord/core/state/operator_save.h"
 #include "supervisord/policy/operator.h"
 
-struct place {
-    char folder[32];
+struct paths {
+    char dir[32];
     char path[48];
-    char temporary[56];
+    char temp_path[56];
 };
 
-static int setup(void **ret_place)
+static int setup(void **ret_paths)
 {
-    struct place *place = calloc(1, sizeof(*place));
+    struct paths *paths = calloc(1, sizeof(*paths));
 
-    snprintf(place->folder, sizeof(place->folder), "/tmp/regha-operator.XXXXXX");
-    assert_non_null(mkdtemp(place->folder));
-    snprintf(place->path, sizeof(place->path), "%s/operator", place->folder);
-    snprintf(place->temporary, sizeof(place->temporary), "%s.new", place->path);
-    *ret_place = place;
+    snprintf(paths->dir, sizeof(paths->dir), "/tmp/regha-operator.XXXXXX");
+    assert_non_null(mkdtemp(paths->dir));
+    snprintf(paths->path, sizeof(paths->path), "%s/operator", paths->dir);
+    snprintf(paths->temp_path, sizeof(paths->temp_path), "%s.new", paths->path);
+    *ret_paths = paths;
     return 0;
 }
 
-static int teardown(void **slot)
+static int teardown(void **test_state)
 {
-    struct place *place = *slot;
+    struct paths *paths = *test_state;
 
-    unlink(place->path);
-    unlink(place->temporary);
-    rmdir(place->folder);
-    free(place);
+    unlink(paths->path);
+    unlink(paths->temp_path);
+    rmdir(paths->dir);
+    free(paths);
     return 0;
 }
 
-static struct operator_state full(void)
+static struct operator_state make_full_state(void)
 {
     struct operator_state state = {
         .mode = OPERATOR_MAINTENANCE,
@@ -57,135 +57,137 @@ static struct operator_state full(void)
         .paused_uid = 7,
     };
 
-    for (int at = 0; at < OPERATOR_REGISTRIES; at++) {
+    for (int i = 0; i < OPERATOR_REGISTRIES; i++) {
         char name[OPERATOR_NAME_BYTES];
-        snprintf(name, sizeof(name), "registry-of-a-rather-long-name%c", 'a' + at);
+        snprintf(name, sizeof(name), "registry-of-a-rather-long-name%c", 'a' + i);
         struct operator_registry *registry = operator_add_registry(&state, name);
         assert_non_null(registry);
         registry->run = OPERATOR_RUN_STOP;
-        registry->write = at % 2 ? OPERATOR_WRITE_READONLY : OPERATOR_WRITE_READWRITE;
+        registry->write = i % 2 ? OPERATOR_WRITE_READONLY : OPERATOR_WRITE_READWRITE;
         registry->wall_ns = INT64_MAX;
         registry->uid = UINT32_MAX;
     }
-    for (int at = 0; at < OPERATOR_PROBES; at++) {
+    for (int i = 0; i < OPERATOR_PROBES; i++) {
         struct operator_probe probe = {.wall_ns = INT64_MAX, .uid = UINT32_MAX};
-        snprintf(probe.name, sizeof(probe.name), "probe-with-a-rather-long-name-%c", 'a' + at);
+        snprintf(probe.name, sizeof(probe.name), "probe-with-a-rather-long-name-%c", 'a' + i);
         assert_true(operator_disable_probe(&state, &probe));
     }
     return state;
 }
 
-static void all_of_it_comes_back(void **slot)
+static void all_overrides_round_trip(void **test_state)
 {
-    const struct place *place = *slot;
-    const struct operator_state state = full();
-    struct operator_state back;
+    const struct paths *paths = *test_state;
+    const struct operator_state state = make_full_state();
+    struct operator_state loaded;
     struct stat status;
     struct err err;
 
-    assert_int_equal(operator_save_write(place->path, &state, &err), 0);
-    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
-    assert_memory_equal(&back, &state, sizeof(state));
-    assert_int_equal(stat(place->path, &status), 0);
+    assert_int_equal(operator_save_write(paths->path, &state, &err), 0);
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_memory_equal(&loaded, &state, sizeof(state));
+    assert_int_equal(stat(paths->path, &status), 0);
     assert_int_equal(status.st_mode & 07777, 0600);
-    assert_int_equal(access(place->temporary, F_OK), -1);
+    assert_int_equal(access(paths->temp_path, F_OK), -1);
 }
 
-static void a_missing_file_is_a_node_that_is_ready(void **slot)
+static void missing_file_means_ready(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state back = full();
+    const struct paths *paths = *test_state;
+    struct operator_state loaded = make_full_state();
     struct err err;
 
-    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
-    assert_int_equal(back.mode, OPERATOR_READY);
-    assert_false(operator_is_paused(&back, 0));
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(loaded.mode, OPERATOR_READY);
+    assert_false(operator_is_paused(&loaded, 0));
 }
 
-#define HEAD   "regha-operator 1\n"
-#define MODE   "mode drained 5 0\n"
-#define PAUSED "paused 0 0 0\n"
+#define HEADER_LINE "regha-operator 1\n"
+#define MODE_LINE   "mode drained 5 0\n"
+#define PAUSED_LINE "paused 0 0 0\n"
 
-static void what_cannot_be_understood_is_told_and_is_ready(void **slot)
+static void invalid_file_is_reported_and_means_ready(void **test_state)
 {
     static const char *const texts[] = {
         "",
         "regha-operator 2\nend\n",
-        HEAD MODE PAUSED,                        /* cut short */
-        HEAD MODE "paused 0 0 0\nen",            /* cut short in the last line */
-        HEAD "mode asleep 5 0\nend\n",           /* no such mode */
-        HEAD "mode drained 5\nend\n",            /* nobody said it */
-        HEAD "mode drained -5 0\nend\n",         /* before the time */
-        HEAD "mode drained 5x 0\nend\n",         /* no number */
-        HEAD "mode drained 5 4294967296\nend\n", /* no uid */
-        HEAD "registry r 2 0 5 0\nend\n",        /* out of range */
-        HEAD "registry r 1 0 5\nend\n",
-        HEAD "probe p 5\nend\n",
-        HEAD "probe a-name-that-is-longer-than-any-is 5 0\nend\n",
+        HEADER_LINE MODE_LINE PAUSED_LINE,              /* cut short */
+        HEADER_LINE MODE_LINE "paused 0 0 0\nen",       /* cut short in the last line */
+        HEADER_LINE "mode asleep 5 0\nend\n",           /* no such mode */
+        HEADER_LINE "mode drained 5\nend\n",            /* nobody said it */
+        HEADER_LINE "mode drained -5 0\nend\n",         /* before the time */
+        HEADER_LINE "mode drained 5x 0\nend\n",         /* no number */
+        HEADER_LINE "mode drained 5 4294967296\nend\n", /* no uid */
+        HEADER_LINE "registry r 2 0 5 0\nend\n",        /* out of range */
+        HEADER_LINE "registry r 1 0 5\nend\n",
+        HEADER_LINE "probe p 5\nend\n",
+        HEADER_LINE "probe a-name-that-is-longer-than-any-is 5 0\nend\n",
     };
-    const struct place *place = *slot;
-    struct operator_state back;
+    const struct paths *paths = *test_state;
+    struct operator_state loaded;
     struct err err;
 
-    for (size_t at = 0; at < ARRAY_SIZE(texts); at++) {
-        FILE *file = fopen(place->path, "w");
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+        FILE *file = fopen(paths->path, "w");
         assert_non_null(file);
-        fputs(texts[at], file);
+        fputs(texts[i], file);
         fclose(file);
-        if (operator_save_read(place->path, &back, &err) != -EINVAL || back.mode != OPERATOR_READY)
-            fail_msg("accepted: %s", texts[at]);
-        assert_non_null(strstr(err.text, place->path));
+        if (operator_save_read(paths->path, &loaded, &err) != -EINVAL ||
+            loaded.mode != OPERATOR_READY)
+            fail_msg("accepted: %s", texts[i]);
+        assert_non_null(strstr(err.text, paths->path));
     }
 }
 
 /* A byte that is no text, and a folder in its place. */
-static void foreign_things_in_its_place_are_told(void **slot)
+static void rejects_binary_file_or_directory(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state back;
+    const struct paths *paths = *test_state;
+    struct operator_state loaded;
     struct err err;
-    FILE *file = fopen(place->path, "w");
+    FILE *file = fopen(paths->path, "w");
 
     assert_non_null(file);
-    fwrite(HEAD "\0" MODE "end\n", 1, sizeof(HEAD "\0" MODE "end\n") - 1, file);
+    fwrite(HEADER_LINE "\0" MODE_LINE "end\n", 1, sizeof(HEADER_LINE "\0" MODE_LINE "end\n") - 1,
+           file);
     fclose(file);
-    assert_int_equal(operator_save_read(place->path, &back, &err), -EINVAL);
-    unlink(place->path);
-    assert_int_equal(mkdir(place->path, 0700), 0);
-    assert_true(operator_save_read(place->path, &back, &err) < 0);
-    rmdir(place->path);
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), -EINVAL);
+    unlink(paths->path);
+    assert_int_equal(mkdir(paths->path, 0700), 0);
+    assert_true(operator_save_read(paths->path, &loaded, &err) < 0);
+    rmdir(paths->path);
 }
 
-static void what_a_later_version_says_on_top_is_passed_over(void **slot)
+static void ignores_unknown_lines_of_newer_version(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state back;
+    const struct paths *paths = *test_state;
+    struct operator_state loaded;
     struct err err;
-    FILE *file = fopen(place->path, "w");
+    FILE *file = fopen(paths->path, "w");
 
     assert_non_null(file);
-    fputs(HEAD MODE PAUSED "weight n2 7\nend\n", file);
+    fputs(HEADER_LINE MODE_LINE PAUSED_LINE "weight n2 7\nend\n", file);
     fclose(file);
-    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
-    assert_int_equal(back.mode, OPERATOR_DRAINED);
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(loaded.mode, OPERATOR_DRAINED);
 }
 
-static void the_former_file_stays_where_the_new_one_cannot_be_written(void **slot)
+static void failed_write_keeps_previous_file(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state state = full(), back;
+    const struct paths *paths = *test_state;
+    struct operator_state state = make_full_state(), loaded;
     struct err err;
 
-    assert_int_equal(operator_save_write(place->path, &state, &err), 0);
-    assert_int_equal(mkdir(place->temporary, 0700), 0); /* in its way, even for root */
+    assert_int_equal(operator_save_write(paths->path, &state, &err), 0);
+    assert_int_equal(mkdir(paths->temp_path, 0700), 0); /* in its way, even for root */
     state.mode = OPERATOR_READY;
-    assert_true(operator_save_write(place->path, &state, &err) < 0);
-    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
-    assert_int_equal(back.mode, OPERATOR_MAINTENANCE);
-    rmdir(place->temporary);
+    assert_true(operator_save_write(paths->path, &state, &err) < 0);
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(loaded.mode, OPERATOR_MAINTENANCE);
+    rmdir(paths->temp_path);
 }
 
-static void a_pause_ends_by_itself(void **unused)
+static void pause_expires_at_deadline(void **unused)
 {
     struct operator_state state = {.paused_until_wall_ns = 100};
 
@@ -196,9 +198,9 @@ static void a_pause_ends_by_itself(void **unused)
     assert_true(operator_is_paused(&state, INT64_MAX - 1));
 }
 
-static void what_says_nothing_any_more_makes_room(void **unused)
+static void tidy_frees_entries_without_override(void **unused)
 {
-    struct operator_state state = full();
+    struct operator_state state = make_full_state();
 
     (void)unused;
     assert_null(operator_add_registry(&state, "one-more"));
@@ -214,122 +216,120 @@ static void what_says_nothing_any_more_makes_room(void **unused)
 
 /* The child. */
 
-struct saving {
+struct save_context {
     struct loop *loop;
     int calls, result;
     struct operator_save *save;
-    char folder[96];
+    char dir[96];
 };
 
 static void handle_done(void *owner, int result, struct monotime now)
 {
-    struct saving *saving = owner;
+    struct save_context *save_context = owner;
 
     (void)now;
-    saving->calls++;
-    saving->result = result;
-    loop_stop(saving->loop, 0);
+    save_context->calls++;
+    save_context->result = result;
+    loop_stop(save_context->loop, 0);
 }
 
-static struct saving save_twice(const char *path, struct operator_state *state)
+static struct save_context save_twice(const char *path, struct operator_state *state)
 {
-    struct saving saving = {0};
+    struct save_context save_context = {0};
     struct operator_save save;
     struct err err;
 
-    assert_int_equal(loop_new(NS_PER_S, &saving.loop, &err), 0);
-    operator_save_init(&save, saving.loop, path);
+    assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
+    operator_save_init(&save, save_context.loop, path);
     save.done = handle_done;
-    save.owner = &saving;
+    save.owner = &save_context;
     state->mode = OPERATOR_READY;
     operator_save_submit(&save, state, monotime_now());
     state->mode = OPERATOR_DRAINED;
     operator_save_submit(&save, state, monotime_now());
-    assert_int_equal(loop_run(saving.loop), 0);
+    assert_int_equal(loop_run(save_context.loop), 0);
     operator_save_fini(&save);
-    loop_free(saving.loop);
-    return saving;
+    loop_free(save_context.loop);
+    return save_context;
 }
 
-static void the_last_word_is_written_and_told_once(void **slot)
+static void saves_latest_state_and_calls_back_once(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state state = full(), back;
+    const struct paths *paths = *test_state;
+    struct operator_state state = make_full_state(), loaded;
     struct err err;
-    const struct saving saving = save_twice(place->path, &state);
+    const struct save_context save_context = save_twice(paths->path, &state);
 
-    assert_int_equal(saving.calls, 1);
-    assert_int_equal(saving.result, 0);
-    assert_int_equal(operator_save_read(place->path, &back, &err), 0);
-    assert_int_equal(back.mode, OPERATOR_DRAINED);
+    assert_int_equal(save_context.calls, 1);
+    assert_int_equal(save_context.result, 0);
+    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(loaded.mode, OPERATOR_DRAINED);
 }
 
-static void a_disk_that_refuses_is_told(void **unused)
+static void reports_write_error(void **unused)
 {
-    struct operator_state state = full();
+    struct operator_state state = make_full_state();
 
     (void)unused;
-    const struct saving saving = save_twice("/tmp/no-such-folder-of-regha/operator", &state);
-    assert_int_equal(saving.result, -ENOENT);
+    const struct save_context save_context =
+        save_twice("/tmp/no-such-folder-of-regha/operator", &state);
+    assert_int_equal(save_context.result, -ENOENT);
 }
 
-static void handle_told(void *owner, int result, struct monotime now)
+static void handle_done_and_create_dir(void *owner, int result, struct monotime now)
 {
-    struct saving *saving = owner;
+    struct save_context *save_context = owner;
 
-    saving->calls++;
-    saving->result = result;
+    save_context->calls++;
+    save_context->result = result;
     if (result == 0) {
-        loop_stop(saving->loop, 0);
+        loop_stop(save_context->loop, 0);
         return;
     }
-    assert_int_equal(mkdir(saving->folder, 0700), 0); /* somebody makes room */
-    assert_int_equal(loop_timer_set(saving->loop, &saving->save->retry_timer, now), 0);
+    assert_int_equal(mkdir(save_context->dir, 0700), 0); /* somebody makes room */
+    assert_int_equal(loop_timer_set(save_context->loop, &save_context->save->retry_timer, now), 0);
 }
 
-static void and_is_tried_again(void **slot)
+static void retries_failed_save(void **test_state)
 {
-    const struct place *place = *slot;
-    struct operator_state state = full(), back;
-    struct saving saving = {0};
+    const struct paths *paths = *test_state;
+    struct operator_state state = make_full_state(), loaded;
+    struct save_context save_context = {0};
     struct operator_save save;
-    char path[sizeof(saving.folder) + 8];
+    char path[sizeof(save_context.dir) + 8];
     struct err err;
 
-    snprintf(saving.folder, sizeof(saving.folder), "%s.d", place->path);
-    snprintf(path, sizeof(path), "%s/state", saving.folder);
-    assert_int_equal(loop_new(NS_PER_S, &saving.loop, &err), 0);
-    operator_save_init(&save, saving.loop, path);
-    save.done = handle_told;
-    save.owner = &saving;
-    saving.save = &save;
+    snprintf(save_context.dir, sizeof(save_context.dir), "%s.d", paths->path);
+    snprintf(path, sizeof(path), "%s/state", save_context.dir);
+    assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
+    operator_save_init(&save, save_context.loop, path);
+    save.done = handle_done_and_create_dir;
+    save.owner = &save_context;
+    save_context.save = &save;
     operator_save_submit(&save, &state, monotime_now());
-    assert_int_equal(loop_run(saving.loop), 0);
+    assert_int_equal(loop_run(save_context.loop), 0);
     operator_save_fini(&save);
-    loop_free(saving.loop);
-    assert_int_equal(saving.calls, 2);
-    assert_int_equal(operator_save_read(path, &back, &err), 0);
+    loop_free(save_context.loop);
+    assert_int_equal(save_context.calls, 2);
+    assert_int_equal(operator_save_read(path, &loaded, &err), 0);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(rmdir(saving.folder), 0);
+    assert_int_equal(rmdir(save_context.dir), 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(all_of_it_comes_back, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_missing_file_is_a_node_that_is_ready, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_cannot_be_understood_is_told_and_is_ready, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(foreign_things_in_its_place_are_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_a_later_version_says_on_top_is_passed_over, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(the_former_file_stays_where_the_new_one_cannot_be_written,
-                                        setup, teardown),
-        cmocka_unit_test(a_pause_ends_by_itself),
-        cmocka_unit_test(what_says_nothing_any_more_makes_room),
-        cmocka_unit_test_setup_teardown(the_last_word_is_written_and_told_once, setup, teardown),
-        cmocka_unit_test(a_disk_that_refuses_is_told),
-        cmocka_unit_test_setup_teardown(and_is_tried_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(all_overrides_round_trip, setup, teardown),
+        cmocka_unit_test_setup_teardown(missing_file_means_ready, setup, teardown),
+        cmocka_unit_test_setup_teardown(invalid_file_is_reported_and_means_ready, setup, teardown),
+        cmocka_unit_test_setup_teardown(rejects_binary_file_or_directory, setup, teardown),
+        cmocka_unit_test_setup_teardown(ignores_unknown_lines_of_newer_version, setup, teardown),
+        cmocka_unit_test_setup_teardown(failed_write_keeps_previous_file, setup, teardown),
+        cmocka_unit_test(pause_expires_at_deadline),
+        cmocka_unit_test(tidy_frees_entries_without_override),
+        cmocka_unit_test_setup_teardown(saves_latest_state_and_calls_back_once, setup, teardown),
+        cmocka_unit_test(reports_write_error),
+        cmocka_unit_test_setup_teardown(retries_failed_save, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static const struct row {
     enum probe_health health;
     int64_t failure_age_ns; /* there, as told a second ago; -1: it works */
     int64_t success_ago_ns; /* when ours began */
-    bool is_self, owes;
+    bool is_self, needs_proof;
 } rows[] = {
     {"it works there", PROBE_UP, -1, 8 * S, false, false},
     {"it began a moment ago: any success may be older", PROBE_UP, S / 2, S, false, false},
@@ -31,13 +31,13 @@ static const struct row {
     {"that is our own word", PROBE_UP, 3 * S, 8 * S, true, false},
 };
 
-static void test_owes(void **unused)
+static void test_failing_peer_needs_newer_success(void **unused)
 {
     const struct monotime now = {100 * S};
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
         struct probe_state state = {.health = row->health,
                                     .success_started = {now.ns - row->success_ago_ns}};
         struct world_node node = {
@@ -50,14 +50,14 @@ static void test_owes(void **unused)
         node.status.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
                                                            .health = PROBE_UP,
                                                            .failure_age_ns = row->failure_age_ns};
-        if (store_watch_peer_needs_proof(&world, &state, now) != row->owes)
+        if (store_watch_peer_needs_proof(&world, &state, now) != row->needs_proof)
             fail_msg("%s", row->rule);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_owes)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_failing_peer_needs_newer_success)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,10 +9,10 @@
 #include "base/macro.h"
 #include "supervisord/ctl/response.h"
 
-static void test_parts(void **state)
+static void test_splits_responses_at_result_codes(void **state)
 {
     static const struct {
-        const char *rule, *answer, *want; /* "text|code;" each */
+        const char *description, *response, *expected; /* "text|code;" each */
     } rows[] = {
         {"nothing", "", ""},
         {"one answer", "a\nb\n# rc=0\n\n", "a\nb\n|0;"},
@@ -30,21 +30,21 @@ static void test_parts(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct ctl_response_part part;
-        char shown[256] = "";
-        size_t at = 0, used = 0;
+        char actual[256] = "";
+        size_t offset = 0, used = 0;
 
-        print_message("%s\n", rows[i].rule);
-        while (ctl_response_next(rows[i].answer, &at, &part))
-            used += (size_t)snprintf(shown + used, sizeof(shown) - used, "%.*s|%d;",
+        print_message("%s\n", rows[i].description);
+        while (ctl_response_next(rows[i].response, &offset, &part))
+            used += (size_t)snprintf(actual + used, sizeof(actual) - used, "%.*s|%d;",
                                      (int)part.text_bytes, part.text, part.code);
-        assert_string_equal(shown, rows[i].want);
-        assert_int_equal(at, strlen(rows[i].answer));
+        assert_string_equal(actual, rows[i].expected);
+        assert_int_equal(offset, strlen(rows[i].response));
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_parts)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_splits_responses_at_result_codes)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 #include "base/macro.h"
 #include "supervisord/ctl/table_fit.h"
 
-static char *fit(const char *text, size_t width)
+static char *fit_to_width(const char *text, size_t width)
 {
     char *fitted = NULL;
     size_t bytes = 0;
@@ -21,11 +21,11 @@ static char *fit(const char *text, size_t width)
     return fitted;
 }
 
-static void expect(const char *text, size_t width, const char *want)
+static void assert_fitted(const char *text, size_t width, const char *expected)
 {
-    char *fitted = fit(text, width);
+    char *fitted = fit_to_width(text, width);
 
-    assert_string_equal(fitted, want);
+    assert_string_equal(fitted, expected);
     free(fitted);
 }
 
@@ -34,28 +34,29 @@ static void expect(const char *text, size_t width, const char *want)
     "n1      80  -      running  it has ended by signal 9 (Killed) again and again\n"              \
     "n22      -  -      -        -\n"
 
-static void test_columns(void **state)
+static void test_drops_empty_columns_and_wraps(void **state)
 {
     (void)state;
-    expect(TABLE, 120, TABLE); /* it fits */
-    expect(TABLE, 60,
-           "NAME  PORT  STATE    LAST RESULT\n"
-           "n1      80  running  it has ended by signal 9 (Killed) again\n"
-           "                     and again\n"
-           "n22      -  -        -\n");
+    assert_fitted(TABLE, 120, TABLE); /* it fits */
+    assert_fitted(TABLE, 60,
+                  "NAME  PORT  STATE    LAST RESULT\n"
+                  "n1      80  running  it has ended by signal 9 (Killed) again\n"
+                  "                     and again\n"
+                  "n22      -  -        -\n");
 }
 
-static void test_what_is_no_table(void **state)
+static void test_leaves_other_text_unchanged(void **state)
 {
     static const char sentence[] =
         "degraded: node n3 (10.0.0.13) is silent for 1 m 15 s; look at: the network\n";
 
     (void)state;
-    expect(sentence, 50, sentence);
-    expect("", 50, "");
-    expect("[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n", 50,
-           "[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n");
-    expect(TABLE, 0, TABLE); /* the terminal does not say how wide it is */
+    assert_fitted(sentence, 50, sentence);
+    assert_fitted("", 50, "");
+    assert_fitted("[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n",
+                  50,
+                  "[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n");
+    assert_fitted(TABLE, 0, TABLE); /* the terminal does not say how wide it is */
 }
 
 static char *read_golden(const char *name)
@@ -71,7 +72,7 @@ static char *read_golden(const char *name)
 }
 
 /* All that is told stands there still, in lines that fit. */
-static void test_real_tables(void **state)
+static void test_golden_tables_fit_without_loss(void **state)
 {
     static const char *const names[] = {
         "show_routers.txt", "show_vips.txt",      "show_registries.txt", "show_probes.txt",
@@ -79,11 +80,11 @@ static void test_real_tables(void **state)
         "show_history.txt", "show_events.txt",    "show_timers.txt"};
 
     (void)state;
-    for (size_t at = 0; at < 2 * ARRAY_SIZE(names); at++) {
-        const size_t width = at % 2 ? 80 : 100;
-        char *text = read_golden(names[at / 2]), *fitted = fit(text, width), *rest = NULL;
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(names); i++) {
+        const size_t width = i % 2 ? 80 : 100;
+        char *text = read_golden(names[i / 2]), *fitted = fit_to_width(text, width), *rest = NULL;
 
-        print_message("%s\n%s\n", names[at / 2], fitted);
+        print_message("%s\n%s\n", names[i / 2], fitted);
         for (char *word = strtok_r(text, " \n", &rest); word; word = strtok_r(NULL, " \n", &rest))
             assert_true((word[0] >= 'A' && word[0] <= 'Z') || strcmp(word, "-") == 0 ||
                         strstr(fitted, word));
@@ -97,9 +98,9 @@ static void test_real_tables(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_columns),
-        cmocka_unit_test(test_what_is_no_table),
-        cmocka_unit_test(test_real_tables),
+        cmocka_unit_test(test_drops_empty_columns_and_wraps),
+        cmocka_unit_test(test_leaves_other_text_unchanged),
+        cmocka_unit_test(test_golden_tables_fit_without_loss),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,32 +13,32 @@
 #include "base/macro.h"
 #include "supervisord/ctl/key.h"
 
-static char folder[] = "/tmp/regha-key-XXXXXX";
+static char dir[] = "/tmp/regha-key-XXXXXX";
 static char path[64];
 
-static int make_folder(void **state)
+static int make_dir(void **state)
 {
     (void)state;
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/cluster.key", folder);
+    assert_non_null(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/cluster.key", dir);
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
     (void)state;
     unlink(path);
-    return rmdir(folder);
+    return rmdir(dir);
 }
 
-static int run(int (*what)(const char *path, FILE *out, struct err *err), char said[512],
-               struct err *err)
+static int run_command(int (*command)(const char *path, FILE *out, struct err *err),
+                       char output[512], struct err *err)
 {
-    FILE *out = fmemopen(said, 512, "w");
+    FILE *out = fmemopen(output, 512, "w");
     int result;
 
     err->text[0] = '\0';
-    result = what(path, out, err);
+    result = command(path, out, err);
     fclose(out);
     return result;
 }
@@ -53,15 +53,15 @@ static void write_file(const char *text, mode_t mode)
     close(fd);
 }
 
-static void test_create(void **state)
+static void test_creates_private_random_key(void **state)
 {
-    char made[512] = "", checked[512] = "", digits[128] = "";
+    char create_output[512] = "", check_output[512] = "", digits[128] = "";
     struct stat status;
     struct err err;
     FILE *file;
 
     (void)state;
-    assert_int_equal(run(ctl_key_create, made, &err), 0);
+    assert_int_equal(run_command(ctl_key_create, create_output, &err), 0);
     assert_int_equal(stat(path, &status), 0);
     assert_int_equal(status.st_mode & 07777, 0600);
     assert_int_equal(status.st_size, 65);
@@ -69,25 +69,26 @@ static void test_create(void **state)
     assert_non_null(fgets(digits, sizeof(digits), file));
     fclose(file);
     assert_int_equal(strspn(digits, "0123456789abcdef"), 64);
-    assert_null(strstr(made, digits)); /* never shown */
-    assert_int_equal(run(ctl_key_check, checked, &err), 0);
-    assert_string_equal(strstr(made, "fingerprint"), strstr(checked, "fingerprint"));
-    assert_int_equal(run(ctl_key_create, made, &err), -EEXIST);
+    assert_null(strstr(create_output, digits)); /* never shown */
+    assert_int_equal(run_command(ctl_key_check, check_output, &err), 0);
+    assert_string_equal(strstr(create_output, "fingerprint"), strstr(check_output, "fingerprint"));
+    assert_int_equal(run_command(ctl_key_create, create_output, &err), -EEXIST);
     assert_non_null(strstr(err.text, "never overwritten"));
     unlink(path);
-    assert_int_equal(run(ctl_key_create, checked, &err), 0);
-    assert_string_not_equal(strstr(made, "made") ? made : "", checked); /* another one each time */
+    assert_int_equal(run_command(ctl_key_create, check_output, &err), 0);
+    assert_string_not_equal(strstr(create_output, "made") ? create_output : "",
+                            check_output); /* another one each time */
     unlink(path);
 }
 
-static void test_check(void **state)
+static void test_rejects_invalid_key_files(void **state)
 {
 #define DIGITS "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
     static const struct {
-        const char *rule, *text;
+        const char *description, *text;
         mode_t mode;
-        int want;
-        const char *part;
+        int expected;
+        const char *error_substring;
     } rows[] = {
         {"right", DIGITS "\n", 0600, 0, ""},
         {"right, read-only", DIGITS, 0400, 0, ""},
@@ -101,29 +102,29 @@ static void test_check(void **state)
         {"zeros", "0000000000000000000000000000000000000000000000000000000000000000", 0600, -EINVAL,
          "all its bytes are equal"},
     };
-    char said[512];
+    char output[512];
     struct err err;
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        print_message("%s\n", rows[i].rule);
+        print_message("%s\n", rows[i].description);
         write_file(rows[i].text, rows[i].mode);
-        assert_int_equal(run(ctl_key_check, said, &err), rows[i].want);
-        assert_non_null(strstr(err.text, rows[i].part));
+        assert_int_equal(run_command(ctl_key_check, output, &err), rows[i].expected);
+        assert_non_null(strstr(err.text, rows[i].error_substring));
         unlink(path);
     }
-    assert_int_equal(run(ctl_key_check, said, &err), -ENOENT);
+    assert_int_equal(run_command(ctl_key_check, output, &err), -ENOENT);
     assert_int_equal(mkfifo(path, 0600), 0);
-    assert_int_equal(run(ctl_key_check, said, &err), -EINVAL);
+    assert_int_equal(run_command(ctl_key_check, output, &err), -EINVAL);
     unlink(path);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_create),
-        cmocka_unit_test(test_check),
+        cmocka_unit_test(test_creates_private_random_key),
+        cmocka_unit_test(test_rejects_invalid_key_files),
     };
 
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

@@ -14,10 +14,10 @@
 #define RED(word)    "\033[31m" word "\033[0m"
 #define YELLOW(word) "\033[33m" word "\033[0m"
 
-static void test_words(void **state)
+static void test_colors_only_state_cells(void **state)
 {
     static const struct {
-        const char *rule, *text, *want;
+        const char *description, *text, *expected;
     } rows[] = {
         {"a cell in the middle", "n1  active  eth0\n", "n1  " GREEN("active") "  eth0\n"},
         {"the last cell", "role  down\n", "role  " RED("down") "\n"},
@@ -36,15 +36,15 @@ static void test_words(void **state)
         size_t bytes = 0;
         FILE *out = open_memstream(&text, &bytes);
 
-        print_message("%s\n", rows[i].rule);
+        print_message("%s\n", rows[i].description);
         ctl_colour_write(rows[i].text, strlen(rows[i].text), out);
         fclose(out);
-        assert_string_equal(text, rows[i].want);
+        assert_string_equal(text, rows[i].expected);
         free(text);
     }
 }
 
-static void test_terminals_only(void **state)
+static void test_colors_only_on_terminals(void **state)
 {
     FILE *out = fopen("/dev/null", "we");
 
@@ -58,8 +58,8 @@ static void test_terminals_only(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_words),
-        cmocka_unit_test(test_terminals_only),
+        cmocka_unit_test(test_colors_only_state_cells),
+        cmocka_unit_test(test_colors_only_on_terminals),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

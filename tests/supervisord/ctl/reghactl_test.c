@@ -19,7 +19,7 @@
 #include "tests/supervisord/world_fixture.h"
 
 #define TEXT_BYTES 65536
-#define WORDS      8
+#define MAX_ARGS   8
 
 struct run {
     int code;
@@ -29,14 +29,14 @@ struct run {
 static struct world_fixture fixture;
 static struct core core;
 static struct run run;
-static char folder[] = "/tmp/regha-ctl-XXXXXX";
+static char dir[] = "/tmp/regha-ctl-XXXXXX";
 static char path[64];
-static pid_t server;
+static pid_t server_pid;
 
 static int serve(int ready_fd)
 {
-    struct command_context desk = {.core = &core};
-    const struct control_params params = {&desk, path, NULL};
+    struct command_context dispatcher = {.core = &core};
+    const struct control_params params = {&dispatcher, path, NULL};
     struct control *control = NULL;
     struct loop *loop = NULL;
     struct err err;
@@ -60,8 +60,8 @@ static int start_server(void **state)
 
     (void)state;
     assert_int_equal(pipe2(ready, O_CLOEXEC), 0);
-    server = fork();
-    if (server == 0)
+    server_pid = fork();
+    if (server_pid == 0)
         _exit(serve(ready[1]));
     close(ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
@@ -72,24 +72,24 @@ static int start_server(void **state)
 static int stop_server(void **state)
 {
     (void)state;
-    kill(server, SIGKILL);
-    waitpid(server, NULL, 0);
+    kill(server_pid, SIGKILL);
+    waitpid(server_pid, NULL, 0);
     return 0;
 }
 
-static int scratch(const char *name)
+static int open_temp_file(const char *name)
 {
     char file[96];
     int fd;
 
-    snprintf(file, sizeof(file), "%s/%s", folder, name);
+    snprintf(file, sizeof(file), "%s/%s", dir, name);
     fd = open(file, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     assert_true(fd >= 0);
     unlink(file);
     return fd;
 }
 
-static void read_back(int fd, char text[TEXT_BYTES])
+static void read_and_close(int fd, char text[TEXT_BYTES])
 {
     const ssize_t bytes = pread(fd, text, TEXT_BYTES - 1, 0);
 
@@ -99,19 +99,19 @@ static void read_back(int fd, char text[TEXT_BYTES])
 }
 
 /* reghactl -s PATH WORDS..., with `input` on standard input. */
-static void ctl_with(const char *input, const char *const *words)
+static void run_reghactl(const char *input, const char *const *args)
 {
-    const char *arguments[WORDS + 4] = {"reghactl", "-s", path};
-    const int in = scratch("in"), out = scratch("out"), err = scratch("err");
+    const char *arguments[MAX_ARGS + 4] = {"reghactl", "-s", path};
+    const int in = open_temp_file("in"), out = open_temp_file("out"), err = open_temp_file("err");
     int status;
     pid_t child;
 
-    for (int i = 0; words[i]; i++)
-        arguments[3 + i] = words[i];
+    for (int i = 0; args[i]; i++)
+        arguments[3 + i] = args[i];
     assert_int_equal(pwrite(in, input, strlen(input), 0), strlen(input));
     child = fork();
     if (child == 0) {
-        char *copies[WORDS + 4] = {NULL};
+        char *copies[MAX_ARGS + 4] = {NULL};
 
         for (int i = 0; arguments[i]; i++)
             copies[i] = strdup(arguments[i]);
@@ -125,13 +125,13 @@ static void ctl_with(const char *input, const char *const *words)
     assert_true(WIFEXITED(status));
     run.code = WEXITSTATUS(status);
     close(in);
-    read_back(out, run.out);
-    read_back(err, run.err);
+    read_and_close(out, run.out);
+    read_and_close(err, run.err);
 }
 
-#define CTL(...) ctl_with("", (const char *const[]){__VA_ARGS__, NULL})
+#define CTL(...) run_reghactl("", (const char *const[]){__VA_ARGS__, NULL})
 
-static void expect(int code, const char *out, const char *err)
+static void assert_result(int code, const char *out, const char *err)
 {
     if (run.code != code || !strstr(run.out, out) || !strstr(run.err, err))
         print_error("code %d\nout: %s\nerr: %s\n", run.code, run.out, run.err);
@@ -142,51 +142,51 @@ static void expect(int code, const char *out, const char *err)
     assert_null(strstr(run.out, "\033"));
 }
 
-static void test_words(void **state)
+static void test_runs_command_from_arguments(void **state)
 {
     char joined[TEXT_BYTES];
 
     (void)state;
     CTL("show", "vips");
-    expect(0, "10.0.0.100", "");
+    assert_result(0, "10.0.0.100", "");
     memcpy(joined, run.out, sizeof(joined));
     CTL("show vips");
     assert_string_equal(run.out, joined);
     CTL("-j", "show", "vips");
-    expect(0, "[{\"address\":\"10.0.0.100\"", "");
+    assert_result(0, "[{\"address\":\"10.0.0.100\"", "");
     CTL("show info; help x");
-    expect(2, "running for", "no command begins so");
+    assert_result(2, "running for", "no command begins so");
     CTL("nagios");
-    expect(1, "REGHA WARNING - ", "");
+    assert_result(1, "REGHA WARNING - ", "");
     CTL("help");
-    expect(0, "show registries", "");
+    assert_result(0, "show registries", "");
 }
 
-static void test_mistakes(void **state)
+static void test_reports_errors_and_usage(void **state)
 {
     (void)state;
     CTL("show", "infoo");
-    expect(2, "", "the nearest one is: show info");
+    assert_result(2, "", "the nearest one is: show info");
     CTL("-x");
-    expect(2, "", "see reghactl --help");
+    assert_result(2, "", "see reghactl --help");
     CTL("-w", "soon", "nagios");
-    expect(2, "", "no time \"soon\"");
+    assert_result(2, "", "no time \"soon\"");
     CTL("help\nreload");
-    expect(2, "", "line break");
+    assert_result(2, "", "line break");
     CTL("prompt");
-    expect(2, "", "is for the socket itself");
+    assert_result(2, "", "is for the socket itself");
     CTL("key", "make", "x");
-    expect(2, "", "usage: reghactl key create FILE");
+    assert_result(2, "", "usage: reghactl key create FILE");
     CTL("registry", "registry", "restart");
-    expect(5, "", "not done after 1.5 s: registry registry is running, not ready");
+    assert_result(5, "", "not done after 1.5 s: registry registry is running, not ready");
     CTL("--version");
-    expect(0, "reghactl " REGHA_VERSION "\n", "");
+    assert_result(0, "reghactl " REGHA_VERSION "\n", "");
     CTL("--help");
-    expect(0, "usage: reghactl", "");
+    assert_result(0, "usage: reghactl", "");
 }
 
 /* It is told so even though its line is never read. */
-static void test_crowd(void **state)
+static void test_reports_too_many_connections(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fds[CONTROL_CLIENTS];
@@ -198,37 +198,37 @@ static void test_crowd(void **state)
         assert_int_equal(connect(fds[i], (const struct sockaddr *)&address, sizeof(address)), 0);
     }
     CTL("show", "info");
-    expect(1, "", "too many connections");
+    assert_result(1, "", "too many connections");
     for (int i = 0; i < CONTROL_CLIENTS; i++)
         close(fds[i]);
 }
 
-static void test_lines(void **state)
+static void test_runs_commands_from_stdin(void **state)
 {
-    static const char *const none[] = {NULL};
+    static const char *const no_args[] = {NULL};
 
     (void)state;
-    ctl_with("show vips\n\nshow inf\nquit\nshow probes\n", none);
-    expect(0, "10.0.0.100", "");
+    run_reghactl("show vips\n\nshow inf\nquit\nshow probes\n", no_args);
+    assert_result(0, "10.0.0.100", "");
     assert_non_null(strstr(run.out, "running for"));
     assert_null(strstr(run.out, "minio-here"));
     assert_null(strstr(run.out, "regha> "));
-    ctl_with("show vips\nnonsense\nshow vips", none);
-    expect(2, "10.0.0.100", "unknown command \"nonsense\"");
+    run_reghactl("show vips\nnonsense\nshow vips", no_args);
+    assert_result(2, "10.0.0.100", "unknown command \"nonsense\"");
 }
 
-static void test_no_daemon(void **state)
+static void test_reports_missing_daemon(void **state)
 {
     (void)state;
     unlink(path);
     CTL("show", "info");
-    expect(3, "", "it is not running. Start it with: systemctl start reghad");
+    assert_result(3, "", "it is not running. Start it with: systemctl start reghad");
     CTL("nagios");
-    expect(3, "REGHA UNKNOWN - reghad does not answer", "");
+    assert_result(3, "REGHA UNKNOWN - reghad does not answer", "");
 }
 
 /* One that listens and never answers, and one that hangs up. */
-static void test_silent_daemon(void **state)
+static void test_reports_unresponsive_daemon(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -240,36 +240,36 @@ static void test_silent_daemon(void **state)
     assert_int_equal(bind(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(fd, 1), 0);
     CTL("-t", "100ms", "show", "info");
-    expect(5, "", "reghad is there but says nothing");
+    assert_result(5, "", "reghad is there but says nothing");
     child = fork();
     if (child == 0) {
-        static const char half[] = "node  n2\n";
+        static const char partial_reply[] = "node  n2\n";
 
         (void)accept4(fd, NULL, NULL, SOCK_CLOEXEC); /* the one that gave up */
         const int client = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
 
-        _exit(send(client, half, sizeof(half) - 1, MSG_NOSIGNAL) < 0);
+        _exit(send(client, partial_reply, sizeof(partial_reply) - 1, MSG_NOSIGNAL) < 0);
     }
     CTL("show", "info");
-    expect(3, "", "");
+    assert_result(3, "", "");
     waitpid(child, NULL, 0);
     close(fd);
 }
 
-static void test_denied(void **state)
+static void test_reports_permission_denied(void **state)
 {
     (void)state;
     CTL("show", "info");
-    expect(0, "node", "");
+    assert_result(0, "node", "");
     /* Without the right to open the socket the kernel says no before reghad does. */
     const pid_t child = fork();
     if (child == 0) {
-        char *const words[] = {strdup("reghactl"), strdup("-s"), path, strdup("show info"), NULL};
+        char *const args[] = {strdup("reghactl"), strdup("-s"), path, strdup("show info"), NULL};
 
-        if (chmod(folder, 0755) < 0 || freopen("/dev/null", "w", stderr) == NULL ||
+        if (chmod(dir, 0755) < 0 || freopen("/dev/null", "w", stderr) == NULL ||
             setgid(65534) < 0 || setuid(65534) < 0)
             _exit(126);
-        execv(REGHACTL, words);
+        execv(REGHACTL, args);
         _exit(access(REGHACTL, X_OK) < 0 ? 4 : 127); /* a build folder of root's */
     }
     int status;
@@ -277,19 +277,19 @@ static void test_denied(void **state)
     assert_int_equal(WEXITSTATUS(status), 4);
 }
 
-static int make_folder(void **state)
+static int make_dir(void **state)
 {
     (void)state;
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/control.sock", folder);
+    assert_non_null(mkdtemp(dir));
+    snprintf(path, sizeof(path), "%s/control.sock", dir);
     return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
     (void)state;
     unlink(path);
-    return rmdir(folder);
+    return rmdir(dir);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start_server, stop_server)
@@ -297,16 +297,16 @@ static int remove_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_words),
-        TEST(test_mistakes),
-        TEST(test_crowd),
-        TEST(test_lines),
-        TEST(test_denied),
-        cmocka_unit_test(test_no_daemon),
-        cmocka_unit_test(test_silent_daemon),
+        TEST(test_runs_command_from_arguments),
+        TEST(test_reports_errors_and_usage),
+        TEST(test_reports_too_many_connections),
+        TEST(test_runs_commands_from_stdin),
+        TEST(test_reports_permission_denied),
+        cmocka_unit_test(test_reports_missing_daemon),
+        cmocka_unit_test(test_reports_unresponsive_daemon),
     };
 
     if (geteuid() != 0)
         return 77; /* skipped: its commands are root's */
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+    return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

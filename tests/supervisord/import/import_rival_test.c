@@ -14,14 +14,14 @@
 #include "base/macro.h"
 #include "supervisord/import/other_daemon.h"
 
-#define OURS 990
+#define OWN_UID 990
 
 /* As Linux 6.1 and 6.18 print them. */
-static void test_sockets(void **state)
+static void test_detects_vrrp_socket_of_other_daemon(void **state)
 {
     static const struct {
         const char *rule, *line;
-        bool is_rival;
+        bool is_other_daemon;
     } rows[] = {
         {"keepalived's, as root",
          " 112: 00000000:0070 00000000:0000 07 00000000:00000000 00:00000000 00000000     0        "
@@ -52,24 +52,24 @@ static void test_sockets(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (import_other_daemon_has_socket(rows[at].line, 112, OURS) != rows[at].is_rival)
-            fail_msg("%s", rows[at].rule);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (import_other_daemon_has_socket(rows[i].line, 112, OWN_UID) != rows[i].is_other_daemon)
+            fail_msg("%s", rows[i].rule);
 }
 
-static const char *text;
+static const char *config_text;
 
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
 {
     (void)owner;
     (void)path;
-    if (text == NULL)
+    if (config_text == NULL)
         return err_set(err, EACCES, "is not for us");
-    *ret_file = (struct file){.bytes = strdup(text), .length_bytes = strlen(text)};
+    *ret_file = (struct file){.bytes = strdup(config_text), .length_bytes = strlen(config_text)};
     return 0;
 }
 
-static int find_nothing(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
+static int find_no_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
 {
     (void)owner;
     (void)name;
@@ -77,13 +77,13 @@ static int find_nothing(void *owner, const char *name, char path[IMPORT_HOST_PAT
     return -ENOENT;
 }
 
-static void test_vrids(void **state)
+static void test_detects_vrids_used_by_keepalived(void **state)
 {
     static const struct {
         const char *rule;
         uint8_t vrid;
         const char *interface;
-        bool is_held;
+        bool is_in_use;
         uint8_t family;
     } rows[] = {
         {"its VRID on its interface", 51, "eth0", true, AF_INET},
@@ -97,40 +97,40 @@ static void test_vrids(void **state)
         {"also in one within an instance", 11, "eth0", true, AF_INET},
     };
     const struct import_host host = {
-        .name = "n1", .read_file = read_file, .find_program = find_nothing};
-    struct import_other_daemon rival = {.is_running = true};
+        .name = "n1", .read_file = read_file, .find_program = find_no_program};
+    struct import_other_daemon other_daemon = {.is_running = true};
     struct err err;
 
     (void)state;
-    text = "vrrp_instance a {\nvirtual_router_id 51\ninterface eth0\n}\n"
-           "vrrp_instance b {\nvirtual_router_id 7\n}\nvrrp_instance broken {\n}\n"
-           "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
-           "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
-           "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
-    assert_int_equal(import_other_daemon_read(&host, "k", &rival.vrids, &err), 0);
-    rival.has_vrids = true;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    config_text = "vrrp_instance a {\nvirtual_router_id 51\ninterface eth0\n}\n"
+                  "vrrp_instance b {\nvirtual_router_id 7\n}\nvrrp_instance broken {\n}\n"
+                  "@n2 vrrp_instance c {\n@n2 virtual_router_id 9\n@n2 }\n"
+                  "site {\nvrrp_instance d {\nvirtual_router_id 10\n}\n}\n"
+                  "vrrp_instance e {\nextra {\nvirtual_router_id 11\n}\n}\n";
+    assert_int_equal(import_other_daemon_read(&host, "k", &other_daemon.vrids, &err), 0);
+    other_daemon.has_vrids = true;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct vrrp_params params = {
-            .vrid = rows[at].vrid,
+            .vrid = rows[i].vrid,
             .address_count = 1,
-            .addresses = {{.family = rows[at].family}},
+            .addresses = {{.family = rows[i].family}},
         };
-        snprintf(params.interface, sizeof(params.interface), "%s", rows[at].interface);
-        if (import_other_daemon_uses_vrid(&rival, &params) != rows[at].is_held)
-            fail_msg("%s", rows[at].rule);
-        rival.is_running = false;
-        assert_false(import_other_daemon_uses_vrid(&rival, &params));
-        rival.is_running = true;
+        snprintf(params.interface, sizeof(params.interface), "%s", rows[i].interface);
+        if (import_other_daemon_uses_vrid(&other_daemon, &params) != rows[i].is_in_use)
+            fail_msg("%s", rows[i].rule);
+        other_daemon.is_running = false;
+        assert_false(import_other_daemon_uses_vrid(&other_daemon, &params));
+        other_daemon.is_running = true;
     }
-    text = NULL;
-    assert_int_equal(import_other_daemon_read(&host, "k", &rival.vrids, &err), -EACCES);
+    config_text = NULL;
+    assert_int_equal(import_other_daemon_read(&host, "k", &other_daemon.vrids, &err), -EACCES);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sockets),
-        cmocka_unit_test(test_vrids),
+        cmocka_unit_test(test_detects_vrrp_socket_of_other_daemon),
+        cmocka_unit_test(test_detects_vrids_used_by_keepalived),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

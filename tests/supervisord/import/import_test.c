@@ -18,9 +18,9 @@
 #include "supervisord/import/import.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define GOLDEN    "../../golden/import/"
-#define PEOPLE    GOLDEN "people/"
-#define FILES_MAX 4
+#define GOLDEN_DIR "../../golden/import/"
+#define PEOPLE_DIR GOLDEN_DIR "people/"
+#define FILES_MAX  4
 
 static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES])
 {
@@ -37,23 +37,23 @@ static int find_address(void *owner, const char *interface, struct address *ret_
 }
 
 /* What -t says of it, on the node 10.0.0.11. */
-static void find_mistakes(void *owner, const char *text, FILE *out)
+static void find_errors(void *owner, const char *text, FILE *out)
 {
-    struct host_fixture fixture = {.folder = "../../golden/settings"};
+    struct host_fixture fixture = {.dir = "../../golden/settings"};
     const struct settings_host host = host_fixture_settings(&fixture);
 
     (void)owner;
     settings_validate_text(text, &host, out);
 }
 
-static struct import_host fixture(void)
+static struct import_host make_host(void)
 {
     struct import_host host = import_host_local();
 
     strcpy(host.name, "here");
     host.find_program = find_program;
     host.find_address = find_address;
-    host.find_errors = find_mistakes;
+    host.find_errors = find_errors;
     return host;
 }
 
@@ -62,7 +62,8 @@ struct outcome {
     char *out, *err;
 };
 
-static struct outcome run_on(struct import_host host, const char *const *requests, size_t count)
+static struct outcome run_import_on(struct import_host host, const char *const *requests,
+                                    size_t count)
 {
     struct outcome outcome = {0};
     size_t out_bytes = 0, err_bytes = 0;
@@ -75,9 +76,9 @@ static struct outcome run_on(struct import_host host, const char *const *request
     return outcome;
 }
 
-static struct outcome run(const char *const *requests, size_t count)
+static struct outcome run_import(const char *const *requests, size_t count)
 {
-    return run_on(fixture(), requests, count);
+    return run_import_on(make_host(), requests, count);
 }
 
 static void free_outcome(struct outcome *outcome)
@@ -102,11 +103,11 @@ static char *read_all(const char *path)
     return text;
 }
 
-static void compare(const char *name, const char *text)
+static void compare_with_golden(const char *name, const char *text)
 {
     char path[256];
 
-    snprintf(path, sizeof(path), GOLDEN "%s.expected", name);
+    snprintf(path, sizeof(path), GOLDEN_DIR "%s.expected", name);
     if (getenv("REGHA_WRITE_GOLDEN")) {
         FILE *const out = fopen(path, "w");
         assert_non_null(out);
@@ -122,77 +123,105 @@ static void compare(const char *name, const char *text)
 static const struct row {
     const char *name;
     int status;
-    enum { TAKEN, REFUSED } verdict; /* of reghad -t, as it is */
+    enum { ACCEPTED, REFUSED } verdict; /* of reghad -t, as it is */
     size_t count;
     const char *requests[FILES_MAX];
 } rows[] = {
-    {"plain", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN "plain.conf"}},
-    {"one", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" GOLDEN "web/n1.conf"}},
+    {"plain", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN_DIR "plain.conf"}},
+    {"one", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" GOLDEN_DIR "web/n1.conf"}},
     {"three",
      IMPORT_INCOMPLETE,
-     TAKEN,
+     ACCEPTED,
      3,
-     {GOLDEN "web/n1.conf", GOLDEN "web/n2.conf", GOLDEN "web/n3.conf"}},
-    {"by_id", IMPORT_INCOMPLETE, TAKEN, 2, {"n1=" GOLDEN "n1.conf", "n2=" GOLDEN "n1.conf"}},
-    {"alone", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "n1.conf"}},
-    {"broken", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN "broken.conf"}},
-    {"open", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "open.conf"}},
-    {"families", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "families.conf"}},
-    {"ipv6", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "ipv6.conf"}},
-    {"networks", IMPORT_DONE, TAKEN, 2, {GOLDEN "networks/n1.conf", GOLDEN "networks/n2.conf"}},
+     {GOLDEN_DIR "web/n1.conf", GOLDEN_DIR "web/n2.conf", GOLDEN_DIR "web/n3.conf"}},
+    {"by_id",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     2,
+     {"n1=" GOLDEN_DIR "n1.conf", "n2=" GOLDEN_DIR "n1.conf"}},
+    {"alone", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "n1.conf"}},
+    {"broken", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN_DIR "broken.conf"}},
+    {"open", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "open.conf"}},
+    {"families", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "families.conf"}},
+    {"ipv6", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "ipv6.conf"}},
+    {"networks",
+     IMPORT_DONE,
+     ACCEPTED,
+     2,
+     {GOLDEN_DIR "networks/n1.conf", GOLDEN_DIR "networks/n2.conf"}},
     {"crossed", /* whose interfaces have each other's names */
      IMPORT_INCOMPLETE,
-     TAKEN,
+     ACCEPTED,
      2,
-     {GOLDEN "networks/n1.conf", "n2=" GOLDEN "networks/n3.conf"}},
-    {"unicast", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN "unicast.conf"}},
-    {"refused", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN "refused.conf"}},
-    {"saved", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "saved.conf"}},
-    {"unsaved", IMPORT_INCOMPLETE, TAKEN, 1, {GOLDEN "unsaved.conf"}},
-    {"scripts", IMPORT_INCOMPLETE, TAKEN, 2, {GOLDEN "scripts/n1.conf", GOLDEN "scripts/n2.conf"}},
+     {GOLDEN_DIR "networks/n1.conf", "n2=" GOLDEN_DIR "networks/n3.conf"}},
+    {"unicast", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN_DIR "unicast.conf"}},
+    {"refused", IMPORT_INCOMPLETE, REFUSED, 1, {GOLDEN_DIR "refused.conf"}},
+    {"saved", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "saved.conf"}},
+    {"unsaved", IMPORT_INCOMPLETE, ACCEPTED, 1, {GOLDEN_DIR "unsaved.conf"}},
+    {"scripts",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     2,
+     {GOLDEN_DIR "scripts/n1.conf", GOLDEN_DIR "scripts/n2.conf"}},
     /* Lines that keepalived takes otherwise than they read. */
-    {"people/strict", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "strict.conf"}},
-    {"people/untyped", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "untyped.conf"}},
-    {"people/mixed", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "mixed.conf"}},
-    {"people/root", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "root.conf"}},
-    {"people/keeper", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "keeper.conf"}},
-    {"people/fault", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "fault.conf"}},
-    {"people/later", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "later.conf"}},
-    {"people/tunnel", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "tunnel.conf"}},
-    {"people/first", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "first.conf"}},
-    {"people/port", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "port.conf"}},
-    {"people/prefix", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "prefix.conf"}},
-    {"people/marked", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "marked.conf"}},
-    {"people/greek", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "greek.conf"}},
-    {"people/beyond", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "beyond.conf"}},
-    {"people/zero", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "zero.conf"}},
-    {"people/twice", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "twice.conf"}},
-    {"people/weights", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "weights.conf"}},
-    {"people/shell", IMPORT_DONE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "shell.conf"}},
-    {"people/nameless", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "nameless.conf"}},
-    {"people/peers", IMPORT_INCOMPLETE, TAKEN, 1, {PEOPLE "peers.conf"}},
-    {"people/low", IMPORT_INCOMPLETE, TAKEN, 2, {PEOPLE "low1.conf", PEOPLE "low2.conf"}},
-    {"people/bare", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "bare.conf"}},
-    {"people/copied", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "copied.conf"}},
-    {"people/wide", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE "wide.conf"}},
-    {"people/returns", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE "returns.conf"}},
-    {"people/secure", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "secure.conf"}},
-    {"people/odd", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "odd.conf"}},
-    {"people/lanes", IMPORT_INCOMPLETE, TAKEN, 1, {PEOPLE "lanes.conf"}},
-    {"people/misspelt", IMPORT_INCOMPLETE, TAKEN, 1, {"n1@10.0.0.11=" PEOPLE "misspelt.conf"}},
-    {"people/pair", IMPORT_INCOMPLETE, TAKEN, 2, {PEOPLE "pair1.conf", PEOPLE "pair2.conf"}},
+    {"people/strict", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "strict.conf"}},
+    {"people/untyped", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "untyped.conf"}},
+    {"people/mixed", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "mixed.conf"}},
+    {"people/root", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "root.conf"}},
+    {"people/keeper", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "keeper.conf"}},
+    {"people/fault", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "fault.conf"}},
+    {"people/later", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "later.conf"}},
+    {"people/tunnel", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "tunnel.conf"}},
+    {"people/first", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "first.conf"}},
+    {"people/port", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "port.conf"}},
+    {"people/prefix", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "prefix.conf"}},
+    {"people/marked", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "marked.conf"}},
+    {"people/greek", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "greek.conf"}},
+    {"people/beyond", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "beyond.conf"}},
+    {"people/zero", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "zero.conf"}},
+    {"people/twice", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "twice.conf"}},
+    {"people/weights", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "weights.conf"}},
+    {"people/shell", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "shell.conf"}},
+    {"people/nameless",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     1,
+     {"n1@10.0.0.11=" PEOPLE_DIR "nameless.conf"}},
+    {"people/peers", IMPORT_INCOMPLETE, ACCEPTED, 1, {PEOPLE_DIR "peers.conf"}},
+    {"people/low",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     2,
+     {PEOPLE_DIR "low1.conf", PEOPLE_DIR "low2.conf"}},
+    {"people/bare", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "bare.conf"}},
+    {"people/copied", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "copied.conf"}},
+    {"people/wide", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "wide.conf"}},
+    {"people/returns", IMPORT_INCOMPLETE, REFUSED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "returns.conf"}},
+    {"people/secure", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "secure.conf"}},
+    {"people/odd", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "odd.conf"}},
+    {"people/lanes", IMPORT_INCOMPLETE, ACCEPTED, 1, {PEOPLE_DIR "lanes.conf"}},
+    {"people/misspelt",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     1,
+     {"n1@10.0.0.11=" PEOPLE_DIR "misspelt.conf"}},
+    {"people/pair",
+     IMPORT_INCOMPLETE,
+     ACCEPTED,
+     2,
+     {PEOPLE_DIR "pair1.conf", PEOPLE_DIR "pair2.conf"}},
 };
 
-static void test_golden(void **state)
+static void test_output_matches_golden_files(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct outcome outcome = run(rows[at].requests, rows[at].count);
-        compare(rows[at].name, outcome.out);
-        if (outcome.status != rows[at].status)
-            fail_msg("%s: status %d", rows[at].name, outcome.status);
-        if ((strstr(outcome.err, "Refused by reghad -t") == NULL) != (rows[at].verdict == TAKEN))
-            fail_msg("%s: %s", rows[at].name, outcome.err);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct outcome outcome = run_import(rows[i].requests, rows[i].count);
+        compare_with_golden(rows[i].name, outcome.out);
+        if (outcome.status != rows[i].status)
+            fail_msg("%s: status %d", rows[i].name, outcome.status);
+        if ((strstr(outcome.err, "Refused by reghad -t") == NULL) != (rows[i].verdict == ACCEPTED))
+            fail_msg("%s: %s", rows[i].name, outcome.err);
         free_outcome(&outcome);
     }
 }
@@ -207,9 +236,9 @@ static int read_text(void *owner, const char *path, struct file *ret_file, struc
     return 0;
 }
 
-#define BODY         "virtual_router_id 61\nvirtual_ipaddress {\n10.0.0.90/24\n}\n"
-#define FRONT(lines) "vrrp_instance front {\ninterface eth0\n" BODY lines "}\n"
-#define AUTH(lines)  "authentication {\n" lines "\n}\n"
+#define INSTANCE_BODY         "virtual_router_id 61\nvirtual_ipaddress {\n10.0.0.90/24\n}\n"
+#define FRONT_INSTANCE(lines) "vrrp_instance front {\ninterface eth0\n" INSTANCE_BODY lines "}\n"
+#define AUTH(lines)           "authentication {\n" lines "\n}\n"
 
 static const struct text_row {
     const char *rule, *text;
@@ -217,52 +246,58 @@ static const struct text_row {
     const char *printed, *not_printed; /* NULL: not asked */
 } text_rows[] = {
     {"vrrp_strict off",
-     "global_defs {\nvrrp_strict off\n}\n" FRONT(AUTH("auth_type PASS\nauth_pass fern")),
+     "global_defs {\nvrrp_strict off\n}\n" FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass fern")),
      IMPORT_INCOMPLETE, "vrrp_strict off: taken as on", "fern"},
-    {"vrrp_strict on", "global_defs {\nvrrp_strict on\n}\n" FRONT(""), IMPORT_DONE, "vrid = 61",
-     "taken as on"},
+    {"vrrp_strict on", "global_defs {\nvrrp_strict on\n}\n" FRONT_INSTANCE(""), IMPORT_DONE,
+     "vrid = 61", "taken as on"},
     {"a misspelt block that begins as keywords do",
-     "global_defs {\nnotification_emails {\na@b\n}\n}\n" FRONT(""), IMPORT_INCOMPLETE,
+     "global_defs {\nnotification_emails {\na@b\n}\n}\n" FRONT_INSTANCE(""), IMPORT_INCOMPLETE,
      "ends the block around it", "no mail"},
-    {"a block behind a keyword that has none", FRONT("priority 120 {\n}\n"), IMPORT_INCOMPLETE,
-     "ends the block around it", NULL},
-    {"the block of mail addresses", "global_defs {\nnotification_email {\na@b\n}\n}\n" FRONT(""),
-     IMPORT_DONE, "no mail", NULL},
+    {"a block behind a keyword that has none", FRONT_INSTANCE("priority 120 {\n}\n"),
+     IMPORT_INCOMPLETE, "ends the block around it", NULL},
+    {"the block of mail addresses",
+     "global_defs {\nnotification_email {\na@b\n}\n}\n" FRONT_INSTANCE(""), IMPORT_DONE, "no mail",
+     NULL},
     {"blocks that are not carried",
-     FRONT("virtual_routes {\n}\nvirtual_rules {\n}\ntrack_file {\n}\ntrack_bfd {\n}\n"
-           "auth_hmac {\n}\n"),
+     FRONT_INSTANCE("virtual_routes {\n}\nvirtual_rules {\n}\ntrack_file {\n}\ntrack_bfd {\n}\n"
+                    "auth_hmac {\n}\n"),
      IMPORT_INCOMPLETE, "trailer", "Not understood"},
-    {"an instance that is not closed", "vrrp_instance back {\ninterface eth0\n" BODY FRONT(""),
-     IMPORT_INCOMPLETE, "not closed: keepalived takes what follows for it", NULL},
-    {"an instance in an unknown block", "site {\nrack {\n" FRONT("") "}\n}\n", IMPORT_INCOMPLETE,
-     "vrrp_instance front (to line 9): left out, for it stands within", NULL},
-    {"global_defs in an unknown block", "site {\nglobal_defs {\nvrrp_version 3\n}\n}\n" FRONT(""),
-     IMPORT_INCOMPLETE, "global_defs (to line 4): left out, for it stands within", NULL},
-    {"no interface for this node", "vrrp_instance front {\n@other interface eth0\n" BODY "}\n",
-     IMPORT_INCOMPLETE, "names no interface", NULL},
+    {"an instance that is not closed",
+     "vrrp_instance back {\ninterface eth0\n" INSTANCE_BODY FRONT_INSTANCE(""), IMPORT_INCOMPLETE,
+     "not closed: keepalived takes what follows for it", NULL},
+    {"an instance in an unknown block", "site {\nrack {\n" FRONT_INSTANCE("") "}\n}\n",
+     IMPORT_INCOMPLETE, "vrrp_instance front (to line 9): left out, for it stands within", NULL},
+    {"global_defs in an unknown block",
+     "site {\nglobal_defs {\nvrrp_version 3\n}\n}\n" FRONT_INSTANCE(""), IMPORT_INCOMPLETE,
+     "global_defs (to line 4): left out, for it stands within", NULL},
+    {"no interface for this node",
+     "vrrp_instance front {\n@other interface eth0\n" INSTANCE_BODY "}\n", IMPORT_INCOMPLETE,
+     "names no interface", NULL},
     {"auth_type holds for a second block",
-     FRONT(AUTH("auth_type PASS\nauth_pass moss") AUTH("auth_pass fern")), IMPORT_DONE,
+     FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass moss") AUTH("auth_pass fern")), IMPORT_DONE,
      "legacy_password = \"fern\"", "sends none"},
-    {"auth_pass holds for a second block", FRONT(AUTH("auth_pass fern") AUTH("auth_type PASS")),
-     IMPORT_DONE, "legacy_password = \"fern\"", "sends none"},
+    {"auth_pass holds for a second block",
+     FRONT_INSTANCE(AUTH("auth_pass fern") AUTH("auth_type PASS")), IMPORT_DONE,
+     "legacy_password = \"fern\"", "sends none"},
     {"an unknown auth_type takes nothing back",
-     FRONT(AUTH("auth_type PASS\nauth_pass fern") AUTH("auth_type none")), IMPORT_DONE,
+     FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass fern") AUTH("auth_type none")), IMPORT_DONE,
      "legacy_password = \"fern\"", "sends no"},
-    {"an instance in an instance", FRONT("vrrp_instance back {\nvirtual_router_id 62\n}\n"),
-     IMPORT_INCOMPLETE, "its lines count for the block around it", NULL},
+    {"an instance in an instance",
+     FRONT_INSTANCE("vrrp_instance back {\nvirtual_router_id 62\n}\n"), IMPORT_INCOMPLETE,
+     "its lines count for the block around it", NULL},
 };
 
-static void test_texts(void **state)
+static void test_imports_keepalived_edge_cases(void **state)
 {
     static const char *const requests[] = {"n1@10.0.0.11=text.conf"};
-    struct import_host host = fixture();
+    struct import_host host = make_host();
 
     (void)state;
     host.read_file = read_text;
-    for (size_t at = 0; at < ARRAY_SIZE(text_rows); at++) {
-        struct text_row row = text_rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(text_rows); i++) {
+        struct text_row row = text_rows[i];
         host.owner = &row.text;
-        struct outcome outcome = run_on(host, requests, 1);
+        struct outcome outcome = run_import_on(host, requests, 1);
         if (outcome.status != row.status || strstr(outcome.out, row.printed) == NULL ||
             (row.not_printed != NULL && strstr(outcome.out, row.not_printed) != NULL))
             fail_msg("%s: status %d\n%s", row.rule, outcome.status, outcome.out);
@@ -271,10 +306,10 @@ static void test_texts(void **state)
 }
 
 /* Each line of what a terminal shows is in the file, too. */
-static void test_notes(void **state)
+static void test_notes_appear_in_output_file(void **state)
 {
-    static const char *const requests[] = {GOLDEN "plain.conf"};
-    struct outcome outcome = run(requests, 1);
+    static const char *const requests[] = {GOLDEN_DIR "plain.conf"};
+    struct outcome outcome = run_import(requests, 1);
     char *rest = outcome.err;
 
     (void)state;
@@ -287,32 +322,34 @@ static void test_notes(void **state)
 static void test_no_secret_in_notes(void **state)
 {
     static const char *const secrets[] = {"s3cr", "forgotten", "not shown", "stray", "n0break"};
-    static const char *const requests[] = {"a=" GOLDEN "plain.conf", "b=" GOLDEN "open.conf",
-                                           "c=" GOLDEN "broken.conf", "d=" PEOPLE "copied.conf"};
-    struct outcome outcome = run(requests, 4);
+    static const char *const requests[] = {
+        "a=" GOLDEN_DIR "plain.conf", "b=" GOLDEN_DIR "open.conf", "c=" GOLDEN_DIR "broken.conf",
+        "d=" PEOPLE_DIR "copied.conf"};
+    struct outcome outcome = run_import(requests, 4);
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(secrets); at++)
-        assert_null(strstr(outcome.err, secrets[at]));
+    for (size_t i = 0; i < ARRAY_SIZE(secrets); i++)
+        assert_null(strstr(outcome.err, secrets[i]));
     free_outcome(&outcome);
 }
 
-static void test_requests(void **state)
+static void test_rejects_invalid_import_arguments(void **state)
 {
-    static const char *const twice[] = {"a=" GOLDEN "web/n1.conf", "a=" GOLDEN "web/n2.conf"};
-    static const char *const nowhere[] = {"a=" GOLDEN "nowhere.conf"};
-    struct outcome outcome = run(twice, 2);
+    static const char *const duplicate_names[] = {"a=" GOLDEN_DIR "web/n1.conf",
+                                                  "a=" GOLDEN_DIR "web/n2.conf"};
+    static const char *const missing_file[] = {"a=" GOLDEN_DIR "nowhere.conf"};
+    struct outcome outcome = run_import(duplicate_names, 2);
 
     (void)state;
     assert_int_equal(outcome.status, IMPORT_FAILED);
     assert_string_equal(outcome.out, "");
     assert_string_equal(outcome.err, "reghad: two nodes are called a: say --import NAME=FILE\n");
     free_outcome(&outcome);
-    outcome = run(nowhere, 1);
+    outcome = run_import(missing_file, 1);
     assert_int_equal(outcome.status, IMPORT_FAILED);
     assert_non_null(strstr(outcome.err, "nowhere.conf: cannot be opened"));
     free_outcome(&outcome);
-    outcome = run(nowhere, 0);
+    outcome = run_import(missing_file, 0);
     assert_int_equal(outcome.status, IMPORT_FAILED);
     free_outcome(&outcome);
 }
@@ -320,9 +357,11 @@ static void test_requests(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_golden),   cmocka_unit_test(test_texts),
-        cmocka_unit_test(test_notes),    cmocka_unit_test(test_no_secret_in_notes),
-        cmocka_unit_test(test_requests),
+        cmocka_unit_test(test_output_matches_golden_files),
+        cmocka_unit_test(test_imports_keepalived_edge_cases),
+        cmocka_unit_test(test_notes_appear_in_output_file),
+        cmocka_unit_test(test_no_secret_in_notes),
+        cmocka_unit_test(test_rejects_invalid_import_arguments),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

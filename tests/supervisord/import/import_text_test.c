@@ -14,15 +14,16 @@
 #include "base/macro.h"
 #include "supervisord/import/text.h"
 
-struct disk {
+struct mock_files {
     const char *text;     /* of main.conf */
     const char *included; /* of every other file */
 };
 
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
 {
-    const struct disk *const disk = owner;
-    const char *const text = strcmp(path, "/etc/main.conf") == 0 ? disk->text : disk->included;
+    const struct mock_files *const mock_files = owner;
+    const char *const text =
+        strcmp(path, "/etc/main.conf") == 0 ? mock_files->text : mock_files->included;
 
     if (text == NULL)
         return err_set(err, ENOENT, "is not there");
@@ -30,26 +31,27 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
     return 0;
 }
 
-static int find_files(void *owner, const char *pattern, void (*take)(void *taker, const char *path),
-                      void *taker)
+static int find_files(void *owner, const char *pattern,
+                      void (*callback)(void *callback_owner, const char *path),
+                      void *callback_owner)
 {
-    const struct disk *const disk = owner;
+    const struct mock_files *const mock_files = owner;
 
-    if (disk->included == NULL)
+    if (mock_files->included == NULL)
         return -ENOENT;
-    take(taker, pattern);
+    callback(callback_owner, pattern);
     return 0;
 }
 
 /* As "a b{c;d;}e;". */
-static void show(const struct import_node *block, FILE *out)
+static void print_tree(const struct import_node *block, FILE *out)
 {
     for (const struct import_node *node = block->first; node != NULL; node = node->next) {
-        for (size_t at = 0; at < node->token_count; at++)
-            fprintf(out, "%s%s", at > 0 ? " " : "", node->tokens[at]);
+        for (size_t i = 0; i < node->token_count; i++)
+            fprintf(out, "%s%s", i > 0 ? " " : "", node->tokens[i]);
         if (node->is_block) {
             fputc('{', out);
-            show(node, out);
+            print_tree(node, out);
             fputc('}', out);
         } else {
             fputc(';', out);
@@ -58,31 +60,31 @@ static void show(const struct import_node *block, FILE *out)
 }
 
 /* The statements of the text, and how many notes there were. */
-static char *read_text(const char *text, const char *included, size_t *ret_notes)
+static char *parse_text(const char *text, const char *included, size_t *ret_notes)
 {
-    struct disk disk = {text, included};
+    struct mock_files mock_files = {text, included};
     const struct import_host host = {
-        .owner = &disk, .read_file = read_file, .find_files = find_files};
+        .owner = &mock_files, .read_file = read_file, .find_files = find_files};
     struct arena *const arena = arena_new();
     struct import_diag_list notes = {.arena = arena};
     const struct import_text_params params = {
         .path = "/etc/main.conf", .id = "n1", .host = &host, .arena = arena, .diags = &notes};
-    char *shown = NULL;
-    size_t shown_bytes = 0;
-    FILE *const out = open_memstream(&shown, &shown_bytes);
+    char *tree = NULL;
+    size_t tree_bytes = 0;
+    FILE *const out = open_memstream(&tree, &tree_bytes);
     struct err err;
 
     const struct import_node *const root = import_text_read(&params, &err);
     assert_non_null(root);
-    show(root, out);
+    print_tree(root, out);
     fclose(out);
     *ret_notes = notes.count;
     arena_free(arena);
-    return shown;
+    return tree;
 }
 
 struct row {
-    const char *rule, *text, *shown;
+    const char *rule, *text, *tree;
     size_t notes;
 };
 
@@ -146,22 +148,22 @@ static const struct row rows[] = {
      "a{a{a{a{a{a{a{a{a{a{a{a{a;y;}}}}}}}}}}}}", 2},
 };
 
-static void test_rows(void **state)
+static void test_parses_blocks_definitions_and_sequences(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         size_t notes;
-        char *const shown = read_text(rows[at].text, NULL, &notes);
-        if (strcmp(shown, rows[at].shown) != 0 || notes != rows[at].notes)
-            fail_msg("%s: %zu notes, \"%.200s\"", rows[at].rule, notes, shown);
-        free(shown);
+        char *const tree = parse_text(rows[i].text, NULL, &notes);
+        if (strcmp(tree, rows[i].tree) != 0 || notes != rows[i].notes)
+            fail_msg("%s: %zu notes, \"%.200s\"", rows[i].rule, notes, tree);
+        free(tree);
     }
 }
 
-static void test_includes(void **state)
+static void test_expands_includes(void **state)
 {
     static const struct {
-        const char *rule, *text, *included, *shown;
+        const char *rule, *text, *included, *tree;
         size_t notes;
     } cases[] = {
         {"in a block", "a {\ninclude x\n}", "b c", "a{b c;}", 0},
@@ -174,41 +176,41 @@ static void test_includes(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(cases); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         size_t notes;
-        char *const shown = read_text(cases[at].text, cases[at].included, &notes);
-        if (strcmp(shown, cases[at].shown) != 0 || notes != cases[at].notes)
-            fail_msg("%s: %zu notes, \"%.200s\"", cases[at].rule, notes, shown);
-        free(shown);
+        char *const tree = parse_text(cases[i].text, cases[i].included, &notes);
+        if (strcmp(tree, cases[i].tree) != 0 || notes != cases[i].notes)
+            fail_msg("%s: %zu notes, \"%.200s\"", cases[i].rule, notes, tree);
+        free(tree);
     }
 }
 
-static void test_bounds(void **state)
+static void test_limits_expansion_size(void **state)
 {
     size_t notes;
 
     (void)state;
     /* 40,000 lines; 20,000 of them are kept, and the rest is one note. */
-    char *shown = read_text("~SEQ(A,1,200) ~SEQ(B,1,200) x\nnever read", NULL, &notes);
-    assert_int_equal(strlen(shown), 2 * 20000);
+    char *tree = parse_text("~SEQ(A,1,200) ~SEQ(B,1,200) x\nnever read", NULL, &notes);
+    assert_int_equal(strlen(tree), 2 * 20000);
     assert_int_equal(notes, 1);
-    free(shown);
+    free(tree);
     /* Each doubles what is before it. */
-    shown = read_text("$A=aaaaaaaaaaaaaaaa\n$B=${A}${A}${A}${A}\n$C=${B}${B}${B}${B}\n"
+    tree = parse_text("$A=aaaaaaaaaaaaaaaa\n$B=${A}${A}${A}${A}\n$C=${B}${B}${B}${B}\n"
                       "$D=${C}${C}${C}${C}\n$E=${D}${D}${D}${D}\n$F=${E}${E}${E}${E}\n"
                       "$G=${F}${F}${F}${F}\n$H=${G}${G}${G}${G}\n$H",
                       NULL, &notes);
-    assert_string_equal(shown, "");
+    assert_string_equal(tree, "");
     assert_int_equal(notes, 1);
-    free(shown);
+    free(tree);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_includes),
-        cmocka_unit_test(test_bounds),
+        cmocka_unit_test(test_parses_blocks_definitions_and_sequences),
+        cmocka_unit_test(test_expands_includes),
+        cmocka_unit_test(test_limits_expansion_size),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@
 
 #define WORD_BYTES 32
 
-static void test_comments(void **state)
+static void test_strips_comments(void **state)
 {
     static const struct {
         const char *rule, *line, *kept;
@@ -35,12 +35,12 @@ static void test_comments(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         char line[64];
-        snprintf(line, sizeof(line), "%s", rows[at].line);
+        snprintf(line, sizeof(line), "%s", rows[i].line);
         import_token_strip_comment(line);
-        if (strcmp(line, rows[at].kept) != 0)
-            fail_msg("%s: \"%s\"", rows[at].rule, line);
+        if (strcmp(line, rows[i].kept) != 0)
+            fail_msg("%s: \"%s\"", rows[i].rule, line);
     }
 }
 
@@ -62,7 +62,7 @@ static void check_word(const struct word_row *row,
         fail_msg("%s: %d \"%s\" \"%s\"", row->rule, kind, word, rest);
 }
 
-static void test_words(void **state)
+static void test_splits_words_with_quotes_and_escapes(void **state)
 {
     static const struct word_row rows[] = {
         {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
@@ -86,11 +86,11 @@ static void test_words(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_word(&rows[at], import_token_next);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        check_word(&rows[i], import_token_next);
 }
 
-static void test_plain_words(void **state)
+static void test_splits_words_without_escapes(void **state)
 {
     static const struct word_row rows[] = {
         {"plain", "  state MASTER", "state", IMPORT_TOKEN_PLAIN, " MASTER"},
@@ -107,11 +107,11 @@ static void test_plain_words(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_word(&rows[at], import_token_next_plain);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        check_word(&rows[i], import_token_next_plain);
 }
 
-static void test_seconds(void **state)
+static void test_parses_fractional_seconds(void **state)
 {
     static const struct {
         const char *text;
@@ -134,15 +134,15 @@ static void test_seconds(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         int64_t us = -1;
-        assert_int_equal(import_token_seconds(rows[at].text, &us), rows[at].us >= 0);
-        if (us != rows[at].us)
-            fail_msg("%s: %lld", rows[at].text, (long long)us);
+        assert_int_equal(import_token_seconds(rows[i].text, &us), rows[i].us >= 0);
+        if (us != rows[i].us)
+            fail_msg("%s: %lld", rows[i].text, (long long)us);
     }
 }
 
-static void test_numbers(void **state)
+static void test_parses_signed_integers(void **state)
 {
     int64_t number = 7;
 
@@ -159,9 +159,11 @@ static void test_numbers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_comments),    cmocka_unit_test(test_words),
-        cmocka_unit_test(test_plain_words), cmocka_unit_test(test_seconds),
-        cmocka_unit_test(test_numbers),
+        cmocka_unit_test(test_strips_comments),
+        cmocka_unit_test(test_splits_words_with_quotes_and_escapes),
+        cmocka_unit_test(test_splits_words_without_escapes),
+        cmocka_unit_test(test_parses_fractional_seconds),
+        cmocka_unit_test(test_parses_signed_integers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,61 +11,61 @@
 #include "base/log.h"
 #include "supervisord/init/policy.h"
 
-struct stage {
+struct fixture {
     struct loop *loop;
     struct init_policy policy;
-    struct loop_timer later;
-    int answers, status;
+    struct loop_timer stop_timer;
+    int done_count, status;
 };
 
 static void handle_done(void *owner, int status, struct monotime now)
 {
-    struct stage *stage = owner;
+    struct fixture *fixture = owner;
 
     (void)now;
-    stage->answers++;
-    stage->status = status;
+    fixture->done_count++;
+    fixture->status = status;
 }
 
-static void handle_later(struct loop_timer *timer, struct monotime now)
+static void handle_stop_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct stage *stage = timer->owner;
+    struct fixture *fixture = timer->owner;
 
     (void)now;
-    loop_stop(stage->loop, 0);
+    loop_stop(fixture->loop, 0);
 }
 
 /* As two reloads in one pass would, for the first one has nothing that runs. */
-static void started_again_before_it_could_tell_its_failure(void **unused)
+static void double_start_reports_one_failure(void **unused)
 {
     static char config[] = "/nowhere/regha.conf";
-    struct stage *stage = calloc(1, sizeof(*stage));
+    struct fixture *fixture = calloc(1, sizeof(*fixture));
     const struct monotime now = monotime_now();
     struct err err;
 
     (void)unused;
-    assert_int_equal(loop_new(NS_PER_S, &stage->loop, &err), 0);
-    stage->policy = (struct init_policy){.loop = stage->loop,
-                                         .program = "/nowhere/reghad",
-                                         .config = config,
-                                         .path = "/nowhere/policy",
-                                         .owner = stage,
-                                         .done = handle_done};
-    loop_timer_init(&stage->later, "later", handle_later, stage);
-    init_policy_start(&stage->policy, true, now);
-    init_policy_start(&stage->policy, true, now);
-    loop_timer_set(stage->loop, &stage->later, monotime_add(now, 50 * NS_PER_MS));
-    assert_int_equal(loop_run(stage->loop), 0);
-    assert_int_equal(stage->answers, 1);
-    assert_int_equal(stage->status, 1);
-    loop_free(stage->loop);
-    free(stage);
+    assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
+    fixture->policy = (struct init_policy){.loop = fixture->loop,
+                                           .program = "/nowhere/reghad",
+                                           .config = config,
+                                           .path = "/nowhere/policy",
+                                           .owner = fixture,
+                                           .done = handle_done};
+    loop_timer_init(&fixture->stop_timer, "later", handle_stop_timer, fixture);
+    init_policy_start(&fixture->policy, true, now);
+    init_policy_start(&fixture->policy, true, now);
+    loop_timer_set(fixture->loop, &fixture->stop_timer, monotime_add(now, 50 * NS_PER_MS));
+    assert_int_equal(loop_run(fixture->loop), 0);
+    assert_int_equal(fixture->done_count, 1);
+    assert_int_equal(fixture->status, 1);
+    loop_free(fixture->loop);
+    free(fixture);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(started_again_before_it_could_tell_its_failure),
+        cmocka_unit_test(double_start_reports_one_failure),
     };
 
     log_open("policy_test", LOG_LEVEL_ERR);

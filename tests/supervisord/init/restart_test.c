@@ -11,11 +11,11 @@
 #include "supervisord/init/restart.h"
 
 struct row {
-    const char *rule;
-    uint32_t deaths; /* so far */
-    int64_t life_ns;
+    const char *description;
+    uint32_t exits_before; /* so far */
+    int64_t uptime_ns;
     int64_t wait_ns;
-    uint32_t deaths_after;
+    uint32_t exits_after;
 };
 
 static const struct row rows[] = {
@@ -29,19 +29,19 @@ static const struct row rows[] = {
     {"10 s of life forgive", 9, 10 * NS_PER_S, 0, 1},
 };
 
-static void rows_hold(void **state)
+static void restart_delay_backs_off_and_resets(void **state)
 {
     const struct monotime started = {1234567};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
-        struct init_restart restart = {row->deaths};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
+        struct init_restart restart = {row->exits_before};
 
         const int64_t wait_ns =
-            init_restart_wait_ns(&restart, started, monotime_add(started, row->life_ns));
-        if (wait_ns != row->wait_ns || restart.exit_count != row->deaths_after)
-            fail_msg("%s: waits %lld ns after %u deaths", row->rule, (long long)wait_ns,
+            init_restart_wait_ns(&restart, started, monotime_add(started, row->uptime_ns));
+        if (wait_ns != row->wait_ns || restart.exit_count != row->exits_after)
+            fail_msg("%s: waits %lld ns after %u deaths", row->description, (long long)wait_ns,
                      restart.exit_count);
     }
 }
@@ -49,7 +49,7 @@ static void rows_hold(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rows_hold),
+        cmocka_unit_test(restart_delay_backs_off_and_resets),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,35 +32,39 @@ static const struct breaker_params params = {
 struct row {
     const char *rule;
     enum breaker_host host;
-    int64_t missed, asked, two, begun, connected, answered, refused;
-    int count;
+    int64_t missed_ago, first_probe_ago, second_probe_ago, last_probe_ago, connected_ago,
+        answered_ago, refused_ago;
+    int probe_count;
     int64_t others_answered; /* and the probe began 2 ms before */
-    int64_t third_asked, third_connected,
+    int64_t third_probed, third_connected,
         third_refused; /* of the last one, which then answered long ago */
     bool is_excluded, is_off;
     enum breaker_state state;           /* before */
     int64_t since, renewed, barred_for; /* of that state */
     int64_t late;                       /* judged so long after it was due */
-    int64_t blind;                      /* all were silent last */
-    int64_t judged;                     /* the last time, if late */
+    int64_t all_silent_ago;             /* all were silent last */
+    int64_t evaluated_ago;              /* the last time, if late */
     int64_t slow, others_slow;          /* the longest wait for an answer of late */
-    unsigned max_open, per_node, per_set, quorum;
+    unsigned max_open, drives_per_node, drives_per_set, quorum;
     /* wanted: */
-    enum breaker_state then;
+    enum breaker_state expected_state;
     enum breaker_reason reason;
-    bool calm; /* not doubted */
+    bool is_trusted; /* not doubted */
 };
 
-#define WELL                                                                                       \
-    .host = BREAKER_HOST_REACHABLE, .answered = 400 * MS, .others_answered = 30 * MS, .max_open = 1
-#define DARK                                                                                       \
-    .host = BREAKER_HOST_SILENT, .missed = 515 * MS, .asked = 490 * MS, .two = 415 * MS,           \
-    .begun = 6 * MS, .count = 5, .answered = 900 * MS, .others_answered = 30 * MS, .max_open = 1
-#define FROZEN DARK, .connected = 489 * MS
-#define HUNG                                                                                       \
-    .host = BREAKER_HOST_REACHABLE, .asked = 1510 * MS, .two = 1430 * MS, .connected = 1509 * MS,  \
-    .count = 5, .answered = 2200 * MS, .others_answered = 30 * MS, .max_open = 1
-#define CUT DARK, .state = BREAKER_OPEN, .since = 400 * MS
+#define HEALTHY_PEER                                                                               \
+    .host = BREAKER_HOST_REACHABLE, .answered_ago = 400 * MS, .others_answered = 30 * MS,          \
+    .max_open = 1
+#define SILENT_HOST                                                                                \
+    .host = BREAKER_HOST_SILENT, .missed_ago = 515 * MS, .first_probe_ago = 490 * MS,              \
+    .second_probe_ago = 415 * MS, .last_probe_ago = 6 * MS, .probe_count = 5,                      \
+    .answered_ago = 900 * MS, .others_answered = 30 * MS, .max_open = 1
+#define FROZEN_HOST SILENT_HOST, .connected_ago = 489 * MS
+#define HUNG_SERVER                                                                                \
+    .host = BREAKER_HOST_REACHABLE, .first_probe_ago = 1510 * MS, .second_probe_ago = 1430 * MS,   \
+    .connected_ago = 1509 * MS, .probe_count = 5, .answered_ago = 2200 * MS,                       \
+    .others_answered = 30 * MS, .max_open = 1
+#define OPEN_BREAKER SILENT_HOST, .state = BREAKER_OPEN, .since = 400 * MS
 
 /* The second initializer of a member is the row's own. */
 #pragma GCC diagnostic push
@@ -69,152 +73,167 @@ struct row {
 #pragma clang diagnostic ignored "-Winitializer-overrides"
 #endif
 static const struct row rows[] = {
-    {"all well: closed", WELL, .calm = true},
-    {"the first missed frame starts a probe at once", WELL, .missed = 20 * MS},
-    {"a missed frame whose host has answered since says nothing", WELL, .missed = 420 * MS,
-     .calm = true},
+    {"all well: closed", HEALTHY_PEER, .is_trusted = true},
+    {"the first missed frame starts a probe at once", HEALTHY_PEER, .missed_ago = 20 * MS},
+    {"a missed frame whose host has answered since says nothing", HEALTHY_PEER,
+     .missed_ago = 420 * MS, .is_trusted = true},
 
-    {"fast: host silent and no SYN-ACK", DARK, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"fast: the host is heard: wait for the slow path", DARK, .host = BREAKER_HOST_REACHABLE,
+    {"fast: host silent and no SYN-ACK", SILENT_HOST, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST},
+    {"fast: the host is heard: wait for the slow path", SILENT_HOST, .host = BREAKER_HOST_REACHABLE,
      .reason = BREAKER_REASON_EARLY},
-    {"fast: nobody listens for the host: wait for the slow path", DARK,
+    {"fast: nobody listens for the host: wait for the slow path", SILENT_HOST,
      .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_EARLY},
-    {"fast: never without our own failing probe", DARK, .asked = 0, .count = 0, .two = 0},
-    {"fast: a connection has 150 ms", DARK, .asked = 149 * MS, .two = 75 * MS, .count = 2},
-    {"fast: one early repeat", DARK, .count = 1, .two = 0, .reason = BREAKER_REASON_EARLY},
-    {"fast: the repeat has its time, too", DARK, .count = 2, .two = 60 * MS,
+    {"fast: never without our own failing probe", SILENT_HOST, .first_probe_ago = 0,
+     .probe_count = 0, .second_probe_ago = 0},
+    {"fast: a connection has 150 ms", SILENT_HOST, .first_probe_ago = 149 * MS,
+     .second_probe_ago = 75 * MS, .probe_count = 2},
+    {"fast: one early repeat", SILENT_HOST, .probe_count = 1, .second_probe_ago = 0,
      .reason = BREAKER_REASON_EARLY},
-    {"fast: a link that is away for half a second is no silence", DARK, .missed = 490 * MS,
-     .reason = BREAKER_REASON_EARLY},
-    {"fast: its regha was stopped long ago, so the probes tell how long", DARK,
-     .missed = 60000 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: its regha was stopped long ago, and half a second without answer", DARK,
-     .missed = 60000 * MS, .asked = 515 * MS, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"fast: the last question decides", DARK, .begun = 40 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: which is asked twice", DARK, .begun = 12 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: and has its time", DARK, .begun = 4 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: a silent host whose frames were never missed is not known to be silent", DARK,
-     .missed = 0, .reason = BREAKER_REASON_EARLY},
-    {"fast: a probe answered within the last two intervals is a veto", DARK, .answered = 190 * MS,
-     .reason = BREAKER_REASON_EARLY},
-    {"fast: connected and not answered: frozen with all that is on it", FROZEN,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_FROZEN},
-    {"fast: back this moment: it connects at once, and answers a little later", FROZEN,
-     .connected = 5 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: an answer has twice the time of a connection", FROZEN, .asked = 290 * MS,
-     .two = 200 * MS, .connected = 289 * MS, .reason = BREAKER_REASON_EARLY},
-    {"fast: a peer that has never answered", DARK, .answered = 0, .then = BREAKER_OPEN,
+    {"fast: the repeat has its time, too", SILENT_HOST, .probe_count = 2,
+     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: a link that is away for half a second is no silence", SILENT_HOST,
+     .missed_ago = 490 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: its regha was stopped long ago, so the probes tell how long", SILENT_HOST,
+     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: its regha was stopped long ago, and half a second without answer", SILENT_HOST,
+     .missed_ago = 60000 * MS, .first_probe_ago = 515 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST},
-
-    {"slow: connected, no answer", HUNG, .then = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
-    {"slow: not before its time", HUNG, .asked = 1490 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: a probe answered within the last two intervals is a veto", HUNG, .answered = 1990 * MS,
+    {"fast: the last question decides", SILENT_HOST, .last_probe_ago = 40 * MS,
      .reason = BREAKER_REASON_EARLY},
-    {"slow: of a host that nobody listens to", HUNG, .host = BREAKER_HOST_UNKNOWN, .connected = 0,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
-    {"slow: others are busy, so it may be: eight times what they took", HUNG,
-     .others_slow = 200 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: eight times that are over", HUNG, .asked = 1601 * MS, .others_slow = 200 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
-    {"slow: it was busy itself before", HUNG, .slow = 1000 * MS, .asked = 7900 * MS,
-     .answered = 8200 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: no longer than six times the answer_timeout", HUNG, .slow = 60000 * MS,
-     .asked = 9000 * MS, .answered = 9500 * MS, .then = BREAKER_OPEN,
+    {"fast: which is asked twice", SILENT_HOST, .last_probe_ago = 12 * MS,
+     .reason = BREAKER_REASON_EARLY},
+    {"fast: and has its time", SILENT_HOST, .last_probe_ago = 4 * MS,
+     .reason = BREAKER_REASON_EARLY},
+    {"fast: a silent host whose frames were never missed is not known to be silent", SILENT_HOST,
+     .missed_ago = 0, .reason = BREAKER_REASON_EARLY},
+    {"fast: a probe answered within the last two intervals is a veto", SILENT_HOST,
+     .answered_ago = 190 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: connected and not answered: frozen with all that is on it", FROZEN_HOST,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_FROZEN},
+    {"fast: back this moment: it connects at once, and answers a little later", FROZEN_HOST,
+     .connected_ago = 5 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: an answer has twice the time of a connection", FROZEN_HOST, .first_probe_ago = 290 * MS,
+     .second_probe_ago = 200 * MS, .connected_ago = 289 * MS, .reason = BREAKER_REASON_EARLY},
+    {"fast: a peer that has never answered", SILENT_HOST, .answered_ago = 0,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+
+    {"slow: connected, no answer", HUNG_SERVER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
-    {"fast: how busy all are does not matter there", DARK, .slow = 60000 * MS,
-     .others_slow = 60000 * MS, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"slow: not before its time", HUNG_SERVER, .first_probe_ago = 1490 * MS,
+     .reason = BREAKER_REASON_EARLY},
+    {"slow: a probe answered within the last two intervals is a veto", HUNG_SERVER,
+     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: of a host that nobody listens to", HUNG_SERVER, .host = BREAKER_HOST_UNKNOWN,
+     .connected_ago = 0, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
+    {"slow: others are busy, so it may be: eight times what they took", HUNG_SERVER,
+     .others_slow = 200 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: eight times that are over", HUNG_SERVER, .first_probe_ago = 1601 * MS,
+     .others_slow = 200 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
+    {"slow: it was busy itself before", HUNG_SERVER, .slow = 1000 * MS,
+     .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: no longer than six times the answer_timeout", HUNG_SERVER, .slow = 60000 * MS,
+     .first_probe_ago = 9000 * MS, .answered_ago = 9500 * MS, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_NO_ANSWER},
+    {"fast: how busy all are does not matter there", SILENT_HOST, .slow = 60000 * MS,
+     .others_slow = 60000 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
 
-    {"a refused connection opens nothing", WELL, .answered = 2200 * MS, .refused = 100 * MS,
-     .calm = true},
-    {"leaving is not silence, refused or not", WELL, .answered = 0, .refused = 100 * MS,
-     .calm = true},
+    {"a refused connection opens nothing", HEALTHY_PEER, .answered_ago = 2200 * MS,
+     .refused_ago = 100 * MS, .is_trusted = true},
+    {"leaving is not silence, refused or not", HEALTHY_PEER, .answered_ago = 0,
+     .refused_ago = 100 * MS, .is_trusted = true},
 
-    {"nothing opens when all look silent", DARK, .others_answered = 2000 * MS,
+    {"nothing opens when all look silent", SILENT_HOST, .others_answered = 2000 * MS,
      .reason = BREAKER_REASON_ALONE},
-    {"nor when the others answered what was asked before", DARK, .others_answered = 500 * MS,
+    {"nor when the others answered what was asked before", SILENT_HOST, .others_answered = 500 * MS,
      .reason = BREAKER_REASON_ALONE},
-    {"nor when they answered before the silence began", DARK, .asked = 700 * MS, .two = 600 * MS,
-     .answered = 900 * MS, .others_answered = 520 * MS, .reason = BREAKER_REASON_ALONE},
-    {"while all were silent it may have been us: what counts begins after that", DARK,
-     .blind = 200 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: the same", HUNG, .blind = 200 * MS, .reason = BREAKER_REASON_EARLY},
-    {"all were silent a while ago", DARK, .asked = 700 * MS, .missed = 800 * MS, .blind = 550 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"slow: nor when their answers are older than two intervals", HUNG, .asked = 3000 * MS,
-     .answered = 4000 * MS, .others_answered = 2000 * MS, .reason = BREAKER_REASON_ALONE},
-    {"this host never", DARK, .is_excluded = true, .reason = BREAKER_REASON_EXCLUDED},
-    {"without a key never", DARK, .is_off = true, .reason = BREAKER_REASON_OFF},
-    {"one more is refusing: the store may not spare two", DARK, .third_refused = 100 * MS,
-     .reason = BREAKER_REASON_LIMIT},
-    {"one more is silent: the store may not spare two", DARK, .third_asked = 160 * MS,
-     .reason = BREAKER_REASON_LIMIT},
-    {"one more is busy: it makes connections", DARK, .third_asked = 160 * MS,
-     .third_connected = 159 * MS, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"busy for too long is lost", DARK, .third_asked = 1500 * MS, .third_connected = 1499 * MS,
-     .reason = BREAKER_REASON_LIMIT},
-    {"nothing opens when all look silent, though one makes connections", DARK,
-     .others_answered = 2000 * MS, .third_asked = 160 * MS, .third_connected = 159 * MS,
+    {"nor when they answered before the silence began", SILENT_HOST, .first_probe_ago = 700 * MS,
+     .second_probe_ago = 600 * MS, .answered_ago = 900 * MS, .others_answered = 520 * MS,
      .reason = BREAKER_REASON_ALONE},
-    {"two where drives are known: 4 nodes of 1, quorum 2", DARK, .third_asked = 160 * MS,
-     .max_open = 2, .per_node = 1, .per_set = 4, .quorum = 2, .then = BREAKER_OPEN,
+    {"while all were silent it may have been us: what counts begins after that", SILENT_HOST,
+     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_EARLY},
+    {"all were silent a while ago", SILENT_HOST, .first_probe_ago = 700 * MS,
+     .missed_ago = 800 * MS, .all_silent_ago = 550 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST},
-    {"more than one only where drives are known", DARK, .third_asked = 160 * MS, .max_open = 2,
+    {"slow: nor when their answers are older than two intervals", HUNG_SERVER,
+     .first_probe_ago = 3000 * MS, .answered_ago = 4000 * MS, .others_answered = 2000 * MS,
+     .reason = BREAKER_REASON_ALONE},
+    {"this host never", SILENT_HOST, .is_excluded = true, .reason = BREAKER_REASON_EXCLUDED},
+    {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_OFF},
+    {"one more is refusing: the store may not spare two", SILENT_HOST, .third_refused = 100 * MS,
      .reason = BREAKER_REASON_LIMIT},
-    {"4 nodes of 4, quorum 12: one", DARK, .third_asked = 160 * MS, .max_open = 2, .per_node = 4,
-     .per_set = 16, .quorum = 12, .reason = BREAKER_REASON_LIMIT},
-    {"drives say that none may be missing", DARK, .per_node = 4, .per_set = 16, .quorum = 14,
+    {"one more is silent: the store may not spare two", SILENT_HOST, .third_probed = 160 * MS,
      .reason = BREAKER_REASON_LIMIT},
-    {"max_open 0: never", DARK, .max_open = 0, .reason = BREAKER_REASON_LIMIT},
+    {"one more is busy: it makes connections", SILENT_HOST, .third_probed = 160 * MS,
+     .third_connected = 159 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"busy for too long is lost", SILENT_HOST, .third_probed = 1500 * MS,
+     .third_connected = 1499 * MS, .reason = BREAKER_REASON_LIMIT},
+    {"nothing opens when all look silent, though one makes connections", SILENT_HOST,
+     .others_answered = 2000 * MS, .third_probed = 160 * MS, .third_connected = 159 * MS,
+     .reason = BREAKER_REASON_ALONE},
+    {"two where drives are known: 4 nodes of 1, quorum 2", SILENT_HOST, .third_probed = 160 * MS,
+     .max_open = 2, .drives_per_node = 1, .drives_per_set = 4, .quorum = 2,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"more than one only where drives are known", SILENT_HOST, .third_probed = 160 * MS,
+     .max_open = 2, .reason = BREAKER_REASON_LIMIT},
+    {"4 nodes of 4, quorum 12: one", SILENT_HOST, .third_probed = 160 * MS, .max_open = 2,
+     .drives_per_node = 4, .drives_per_set = 16, .quorum = 12, .reason = BREAKER_REASON_LIMIT},
+    {"drives say that none may be missing", SILENT_HOST, .drives_per_node = 4, .drives_per_set = 16,
+     .quorum = 14, .reason = BREAKER_REASON_LIMIT},
+    {"max_open 0: never", SILENT_HOST, .max_open = 0, .reason = BREAKER_REASON_LIMIT},
 
-    {"we stood still: what was asked before does not open fast", DARK, .late = 120 * MS,
-     .judged = 145 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: the time that we stood still does not count", HUNG, .asked = 1640 * MS,
-     .late = 120 * MS, .judged = 145 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: the rest of it does", HUNG, .asked = 1650 * MS, .late = 120 * MS, .judged = 145 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
-    {"we stood still for all the time that it was asked", HUNG, .asked = 1510 * MS,
-     .late = 1500 * MS, .judged = 1510 * MS, .calm = true},
-    {"a little late is not standing still", DARK, .late = 60 * MS, .judged = 85 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"we stood still for long: the kernel has closed it", CUT, .late = 900 * MS,
-     .judged = 1001 * MS},
-    {"we stood still for a moment: it stays open", CUT, .late = 120 * MS, .judged = 145 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_EARLY},
+    {"we stood still: what was asked before does not open fast", SILENT_HOST, .late = 120 * MS,
+     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: the time that we stood still does not count", HUNG_SERVER, .first_probe_ago = 1640 * MS,
+     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_EARLY},
+    {"slow: the rest of it does", HUNG_SERVER, .first_probe_ago = 1650 * MS, .late = 120 * MS,
+     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
+    {"we stood still for all the time that it was asked", HUNG_SERVER, .first_probe_ago = 1510 * MS,
+     .late = 1500 * MS, .evaluated_ago = 1510 * MS, .is_trusted = true},
+    {"a little late is not standing still", SILENT_HOST, .late = 60 * MS, .evaluated_ago = 85 * MS,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"we stood still for long: the kernel has closed it", OPEN_BREAKER, .late = 900 * MS,
+     .evaluated_ago = 1001 * MS},
+    {"we stood still for a moment: it stays open", OPEN_BREAKER, .late = 120 * MS,
+     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_EARLY},
 
-    {"open: stays while nobody answers", CUT, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"open: half-open once it answers", CUT, .asked = 0, .answered = 10 * MS,
-     .then = BREAKER_HALF_OPEN},
-    {"open: what it answered before does not count", CUT, .answered = 410 * MS, .since = 400 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"open: a refusal is an answer: its host is back", CUT, .asked = 0, .refused = 10 * MS,
-     .then = BREAKER_HALF_OPEN},
-    {"open: another one is gone, and the store may not spare two", CUT, .third_refused = 50 * MS,
-     .reason = BREAKER_REASON_LIMIT},
-    {"open: another one is slow to connect: stays", CUT, .third_asked = 200 * MS,
-     .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"open: the key is gone", CUT, .is_off = true, .reason = BREAKER_REASON_OFF},
-    {"open: it is this host's address now", CUT, .is_excluded = true,
+    {"open: stays while nobody answers", OPEN_BREAKER, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST},
+    {"open: half-open once it answers", OPEN_BREAKER, .first_probe_ago = 0, .answered_ago = 10 * MS,
+     .expected_state = BREAKER_HALF_OPEN},
+    {"open: what it answered before does not count", OPEN_BREAKER, .answered_ago = 410 * MS,
+     .since = 400 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"open: a refusal is an answer: its host is back", OPEN_BREAKER, .first_probe_ago = 0,
+     .refused_ago = 10 * MS, .expected_state = BREAKER_HALF_OPEN},
+    {"open: another one is gone, and the store may not spare two", OPEN_BREAKER,
+     .third_refused = 50 * MS, .reason = BREAKER_REASON_LIMIT},
+    {"open: another one is slow to connect: stays", OPEN_BREAKER, .third_probed = 200 * MS,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"open: the key is gone", OPEN_BREAKER, .is_off = true, .reason = BREAKER_REASON_OFF},
+    {"open: it is this host's address now", OPEN_BREAKER, .is_excluded = true,
      .reason = BREAKER_REASON_EXCLUDED},
 
-    {"half-open: trusted after an interval", WELL, .state = BREAKER_HALF_OPEN, .since = 1001 * MS,
-     .calm = true},
-    {"half-open: not before", WELL, .state = BREAKER_HALF_OPEN, .since = 990 * MS,
-     .then = BREAKER_HALF_OPEN},
-    {"re-opening needs a new failure", DARK, .state = BREAKER_HALF_OPEN, .since = 480 * MS,
-     .renewed = 480 * MS, .then = BREAKER_HALF_OPEN, .reason = BREAKER_REASON_BACKOFF},
-    {"re-opening waits", DARK, .state = BREAKER_HALF_OPEN, .since = 900 * MS, .renewed = 900 * MS,
-     .barred_for = 100 * MS, .then = BREAKER_HALF_OPEN, .reason = BREAKER_REASON_BACKOFF},
-    {"re-opening after the wait", DARK, .state = BREAKER_HALF_OPEN, .since = 1100 * MS,
-     .renewed = 1100 * MS, .then = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+    {"half-open: trusted after an interval", HEALTHY_PEER, .state = BREAKER_HALF_OPEN,
+     .since = 1001 * MS, .is_trusted = true},
+    {"half-open: not before", HEALTHY_PEER, .state = BREAKER_HALF_OPEN, .since = 990 * MS,
+     .expected_state = BREAKER_HALF_OPEN},
+    {"re-opening needs a new failure", SILENT_HOST, .state = BREAKER_HALF_OPEN, .since = 480 * MS,
+     .renewed = 480 * MS, .expected_state = BREAKER_HALF_OPEN, .reason = BREAKER_REASON_BACKOFF},
+    {"re-opening waits", SILENT_HOST, .state = BREAKER_HALF_OPEN, .since = 900 * MS,
+     .renewed = 900 * MS, .barred_for = 100 * MS, .expected_state = BREAKER_HALF_OPEN,
+     .reason = BREAKER_REASON_BACKOFF},
+    {"re-opening after the wait", SILENT_HOST, .state = BREAKER_HALF_OPEN, .since = 1100 * MS,
+     .renewed = 1100 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
 };
 #pragma GCC diagnostic pop
 
-static struct monotime ago(int64_t span_ns)
+static struct monotime ago(int64_t age_ns)
 {
-    return (struct monotime){span_ns == 0 ? 0 : NOW - span_ns};
+    return (struct monotime){age_ns == 0 ? 0 : NOW - age_ns};
 }
 
-static struct breaker_evidence evidence_of(const struct row *row)
+static struct breaker_evidence make_evidence(const struct row *row)
 {
     const struct breaker_peer other = {
         .host = BREAKER_HOST_REACHABLE,
@@ -229,30 +248,30 @@ static struct breaker_evidence evidence_of(const struct row *row)
                                         .peers[2] = other};
 
     evidence.params.max_open = row->max_open;
-    evidence.params.drives_per_node = row->per_node;
-    evidence.params.drives_per_set = row->per_set;
+    evidence.params.drives_per_node = row->drives_per_node;
+    evidence.params.drives_per_set = row->drives_per_set;
     evidence.params.read_quorum = row->quorum;
     evidence.peers[0] = (struct breaker_peer){
         .is_excluded = row->is_excluded,
         .host = row->host,
-        .missed_at = ago(row->missed),
-        .unanswered_since = ago(row->asked),
-        .attempt_count = (unsigned)row->count,
-        .second_attempt_at = ago(row->two),
-        .last_attempt_at = ago(row->begun),
-        .connected_at = ago(row->connected),
-        .answered_at = ago(row->answered),
-        .answered_probe_start = ago(row->answered ? row->answered + 2 * MS : 0),
-        .refused_at = ago(row->refused),
-        .refused_probe_start = ago(row->refused ? row->refused + MS : 0),
+        .missed_at = ago(row->missed_ago),
+        .unanswered_since = ago(row->first_probe_ago),
+        .attempt_count = (unsigned)row->probe_count,
+        .second_attempt_at = ago(row->second_probe_ago),
+        .last_attempt_at = ago(row->last_probe_ago),
+        .connected_at = ago(row->connected_ago),
+        .answered_at = ago(row->answered_ago),
+        .answered_probe_start = ago(row->answered_ago ? row->answered_ago + 2 * MS : 0),
+        .refused_at = ago(row->refused_ago),
+        .refused_probe_start = ago(row->refused_ago ? row->refused_ago + MS : 0),
         .slowest_ns = row->slow,
     };
-    if (row->third_asked || row->third_refused)
+    if (row->third_probed || row->third_refused)
         evidence.peers[2] = (struct breaker_peer){
             .host = BREAKER_HOST_REACHABLE,
             .answered_at = ago(5000 * MS),
             .answered_probe_start = ago(5001 * MS),
-            .unanswered_since = ago(row->third_asked),
+            .unanswered_since = ago(row->third_probed),
             .connected_at = ago(row->third_connected),
             .refused_at = ago(row->third_refused),
             .refused_probe_start = ago(row->third_refused ? row->third_refused + MS : 0),
@@ -260,12 +279,12 @@ static struct breaker_evidence evidence_of(const struct row *row)
     return evidence;
 }
 
-static void test_each_rule(void **unused)
+static void test_state_and_reason_for_each_rule(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct row *row = &rows[at];
-        const struct breaker_evidence evidence = evidence_of(row);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct row *row = &rows[i];
+        const struct breaker_evidence evidence = make_evidence(row);
         struct breaker breaker = {.peers[0] = {.state = row->state,
                                                .since = ago(row->since),
                                                .open_streak = row->state != BREAKER_CLOSED,
@@ -273,32 +292,33 @@ static void test_each_rule(void **unused)
 
         if (row->barred_for)
             breaker.peers[0].backoff_until.ns = NOW + row->barred_for;
-        breaker.evaluated_at = ago(row->judged);
-        breaker.last_isolated = ago(row->blind);
+        breaker.evaluated_at = ago(row->evaluated_ago);
+        breaker.last_isolated = ago(row->all_silent_ago);
         breaker.next_check = ago(row->late);
         const struct breaker_verdict verdict =
             breaker_evaluate(&breaker, &evidence, (struct monotime){NOW});
         const struct breaker_peer_verdict *peer = &verdict.peers[0];
-        if (peer->state != row->then || peer->reason != row->reason ||
-            peer->is_suspect == row->calm || peer->has_changed != (row->state != row->then))
+        if (peer->state != row->expected_state || peer->reason != row->reason ||
+            peer->is_suspect == row->is_trusted ||
+            peer->has_changed != (row->state != row->expected_state))
             fail_msg("%s: %s, %s, %s, %s", row->rule, breaker_state_name(peer->state),
                      breaker_reason_name(peer->reason), peer->is_suspect ? "doubted" : "calm",
                      peer->has_changed ? "changed" : "as before");
-        assert_int_equal(verdict.open_count, row->then == BREAKER_OPEN);
+        assert_int_equal(verdict.open_count, row->expected_state == BREAKER_OPEN);
     }
 }
 
 /* Open, answered, silent again: 1, 2, 4 ... 60 s from when it is let go. */
-static void test_backs_off(void **unused)
+static void test_reopen_delay_doubles_up_to_limit(void **unused)
 {
     static const int64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
-    struct row row = {DARK};
+    struct row row = {SILENT_HOST};
     struct breaker breaker = {0};
-    struct breaker_evidence evidence = evidence_of(&row);
+    struct breaker_evidence evidence = make_evidence(&row);
     int64_t shift = 0;
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(waits_s); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(waits_s); i++) {
         const struct monotime now = {NOW + shift};
         struct monotime open_again = now;
         struct breaker_verdict verdict;
@@ -319,41 +339,41 @@ static void test_backs_off(void **unused)
         verdict = breaker_evaluate(&breaker, &evidence, monotime_add(now, MS));
         assert_int_equal(verdict.peers[0].state, BREAKER_HALF_OPEN);
         open_again = breaker.peers[0].backoff_until;
-        assert_int_equal(monotime_since(now, open_again), MS + waits_s[at] * NS_PER_S);
-        shift += MS + waits_s[at] * NS_PER_S;
+        assert_int_equal(monotime_since(now, open_again), MS + waits_s[i] * NS_PER_S);
+        shift += MS + waits_s[i] * NS_PER_S;
     }
     assert_int_equal(breaker.peers[0].open_counts[BREAKER_REASON_HOST], 8);
 }
 
-static void test_moves_with_its_peer(void **unused)
+static void test_state_follows_peer_when_list_changes(void **unused)
 {
     struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .open_streak = 3},
                               .peers[0] = {.open_streak = 9}};
-    const size_t former[] = {BREAKER_PEERS, 2};
+    const size_t previous_index[] = {BREAKER_PEERS, 2};
 
     (void)unused;
-    breaker_remap(&breaker, former, 2);
+    breaker_remap(&breaker, previous_index, 2);
     assert_int_equal(breaker.peers[0].open_streak, 0);
     assert_int_equal(breaker.peers[1].open_streak, 3);
     assert_int_equal(breaker.peers[1].state, BREAKER_OPEN);
     assert_int_equal(breaker.peers[2].state, BREAKER_CLOSED);
 }
 
-static void test_forgets_what_was_slow(void **unused)
+static void test_slowest_response_time_expires(void **unused)
 {
-    struct breaker_timeout patience = {0};
+    struct breaker_timeout latency = {0};
     struct monotime now = {NOW};
 
     (void)unused;
-    breaker_timeout_record(&patience, 700 * MS, now);
-    breaker_timeout_record(&patience, 3 * MS, now);
-    assert_int_equal(breaker_timeout_slowest_ns(&patience), 700 * MS);
-    breaker_timeout_record(&patience, 2 * MS, monotime_add(now, 10000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&patience), 700 * MS);
-    breaker_timeout_record(&patience, 4 * MS, monotime_add(now, 20000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&patience), 4 * MS);
-    breaker_timeout_record(&patience, 0, monotime_add(now, 60000 * MS));
-    assert_int_equal(breaker_timeout_slowest_ns(&patience), 0);
+    breaker_timeout_record(&latency, 700 * MS, now);
+    breaker_timeout_record(&latency, 3 * MS, now);
+    assert_int_equal(breaker_timeout_slowest_ns(&latency), 700 * MS);
+    breaker_timeout_record(&latency, 2 * MS, monotime_add(now, 10000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&latency), 700 * MS);
+    breaker_timeout_record(&latency, 4 * MS, monotime_add(now, 20000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&latency), 4 * MS);
+    breaker_timeout_record(&latency, 0, monotime_add(now, 60000 * MS));
+    assert_int_equal(breaker_timeout_slowest_ns(&latency), 0);
 }
 
 /*
@@ -364,11 +384,11 @@ static void test_forgets_what_was_slow(void **unused)
 #define STEP  (5 * MS)
 
 enum fault {
-    NONE,
-    REGHA_GONE,   /* killed, stopped or frozen there: the host seems silent */
-    REGHA_LEAVES, /* an orderly stop */
+    NO_FAULT,
+    REGHA_GONE,          /* killed, stopped or frozen there: the host seems silent */
+    REGHA_STOPS_CLEANLY, /* an orderly stop */
     MINIO_RESTARTS,
-    BLINK, /* its link is away for half a second */
+    LINK_FLAP, /* its link is away for half a second */
     POWER_OFF,
     HOST_FROZEN,
     MINIO_FROZEN,
@@ -378,108 +398,114 @@ enum fault {
 struct node {
     enum fault fault;
     int64_t until;
-    int64_t heard;
-    int64_t begun, two, connected; /* of the row of probes without answer */
-    int64_t next, last;
-    unsigned count;
+    int64_t last_heartbeat;
+    int64_t first_probe, second_probe, connected; /* of the row of probes without answer */
+    int64_t next_probe, last_probe;
+    unsigned probe_count;
 };
 
-struct store {
+struct simulation {
     struct node nodes[NODES];
     struct breaker breaker;
     struct breaker_evidence evidence;
-    int64_t now, blind_until, asleep_until, blinked;
+    int64_t now, link_down_until, stalled_until, last_link_flap;
     struct monotime again;
     bool is_doubted;
-    uint64_t opened, doubted, harmless;
+    uint64_t opened, doubted, needless_opens;
     unsigned seed;
 };
 
-static unsigned chance(struct store *store, unsigned below)
+static unsigned random_below(struct simulation *simulation, unsigned limit)
 {
-    return (unsigned)rand_r(&store->seed) % below;
+    return (unsigned)rand_r(&simulation->seed) % limit;
 }
 
 /* Faults that a real store suffers from, of which `real` ones count as reasons to open. */
-static void break_things(struct store *store, bool real)
+static void inject_faults(struct simulation *simulation, bool severe)
 {
-    for (size_t at = 1; at < NODES; at++) {
-        struct node *node = &store->nodes[at];
+    for (size_t i = 1; i < NODES; i++) {
+        struct node *node = &simulation->nodes[i];
 
-        if (node->until <= store->now)
-            node->fault = NONE;
-        if (node->fault != NONE || chance(store, 600) != 0)
+        if (node->until <= simulation->now)
+            node->fault = NO_FAULT;
+        if (node->fault != NO_FAULT || random_below(simulation, 600) != 0)
             continue;
-        node->fault = 1 + chance(store, (real ? FAULTS : POWER_OFF) - 1);
-        node->until = store->now + (1 + chance(store, 400)) * 10 * MS;
-        if (node->fault == BLINK) {
-            node->until = store->now + 500 * MS;
-            store->blinked =
-                store->now; /* a second of two faults, one after the other, is no half */
+        node->fault = 1 + random_below(simulation, (severe ? FAULTS : POWER_OFF) - 1);
+        node->until = simulation->now + (1 + random_below(simulation, 400)) * 10 * MS;
+        if (node->fault == LINK_FLAP) {
+            node->until = simulation->now + 500 * MS;
+            simulation->last_link_flap =
+                simulation->now; /* a second of two faults, one after the other, is no half */
         }
     }
-    if (store->now >= store->blinked + NS_PER_S && chance(store, 2000) == 0)
-        store->blind_until = store->now + (1 + chance(store, 300)) * 10 * MS;
-    if (chance(store, 2000) == 0)
-        store->asleep_until = store->now + (1 + chance(store, 300)) * 10 * MS;
+    if (simulation->now >= simulation->last_link_flap + NS_PER_S &&
+        random_below(simulation, 2000) == 0)
+        simulation->link_down_until =
+            simulation->now + (1 + random_below(simulation, 300)) * 10 * MS;
+    if (random_below(simulation, 2000) == 0)
+        simulation->stalled_until = simulation->now + (1 + random_below(simulation, 300)) * 10 * MS;
 }
 
-static bool is_dark(const struct store *store, const struct node *node)
+static bool is_unreachable(const struct simulation *simulation, const struct node *node)
 {
-    return store->now < store->blind_until || node->fault == POWER_OFF || node->fault == BLINK;
+    return simulation->now < simulation->link_down_until || node->fault == POWER_OFF ||
+           node->fault == LINK_FLAP;
 }
 
-static void hear_host(struct store *store, size_t at)
+static void simulate_heartbeats(struct simulation *simulation, size_t node_index)
 {
-    struct node *node = &store->nodes[at];
-    struct breaker_peer *peer = &store->evidence.peers[at];
+    struct node *node = &simulation->nodes[node_index];
+    struct breaker_peer *peer = &simulation->evidence.peers[node_index];
     const bool is_gone =
-        is_dark(store, node) || node->fault == REGHA_GONE || node->fault == HOST_FROZEN;
+        is_unreachable(simulation, node) || node->fault == REGHA_GONE || node->fault == HOST_FROZEN;
 
-    if (!is_gone && (store->now / STEP) % 20 == (int64_t)at)
-        node->heard = store->now;
-    if (node->fault == REGHA_LEAVES)
-        node->heard = store->now;
-    peer->missed_at.ns = store->now - node->heard > 120 * MS ? node->heard + 100 * MS : 0;
-    peer->host = store->now - node->heard > 330 * MS ? BREAKER_HOST_SILENT : BREAKER_HOST_REACHABLE;
+    if (!is_gone && (simulation->now / STEP) % 20 == (int64_t)node_index)
+        node->last_heartbeat = simulation->now;
+    if (node->fault == REGHA_STOPS_CLEANLY)
+        node->last_heartbeat = simulation->now;
+    peer->missed_at.ns =
+        simulation->now - node->last_heartbeat > 120 * MS ? node->last_heartbeat + 100 * MS : 0;
+    peer->host = simulation->now - node->last_heartbeat > 330 * MS ? BREAKER_HOST_SILENT
+                                                                   : BREAKER_HOST_REACHABLE;
 }
 
-static void ask(struct store *store, size_t at)
+static void simulate_probe(struct simulation *simulation, size_t node_index)
 {
-    struct node *node = &store->nodes[at];
-    struct breaker_peer *peer = &store->evidence.peers[at];
-    const bool is_waiting = node->begun != 0;
+    struct node *node = &simulation->nodes[node_index];
+    struct breaker_peer *peer = &simulation->evidence.peers[node_index];
+    const bool is_waiting = node->first_probe != 0;
 
-    if (store->now >= node->next) {
-        node->next = store->now + (store->is_doubted || is_waiting ? 75 : 1000) * MS;
-        node->count++;
-        node->last = store->now;
+    if (simulation->now >= node->next_probe) {
+        node->next_probe =
+            simulation->now + (simulation->is_doubted || is_waiting ? 75 : 1000) * MS;
+        node->probe_count++;
+        node->last_probe = simulation->now;
         if (!is_waiting)
-            node->begun = store->now;
-        else if (node->count == 2)
-            node->two = store->now;
+            node->first_probe = simulation->now;
+        else if (node->probe_count == 2)
+            node->second_probe = simulation->now;
     }
-    if (node->begun != 0 && !is_dark(store, node)) {
-        const bool is_mute = node->fault == HOST_FROZEN || node->fault == MINIO_FROZEN;
+    if (node->first_probe != 0 && !is_unreachable(simulation, node)) {
+        const bool is_unresponsive = node->fault == HOST_FROZEN || node->fault == MINIO_FROZEN;
         struct monotime *begun = &peer->answered_probe_start, *ended = &peer->answered_at;
 
-        if (is_mute)
-            node->connected = store->now;
+        if (is_unresponsive)
+            node->connected = simulation->now;
         if (node->fault == MINIO_RESTARTS) {
             begun = &peer->refused_probe_start;
             ended = &peer->refused_at;
         }
-        if (!is_mute) {
-            begun->ns = node->begun;
-            ended->ns = store->now;
-            node->begun = node->two = node->connected = 0;
-            node->count = 0;
+        if (!is_unresponsive) {
+            begun->ns = node->first_probe;
+            ended->ns = simulation->now;
+            node->first_probe = node->second_probe = node->connected = 0;
+            node->probe_count = 0;
         }
     }
-    peer->unanswered_since.ns = node->begun;
-    peer->second_attempt_at.ns = node->two;
-    peer->last_attempt_at.ns = node->last;
-    peer->attempt_count = node->count;
+    peer->unanswered_since.ns = node->first_probe;
+    peer->second_attempt_at.ns = node->second_probe;
+    peer->last_attempt_at.ns = node->last_probe;
+    peer->attempt_count = node->probe_count;
     peer->connected_at.ns = node->connected;
 }
 
@@ -489,120 +515,122 @@ static bool may_be_opened(const struct node *node)
 }
 
 /* What the store has lost for sure, and what is cut off, must leave a quorum. */
-static void check_readable(const struct store *store, const struct breaker_verdict *verdict)
+static void check_readable(const struct simulation *simulation,
+                           const struct breaker_verdict *verdict)
 {
     unsigned gone = 0;
 
-    for (size_t at = 1; at < NODES; at++)
-        gone += verdict->peers[at].state == BREAKER_OPEN ||
-                store->evidence.peers[at].refused_at.ns > store->evidence.peers[at].answered_at.ns;
+    for (size_t i = 1; i < NODES; i++)
+        gone += verdict->peers[i].state == BREAKER_OPEN ||
+                simulation->evidence.peers[i].refused_at.ns >
+                    simulation->evidence.peers[i].answered_at.ns;
     if (verdict->open_count > 0 && gone > verdict->limit)
-        fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", store->seed,
-                 (long long)(store->now / MS), verdict->open_count, gone, verdict->limit);
+        fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", simulation->seed,
+                 (long long)(simulation->now / MS), verdict->open_count, gone, verdict->limit);
 }
 
-static void ask_all(struct store *store)
+static void probe_all_now(struct simulation *simulation)
 {
-    for (size_t at = 1; at < NODES; at++)
-        store->nodes[at].next = store->now;
+    for (size_t i = 1; i < NODES; i++)
+        simulation->nodes[i].next_probe = simulation->now;
 }
 
-static void judge(struct store *store)
+static void evaluate_breaker(struct simulation *simulation)
 {
-    const struct breaker_verdict verdict =
-        breaker_evaluate(&store->breaker, &store->evidence, (struct monotime){store->now});
+    const struct breaker_verdict verdict = breaker_evaluate(
+        &simulation->breaker, &simulation->evidence, (struct monotime){simulation->now});
 
-    store->again = verdict.next_check;
-    if (verdict.is_suspect && !store->is_doubted)
-        ask_all(store);
-    store->is_doubted = verdict.is_suspect;
-    store->doubted += verdict.is_suspect;
+    simulation->again = verdict.next_check;
+    if (verdict.is_suspect && !simulation->is_doubted)
+        probe_all_now(simulation);
+    simulation->is_doubted = verdict.is_suspect;
+    simulation->doubted += verdict.is_suspect;
     if (verdict.has_stalled)
-        ask_all(store);
-    check_readable(store, &verdict);
-    for (size_t at = 1; at < NODES; at++) {
-        if (verdict.peers[at].probe_now)
-            store->nodes[at].next = store->now;
-        if (!verdict.peers[at].has_changed || verdict.peers[at].state != BREAKER_OPEN)
+        probe_all_now(simulation);
+    check_readable(simulation, &verdict);
+    for (size_t i = 1; i < NODES; i++) {
+        if (verdict.peers[i].probe_now)
+            simulation->nodes[i].next_probe = simulation->now;
+        if (!verdict.peers[i].has_changed || verdict.peers[i].state != BREAKER_OPEN)
             continue;
-        store->opened++;
-        store->harmless += !may_be_opened(&store->nodes[at]);
+        simulation->opened++;
+        simulation->needless_opens += !may_be_opened(&simulation->nodes[i]);
     }
 }
 
-static void drive(struct store *store, bool real, int steps)
+static void run_simulation(struct simulation *simulation, bool severe, int steps)
 {
-    for (int step = 0; step < steps; step++, store->now += STEP) {
-        break_things(store, real);
-        if (store->now < store->asleep_until)
+    for (int step = 0; step < steps; step++, simulation->now += STEP) {
+        inject_faults(simulation, severe);
+        if (simulation->now < simulation->stalled_until)
             continue; /* frames pile up unread, and nothing is asked */
-        for (size_t at = 1; at < NODES; at++) {
-            hear_host(store, at);
-            ask(store, at);
+        for (size_t i = 1; i < NODES; i++) {
+            simulate_heartbeats(simulation, i);
+            simulate_probe(simulation, i);
         }
-        judge(store);
+        evaluate_breaker(simulation);
     }
 }
 
-static struct store store_new(unsigned seed)
+static struct simulation simulation_new(unsigned seed)
 {
-    struct store store = {.now = NOW, .seed = seed};
+    struct simulation simulation = {.now = NOW, .seed = seed};
 
-    store.evidence.params = params;
-    store.evidence.peer_count = NODES;
-    store.evidence.peers[0].is_excluded = true;
-    for (size_t at = 0; at < NODES; at++)
-        store.nodes[at].heard = NOW;
+    simulation.evidence.params = params;
+    simulation.evidence.peer_count = NODES;
+    simulation.evidence.peers[0].is_excluded = true;
+    for (size_t i = 0; i < NODES; i++)
+        simulation.nodes[i].last_heartbeat = NOW;
     if (seed % 2) {
-        store.evidence.params.max_open = 2;
-        store.evidence.params.drives_per_node = 1;
-        store.evidence.params.drives_per_set = 4;
-        store.evidence.params.read_quorum = 2;
+        simulation.evidence.params.max_open = 2;
+        simulation.evidence.params.drives_per_node = 1;
+        simulation.evidence.params.drives_per_set = 4;
+        simulation.evidence.params.read_quorum = 2;
     }
-    return store;
+    return simulation;
 }
 
-static void test_opens_only_for_a_fault(void **unused)
+static void test_never_opens_for_harmless_faults(void **unused)
 {
     uint64_t doubted = 0;
 
     (void)unused;
     for (unsigned seed = 1; seed <= 400; seed++) {
-        struct store store = store_new(seed);
-        drive(&store, false, 4000);
-        if (store.opened > 0)
-            fail_msg("seed %u: opened %u times for nothing", seed, (unsigned)store.opened);
-        doubted += store.doubted;
+        struct simulation simulation = simulation_new(seed);
+        run_simulation(&simulation, false, 4000);
+        if (simulation.opened > 0)
+            fail_msg("seed %u: opened %u times for nothing", seed, (unsigned)simulation.opened);
+        doubted += simulation.doubted;
     }
     assert_true(doubted > 10000); /* it had the occasion */
 }
 
-static void test_never_makes_it_unreadable(void **unused)
+static void test_never_makes_storage_unreadable(void **unused)
 {
-    uint64_t opened = 0, harmless = 0;
+    uint64_t opened = 0, needless_opens = 0;
 
     (void)unused;
     for (unsigned seed = 1; seed <= 400; seed++) {
-        struct store store = store_new(seed);
-        drive(&store, true, 4000);
-        opened += store.opened;
-        harmless += store.harmless;
+        struct simulation simulation = simulation_new(seed);
+        run_simulation(&simulation, true, 4000);
+        opened += simulation.opened;
+        needless_opens += simulation.needless_opens;
     }
     print_message("%u opened, %u of them a moment after the fault had healed\n", (unsigned)opened,
-                  (unsigned)harmless);
+                  (unsigned)needless_opens);
     assert_true(opened > 100);
-    assert_true(harmless * 20 < opened);
+    assert_true(needless_opens * 20 < opened);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_rule),
-        cmocka_unit_test(test_backs_off),
-        cmocka_unit_test(test_moves_with_its_peer),
-        cmocka_unit_test(test_forgets_what_was_slow),
-        cmocka_unit_test(test_opens_only_for_a_fault),
-        cmocka_unit_test(test_never_makes_it_unreadable),
+        cmocka_unit_test(test_state_and_reason_for_each_rule),
+        cmocka_unit_test(test_reopen_delay_doubles_up_to_limit),
+        cmocka_unit_test(test_state_follows_peer_when_list_changes),
+        cmocka_unit_test(test_slowest_response_time_expires),
+        cmocka_unit_test(test_never_opens_for_harmless_faults),
+        cmocka_unit_test(test_never_makes_storage_unreadable),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,8 +17,8 @@
 #include "base/macro.h"
 #include "supervisord/policy/bundle_order.h"
 
-#define A "aa"
-#define B "bb"
+#define DIGEST_A "aa"
+#define DIGEST_B "bb"
 
 /* A node in few letters; generation 0: none. */
 struct node {
@@ -26,7 +26,7 @@ struct node {
      * '-': silent, 'h': heard, 'b': heard and blank, 'w': heard, without files, 'm': heard, has met
      * us since we are blank
      */
-    char said;
+    char status;
     uint64_t acknowledged;
     const char *acknowledged_digest;
     uint64_t current;
@@ -35,40 +35,41 @@ struct node {
     uint64_t known, floor;
 };
 
-#define NODE(SAID, ACKNOWLEDGED, DIGEST, CURRENT, CURRENT_DIGEST, FILES)                           \
+#define NODE(STATUS, ACKNOWLEDGED, DIGEST, CURRENT, CURRENT_DIGEST, FILES)                         \
     {                                                                                              \
-        .said = SAID, .acknowledged = ACKNOWLEDGED, .acknowledged_digest = DIGEST,                 \
+        .status = STATUS, .acknowledged = ACKNOWLEDGED, .acknowledged_digest = DIGEST,             \
         .current = CURRENT, .current_digest = CURRENT_DIGEST, .files = FILES                       \
     }
 
-static void set(struct bundle_order_version *version, uint64_t generation, const char *digest)
+static void set_version(struct bundle_order_version *version, uint64_t generation,
+                        const char *digest)
 {
     version->generation = generation;
     snprintf(version->digest, sizeof(version->digest), "%s", digest ? digest : "");
 }
 
-static struct bundle_order order_of(const struct node *nodes, size_t count)
+static struct bundle_order make_order(const struct node *nodes, size_t count)
 {
     struct bundle_order order = {.count = count, .self = 0};
 
-    for (size_t at = 0; at < count; at++) {
-        struct bundle_order_report *report = &order.reports[at];
+    for (size_t i = 0; i < count; i++) {
+        struct bundle_order_report *report = &order.reports[i];
 
-        report->is_reachable = nodes[at].said != '-';
-        report->lacks_vote_record = nodes[at].said == 'b';
-        report->has_files = nodes[at].said != 'w';
-        report->knows_our_store_id = nodes[at].said == 'm';
-        report->highest_seen = nodes[at].known;
-        report->vote_floor = nodes[at].floor;
-        set(&report->acknowledged, nodes[at].acknowledged, nodes[at].acknowledged_digest);
-        set(&report->current, nodes[at].current, nodes[at].current_digest);
+        report->is_reachable = nodes[i].status != '-';
+        report->lacks_vote_record = nodes[i].status == 'b';
+        report->has_files = nodes[i].status != 'w';
+        report->knows_our_store_id = nodes[i].status == 'm';
+        report->highest_seen = nodes[i].known;
+        report->vote_floor = nodes[i].floor;
+        set_version(&report->acknowledged, nodes[i].acknowledged, nodes[i].acknowledged_digest);
+        set_version(&report->current, nodes[i].current, nodes[i].current_digest);
         snprintf(report->files_digest, sizeof(report->files_digest), "%s",
-                 nodes[at].files ? nodes[at].files : "");
+                 nodes[i].files ? nodes[i].files : "");
     }
     return order;
 }
 
-static void test_judge(void **state)
+static void test_vote_rules_for_offered_version(void **state)
 {
     static const struct {
         const char *rule;
@@ -78,138 +79,162 @@ static void test_judge(void **state)
         const char *digest;
         enum bundle_order_vote answer;
     } rows[] = {
-        {"the first one", 1, {{.said = 'h'}}, 1, A, BUNDLE_ORDER_YES},
-        {"a newer generation", 1, {NODE('h', 4, A, 4, A, A)}, 5, B, BUNDLE_ORDER_YES},
-        {"the same again", 1, {NODE('h', 4, A, 3, A, A)}, 4, A, BUNDLE_ORDER_DUPLICATE},
-        {"one digest per generation", 1, {NODE('h', 4, A, 3, A, A)}, 4, B, BUNDLE_ORDER_CONFLICT},
-        {"never back", 1, {NODE('h', 4, A, 3, A, A)}, 3, A, BUNDLE_ORDER_TOO_OLD},
+        {"the first one", 1, {{.status = 'h'}}, 1, DIGEST_A, BUNDLE_ORDER_YES},
+        {"a newer generation",
+         1,
+         {NODE('h', 4, DIGEST_A, 4, DIGEST_A, DIGEST_A)},
+         5,
+         DIGEST_B,
+         BUNDLE_ORDER_YES},
+        {"the same again",
+         1,
+         {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
+         4,
+         DIGEST_A,
+         BUNDLE_ORDER_DUPLICATE},
+        {"one digest per generation",
+         1,
+         {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
+         4,
+         DIGEST_B,
+         BUNDLE_ORDER_CONFLICT},
+        {"never back",
+         1,
+         {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
+         3,
+         DIGEST_A,
+         BUNDLE_ORDER_TOO_OLD},
         {"blank: nothing, whatever is heard",
          3,
-         {{.said = 'b'}, NODE('m', 4, A, 3, A, A), NODE('m', 4, A, 3, A, A)},
+         {{.status = 'b'},
+          NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A),
+          NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          5,
-         B,
+         DIGEST_B,
          BUNDLE_ORDER_NO_VOTE_RECORD},
         {"blank: what is newer than all that is heard",
          3,
-         {{.said = 'b'}, NODE('m', 4, A, 3, A, A), {.said = '-'}},
+         {{.status = 'b'}, NODE('m', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A), {.status = '-'}},
          5,
-         B,
+         DIGEST_B,
          BUNDLE_ORDER_NO_VOTE_RECORD},
         {"learnt: not what others knew",
          1,
-         {{.said = 'h', .floor = 5}},
+         {{.status = 'h', .floor = 5}},
          5,
-         A,
+         DIGEST_A,
          BUNDLE_ORDER_TOO_OLD},
-        {"learnt: what is newer", 1, {{.said = 'h', .floor = 5}}, 6, A, BUNDLE_ORDER_YES},
+        {"learnt: what is newer", 1, {{.status = 'h', .floor = 5}}, 6, DIGEST_A, BUNDLE_ORDER_YES},
         {"learnt: not between what it has and what it might have",
          1,
-         {{.said = 'h',
+         {{.status = 'h',
            .acknowledged = 3,
-           .acknowledged_digest = A,
+           .acknowledged_digest = DIGEST_A,
            .current = 3,
-           .current_digest = A,
-           .files = A,
+           .current_digest = DIGEST_A,
+           .files = DIGEST_A,
            .floor = 5}},
          4,
-         B,
+         DIGEST_B,
          BUNDLE_ORDER_TOO_OLD},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
         struct bundle_order_version offered;
 
-        set(&offered, rows[at].generation, rows[at].digest);
-        if (bundle_order_check_offer(&order, &offered) != rows[at].answer)
-            fail_msg("%s: %s", rows[at].rule,
+        set_version(&offered, rows[i].generation, rows[i].digest);
+        if (bundle_order_check_offer(&order, &offered) != rows[i].answer)
+            fail_msg("%s: %s", rows[i].rule,
                      bundle_order_vote_text(bundle_order_check_offer(&order, &offered)));
     }
 }
 
-static void test_learn(void **state)
+static void test_wiped_node_rejoins_once_all_noticed(void **state)
 {
     static const struct {
         const char *rule;
         size_t count;
         struct node nodes[4];
-        bool may;
+        bool may_rejoin;
         uint64_t known;
     } rows[] = {
-        {"the only node", 1, {{.said = 'b'}}, true, 0},
-        {"a new cluster", 3, {{.said = 'b'}, {.said = 'm'}, {.said = 'm'}}, true, 0},
+        {"the only node", 1, {{.status = 'b'}}, true, 0},
+        {"a new cluster", 3, {{.status = 'b'}, {.status = 'm'}, {.status = 'm'}}, true, 0},
         {"one of three is silent",
          3,
-         {{.said = 'b'}, {.said = 'm', .acknowledged = 4, .acknowledged_digest = A}, {.said = '-'}},
+         {{.status = 'b'},
+          {.status = 'm', .acknowledged = 4, .acknowledged_digest = DIGEST_A},
+          {.status = '-'}},
          false,
          4},
         {"one has not met us yet",
          3,
-         {{.said = 'b'},
-          {.said = 'm', .acknowledged = 4, .acknowledged_digest = A},
-          {.said = 'h', .acknowledged = 4, .acknowledged_digest = A}},
+         {{.status = 'b'},
+          {.status = 'm', .acknowledged = 4, .acknowledged_digest = DIGEST_A},
+          {.status = 'h', .acknowledged = 4, .acknowledged_digest = DIGEST_A}},
          false,
          4},
         {"all have",
          3,
-         {{.said = 'b'},
-          {.said = 'm',
+         {{.status = 'b'},
+          {.status = 'm',
            .acknowledged = 4,
-           .acknowledged_digest = A,
+           .acknowledged_digest = DIGEST_A,
            .current = 3,
-           .current_digest = B},
-          {.said = 'm',
+           .current_digest = DIGEST_B},
+          {.status = 'm',
            .acknowledged = 3,
-           .acknowledged_digest = B,
+           .acknowledged_digest = DIGEST_B,
            .current = 3,
-           .current_digest = B}},
+           .current_digest = DIGEST_B}},
          true,
          4},
         {"by hearsay",
          3,
-         {{.said = 'b'},
-          {.said = 'm', .acknowledged = 3, .acknowledged_digest = A, .known = 7},
-          {.said = 'm', .acknowledged = 3, .acknowledged_digest = A}},
+         {{.status = 'b'},
+          {.status = 'm', .acknowledged = 3, .acknowledged_digest = DIGEST_A, .known = 7},
+          {.status = 'm', .acknowledged = 3, .acknowledged_digest = DIGEST_A}},
          true,
          7},
         {"what was said by who is silent now",
          4,
-         {{.said = 'b'},
-          {.said = 'm', .acknowledged = 3, .acknowledged_digest = A},
-          {.said = 'm', .acknowledged = 3, .acknowledged_digest = A},
-          {.said = '-', .acknowledged = 9, .acknowledged_digest = B}},
+         {{.status = 'b'},
+          {.status = 'm', .acknowledged = 3, .acknowledged_digest = DIGEST_A},
+          {.status = 'm', .acknowledged = 3, .acknowledged_digest = DIGEST_A},
+          {.status = '-', .acknowledged = 9, .acknowledged_digest = DIGEST_B}},
          false,
          9},
         {"what is current only",
          2,
-         {{.said = 'b'},
-          {.said = 'm',
+         {{.status = 'b'},
+          {.status = 'm',
            .acknowledged = 0,
            .acknowledged_digest = NULL,
            .current = 6,
-           .current_digest = A}},
+           .current_digest = DIGEST_A}},
          true,
          6},
         {"who remembers need not learn",
          2,
-         {{.said = 'h'}, {.said = 'm', .acknowledged = 3, .acknowledged_digest = A}},
+         {{.status = 'h'}, {.status = 'm', .acknowledged = 3, .acknowledged_digest = DIGEST_A}},
          false,
          3},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
 
-        if (bundle_order_may_rejoin(&order) != rows[at].may ||
-            bundle_order_highest_seen(&order) != rows[at].known)
-            fail_msg("%s: %d, %llu is known", rows[at].rule, bundle_order_may_rejoin(&order),
+        if (bundle_order_may_rejoin(&order) != rows[i].may_rejoin ||
+            bundle_order_highest_seen(&order) != rows[i].known)
+            fail_msg("%s: %d, %llu is known", rows[i].rule, bundle_order_may_rejoin(&order),
                      (unsigned long long)bundle_order_highest_seen(&order));
     }
 }
 
-static void test_start(void **state)
+static void test_start_decision_follows_quorum(void **state)
 {
     static const struct {
         const char *rule;
@@ -221,7 +246,7 @@ static void test_start(void **state)
     } rows[] = {
         {"one node decides alone",
          1,
-         {NODE('h', 1, A, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
          BUNDLE_ORDER_CURRENT,
          1,
@@ -229,7 +254,7 @@ static void test_start(void **state)
          2},
         {"nothing published yet",
          1,
-         {NODE('h', 0, NULL, 0, NULL, A)},
+         {NODE('h', 0, NULL, 0, NULL, DIGEST_A)},
          false,
          BUNDLE_ORDER_FILES,
          0,
@@ -237,7 +262,7 @@ static void test_start(void **state)
          1},
         {"a majority of two is two",
          2,
-         {NODE('h', 1, A, 1, A, A), {.said = '-'}},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          false,
          BUNDLE_ORDER_WAIT,
          1,
@@ -245,7 +270,7 @@ static void test_start(void **state)
          2},
         {"without one: the last current",
          2,
-         {NODE('h', 1, A, 1, A, A), {.said = '-'}},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          true,
          BUNDLE_ORDER_UNCONFIRMED,
          1,
@@ -253,7 +278,7 @@ static void test_start(void **state)
          2},
         {"without one and without a bundle",
          2,
-         {NODE('b', 0, NULL, 0, NULL, A), {.said = '-'}},
+         {NODE('b', 0, NULL, 0, NULL, DIGEST_A), {.status = '-'}},
          true,
          BUNDLE_ORDER_FILES,
          0,
@@ -261,7 +286,9 @@ static void test_start(void **state)
          1},
         {"acknowledged by a majority is current",
          3,
-         {NODE('h', 1, A, 1, A, A), NODE('h', 2, B, 1, A, A), NODE('h', 2, B, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
          BUNDLE_ORDER_CURRENT,
          2,
@@ -269,7 +296,9 @@ static void test_start(void **state)
          3},
         {"one of three may be two of three",
          3,
-         {NODE('h', 1, A, 1, A, A), NODE('h', 2, B, 1, A, A), {.said = '-'}},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          {.status = '-'}},
          false,
          BUNDLE_ORDER_WAIT,
          1,
@@ -277,7 +306,9 @@ static void test_start(void **state)
          3},
         {"one of three cannot be, if all are heard",
          3,
-         {NODE('h', 1, A, 1, A, A), NODE('h', 2, B, 1, A, A), NODE('h', 1, A, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
          BUNDLE_ORDER_CURRENT,
          1,
@@ -285,8 +316,10 @@ static void test_start(void **state)
          3},
         {"a split generation is skipped",
          4,
-         {NODE('h', 2, A, 1, A, A), NODE('h', 2, A, 1, A, A), NODE('h', 2, B, 1, A, A),
-          NODE('h', 2, B, 1, A, A)},
+         {NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
          BUNDLE_ORDER_CURRENT,
          1,
@@ -294,7 +327,9 @@ static void test_start(void **state)
          3},
         {"who remembers nothing may have acknowledged it, and confirms nothing",
          3,
-         {NODE('h', 1, A, 1, A, A), NODE('h', 2, B, 1, A, A), {.said = 'b'}},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          {.status = 'b'}},
          false,
          BUNDLE_ORDER_WAIT,
          1,
@@ -302,7 +337,7 @@ static void test_start(void **state)
          3},
         {"two of three remember nothing",
          3,
-         {NODE('h', 1, A, 1, A, A), {.said = 'b'}, {.said = 'b'}},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = 'b'}, {.status = 'b'}},
          true,
          BUNDLE_ORDER_UNCONFIRMED,
          1,
@@ -310,15 +345,15 @@ static void test_start(void **state)
          2},
         {"the next one is beyond hearsay",
          3,
-         {NODE('h', 1, A, 1, A, A),
-          {.said = 'h',
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          {.status = 'h',
            .acknowledged = 1,
-           .acknowledged_digest = A,
+           .acknowledged_digest = DIGEST_A,
            .current = 1,
-           .current_digest = A,
-           .files = A,
+           .current_digest = DIGEST_A,
+           .files = DIGEST_A,
            .known = 6},
-          {.said = '-'}},
+          {.status = '-'}},
          false,
          BUNDLE_ORDER_CURRENT,
          1,
@@ -326,7 +361,9 @@ static void test_start(void **state)
          7},
         {"whom we do not hear does not count",
          3,
-         {NODE('h', 1, A, 1, A, A), NODE('-', 7, B, 7, B, B), NODE('h', 1, A, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('-', 7, DIGEST_B, 7, DIGEST_B, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
          BUNDLE_ORDER_CURRENT,
          1,
@@ -335,15 +372,15 @@ static void test_start(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, rows[at].count);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
 
-        if (bundle_order_start(&order, rows[at].waited) != rows[at].start ||
-            bundle_order_current(&order).generation != rows[at].current ||
-            bundle_order_undecided(&order).generation != rows[at].undecided ||
-            bundle_order_next_generation(&order) != rows[at].next)
-            fail_msg("%s: start %d current %llu undecided %llu next %llu", rows[at].rule,
-                     (int)bundle_order_start(&order, rows[at].waited),
+        if (bundle_order_start(&order, rows[i].waited) != rows[i].start ||
+            bundle_order_current(&order).generation != rows[i].current ||
+            bundle_order_undecided(&order).generation != rows[i].undecided ||
+            bundle_order_next_generation(&order) != rows[i].next)
+            fail_msg("%s: start %d current %llu undecided %llu next %llu", rows[i].rule,
+                     (int)bundle_order_start(&order, rows[i].waited),
                      (unsigned long long)bundle_order_current(&order).generation,
                      (unsigned long long)bundle_order_undecided(&order).generation,
                      (unsigned long long)bundle_order_next_generation(&order));
@@ -351,7 +388,7 @@ static void test_start(void **state)
 }
 
 /* A node that has acknowledged something else would refuse it for ever in its own generation. */
-static void test_settling(void **state)
+static void test_generation_for_undecided_bundle(void **state)
 {
     static const struct {
         const char *rule;
@@ -359,31 +396,37 @@ static void test_settling(void **state)
         uint64_t generation;
     } rows[] = {
         {"all may still acknowledge it",
-         {NODE('h', 2, A, 1, A, A), NODE('h', 2, A, 1, A, A), NODE('h', 1, A, 1, A, A),
-          NODE('-', 1, A, 1, A, A)},
+         {NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('-', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          2},
         {"one has acknowledged a newer one",
-         {NODE('h', 2, A, 1, A, A), NODE('h', 2, A, 1, A, A), NODE('h', 3, B, 1, A, A),
-          NODE('-', 1, A, 1, A, A)},
+         {NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 3, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          NODE('-', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          4},
         {"one has acknowledged another one in this generation",
-         {NODE('h', 2, A, 1, A, A), NODE('h', 2, A, 1, A, A), NODE('h', 2, B, 1, A, A),
-          NODE('-', 1, A, 1, A, A)},
+         {NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
+          NODE('-', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          3},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, 4);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, 4);
         const struct bundle_order_version version = bundle_order_version_to_settle(&order);
 
-        if (version.generation != rows[at].generation || strcmp(version.digest, A) != 0)
-            fail_msg("%s: %llu %s", rows[at].rule, (unsigned long long)version.generation,
+        if (version.generation != rows[i].generation || strcmp(version.digest, DIGEST_A) != 0)
+            fail_msg("%s: %llu %s", rows[i].rule, (unsigned long long)version.generation,
                      version.digest);
     }
 }
 
-static void test_agreed(void **state)
+static void test_detects_files_common_to_all_nodes(void **state)
 {
     static const struct {
         const char *rule;
@@ -391,44 +434,56 @@ static void test_agreed(void **state)
         const char *agreed;
     } rows[] = {
         {"the first bundle",
-         {NODE('b', 0, NULL, 0, NULL, A), NODE('b', 0, NULL, 0, NULL, A),
-          NODE('b', 0, NULL, 0, NULL, A)},
-         A},
+         {NODE('b', 0, NULL, 0, NULL, DIGEST_A), NODE('b', 0, NULL, 0, NULL, DIGEST_A),
+          NODE('b', 0, NULL, 0, NULL, DIGEST_A)},
+         DIGEST_A},
         {"one still has the old files",
-         {NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          NULL},
         {"rolled out everywhere",
-         {NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B)},
-         B},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B)},
+         DIGEST_B},
         {"it is current",
-         {NODE('h', 1, A, 1, A, A), NODE('h', 1, A, 1, A, A), NODE('h', 1, A, 1, A, A)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          NULL},
         {"it is current, but nodes that ran apart have another one of that generation",
-         {NODE('h', 1, A, 1, A, A), NODE('h', 1, A, 1, A, A), NODE('h', 1, B, 1, B, A)},
-         A},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A),
+          NODE('h', 1, DIGEST_B, 1, DIGEST_B, DIGEST_A)},
+         DIGEST_A},
         {"one is silent",
-         {NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B), NODE('-', 1, A, 1, A, B)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('-', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B)},
          NULL},
         {"one cannot read its own",
-         {NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, NULL)},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B), NODE('h', 1, DIGEST_A, 1, DIGEST_A, NULL)},
          NULL},
         {"a witness has none",
-         {NODE('h', 1, A, 1, A, B), NODE('h', 1, A, 1, A, B), NODE('w', 1, A, 1, A, NULL)},
-         B},
+         {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B),
+          NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_B), NODE('w', 1, DIGEST_A, 1, DIGEST_A, NULL)},
+         DIGEST_B},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, 3);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, 3);
         const char *agreed = bundle_order_common_files(&order);
 
-        if ((agreed == NULL) != (rows[at].agreed == NULL) ||
-            (agreed != NULL && strcmp(agreed, rows[at].agreed) != 0))
-            fail_msg("%s: %s", rows[at].rule, agreed ? agreed : "none");
+        if ((agreed == NULL) != (rows[i].agreed == NULL) ||
+            (agreed != NULL && strcmp(agreed, rows[i].agreed) != 0))
+            fail_msg("%s: %s", rows[i].rule, agreed ? agreed : "none");
     }
 }
 
-static void test_calm(void **state)
+static void test_detects_converged_cluster(void **state)
 {
     static const struct {
         const char *rule;
@@ -436,46 +491,63 @@ static void test_calm(void **state)
         bool is_calm;
     } rows[] = {
         {"all the same",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          true},
         {"a witness has no files",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A), NODE('w', 2, A, 2, A, NULL)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A), NODE('w', 2, DIGEST_A, 2, DIGEST_A, NULL)},
          true},
         {"one is silent",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A), NODE('-', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('-', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          false},
         {"one is blank",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A), NODE('b', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('b', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          false},
         {"one has acknowledged more",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 3, B, 2, A, A), NODE('h', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 3, DIGEST_B, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          false},
         {"one does not know yet",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 1, B, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 1, DIGEST_B, DIGEST_A)},
          false},
         {"we do not know yet",
-         {NODE('h', 2, A, 1, B, A), NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 1, DIGEST_B, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          false},
         {"one has other files",
-         {NODE('h', 2, A, 2, A, A), NODE('h', 2, A, 2, A, B), NODE('h', 2, A, 2, A, A)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_B),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_A)},
          false},
         {"all have, and they are to be published",
-         {NODE('h', 2, A, 2, A, B), NODE('h', 2, A, 2, A, B), NODE('h', 2, A, 2, A, B)},
+         {NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_B),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_B),
+          NODE('h', 2, DIGEST_A, 2, DIGEST_A, DIGEST_B)},
          false},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order order = order_of(rows[at].nodes, 3);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order order = make_order(rows[i].nodes, 3);
 
-        if (bundle_order_is_idle(&order) != rows[at].is_calm)
-            fail_msg("%s", rows[at].rule);
+        if (bundle_order_is_idle(&order) != rows[i].is_calm)
+            fail_msg("%s", rows[i].rule);
     }
 }
 
-static void test_ballot(void **state)
+static void test_ballot_needs_majority(void **state)
 {
-    const struct bundle_order_version version = {1, A};
+    const struct bundle_order_version version = {1, DIGEST_A};
     struct bundle_order_ballot ballot;
 
     (void)state;
@@ -510,27 +582,27 @@ struct message {
     enum message_kind kind;
     size_t from, to;
     uint64_t number; /* a STATE that was asked for earlier is not heard after a later one */
-    unsigned memory, process; /* whose word it is, and to whom it goes */
-    unsigned met;             /* of a STATE: the memory of `to`, as far as known */
+    unsigned disk_id, process_id; /* whose word it is, and to whom it goes */
+    unsigned seen_disk_id;        /* of a STATE: the memory of `to`, as far as known */
     struct bundle_order_version version;
     struct bundle_order_report report;
 };
 
 struct machine {
     struct bundle_order order;
-    unsigned process;         /* another one after each restart: answers to a former one are lost */
-    unsigned memory;          /* another one after each loss of the disk */
-    unsigned memories[NODES]; /* of the others, as heard; 0: not yet */
-    uint64_t numbers[NODES];
+    unsigned process_id;      /* another one after each restart: answers to a former one are lost */
+    unsigned disk_id;         /* another one after each loss of the disk */
+    unsigned disk_ids[NODES]; /* of the others, as heard; 0: not yet */
+    uint64_t last_numbers[NODES];
     bool is_trying;
     struct bundle_order_ballot ballot;
 };
 
 enum rule {
-    RULE_OURS,
+    RULE_CORRECT,
     RULE_MAJORITY, /* who is blank votes for what is newer than what the heard majority knows */
-    RULE_UNMET,    /* learns from all others, but not whether they know it to be blank */
-    RULE_COMMIT,   /* what is current ends blankness */
+    RULE_LOSS_UNNOTICED, /* learns from all others, but not whether they know it to be blank */
+    RULE_COMMIT,         /* what is current ends blankness */
     RULES,
 };
 
@@ -540,18 +612,18 @@ struct simulation {
     struct machine machines[NODES];
     size_t message_count;
     struct message messages[MESSAGES];
-    unsigned side; /* a bit per node: only nodes of one side hear each other */
+    unsigned partition; /* a bit per node: only nodes of one side hear each other */
     uint64_t number;
     enum rule rule;
-    const char *broken; /* what must not be */
+    const char *violation; /* what must not be */
     /* What was ever acknowledged, as bits of nodes, per generation and digest. */
     unsigned votes[GENERATIONS][NODES * 2];
     /* The same of what is still on a disk. */
-    unsigned kept[GENERATIONS][NODES * 2];
-    size_t won, undecided, split, wiped, learnt;
+    unsigned stored_votes[GENERATIONS][NODES * 2];
+    size_t won, undecided, split, wiped, rejoined;
 };
 
-static unsigned draw(struct simulation *simulation, unsigned limit)
+static unsigned random_below(struct simulation *simulation, unsigned limit)
 {
     simulation->random ^= simulation->random << 13;
     simulation->random ^= simulation->random >> 7;
@@ -561,41 +633,41 @@ static unsigned draw(struct simulation *simulation, unsigned limit)
 
 static void send_message(struct simulation *simulation, const struct message *message)
 {
-    const bool is_cut =
-        ((simulation->side >> message->from) & 1) != ((simulation->side >> message->to) & 1);
+    const bool is_cut = ((simulation->partition >> message->from) & 1) !=
+                        ((simulation->partition >> message->to) & 1);
 
-    if (is_cut || simulation->message_count == MESSAGES || draw(simulation, 8) == 0)
+    if (is_cut || simulation->message_count == MESSAGES || random_below(simulation, 8) == 0)
         return;
     struct message *copy = &simulation->messages[simulation->message_count++];
     *copy = *message;
     copy->number = ++simulation->number;
-    copy->memory = simulation->machines[message->from].memory;
-    copy->process = simulation->machines[message->to].process;
+    copy->disk_id = simulation->machines[message->from].disk_id;
+    copy->process_id = simulation->machines[message->to].process_id;
 }
 
 /* Of one node, in one generation: its vote is on disk, and may never be another one. */
-static void note_vote(struct simulation *simulation, size_t node,
-                      const struct bundle_order_version *version)
+static void record_vote(struct simulation *simulation, size_t node,
+                        const struct bundle_order_version *version)
 {
     const size_t generation = version->generation % GENERATIONS;
-    const size_t which = (size_t)(version->digest[0] - 'a');
+    const size_t digest_index = (size_t)(version->digest[0] - 'a');
     unsigned winners = 0;
 
-    simulation->votes[generation][which] |= 1u << node;
-    simulation->kept[generation][which] |= 1u << node;
-    for (size_t at = 0; at < NODES * 2; at++) {
-        winners += (size_t)__builtin_popcount(simulation->votes[generation][at]) >=
+    simulation->votes[generation][digest_index] |= 1u << node;
+    simulation->stored_votes[generation][digest_index] |= 1u << node;
+    for (size_t i = 0; i < NODES * 2; i++) {
+        winners += (size_t)__builtin_popcount(simulation->votes[generation][i]) >=
                    bundle_order_majority(simulation->count);
-        if (at != which && ((simulation->kept[generation][at] >> node) & 1))
-            simulation->broken = "a node acknowledged two digests in a generation";
+        if (i != digest_index && ((simulation->stored_votes[generation][i] >> node) & 1))
+            simulation->violation = "a node acknowledged two digests in a generation";
     }
     if (winners > 1)
-        simulation->broken = "a generation has two bundles";
+        simulation->violation = "a generation has two bundles";
 }
 
 /* What was wrong once, to see that this would be seen. */
-static enum bundle_order_vote judge(const struct simulation *simulation, size_t node,
-                                    const struct bundle_order_version *version)
+static enum bundle_order_vote evaluate_offer(const struct simulation *simulation, size_t node,
+                                             const struct bundle_order_version *version)
 {
     struct bundle_order order = simulation->machines[node].order;
 
@@ -611,27 +683,27 @@ static bool acknowledge(struct simulation *simulation, size_t node,
                         const struct bundle_order_version *version)
 {
     struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
-    const enum bundle_order_vote answer = judge(simulation, node, version);
+    const enum bundle_order_vote answer = evaluate_offer(simulation, node, version);
 
     if (answer != BUNDLE_ORDER_YES && answer != BUNDLE_ORDER_DUPLICATE)
         return false;
     self->acknowledged = *version;
     self->lacks_vote_record = false;
-    note_vote(simulation, node, version);
+    record_vote(simulation, node, version);
     return true;
 }
 
-static void learn(struct simulation *simulation, size_t node)
+static void try_rejoin(struct simulation *simulation, size_t node)
 {
     struct bundle_order order = simulation->machines[node].order;
 
-    for (size_t at = 0; at < order.count; at++)
-        order.reports[at].knows_our_store_id |= simulation->rule == RULE_UNMET;
+    for (size_t i = 0; i < order.count; i++)
+        order.reports[i].knows_our_store_id |= simulation->rule == RULE_LOSS_UNNOTICED;
     if (!bundle_order_may_rejoin(&order))
         return;
     simulation->machines[node].order.reports[node].vote_floor = bundle_order_highest_seen(&order);
     simulation->machines[node].order.reports[node].lacks_vote_record = false;
-    simulation->learnt++;
+    simulation->rejoined++;
 }
 
 /* Nothing that was current once is another one later. */
@@ -639,16 +711,16 @@ static void commit(struct simulation *simulation, size_t node,
                    const struct bundle_order_version *version)
 {
     struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
-    const unsigned given =
+    const unsigned voters =
         simulation->votes[version->generation % GENERATIONS][version->digest[0] - 'a'];
 
-    if ((size_t)__builtin_popcount(given) < bundle_order_majority(simulation->count))
-        simulation->broken = "what no majority acknowledged is taken as current";
+    if ((size_t)__builtin_popcount(voters) < bundle_order_majority(simulation->count))
+        simulation->violation = "what no majority acknowledged is taken as current";
     if (version->generation > self->current.generation)
         self->current = *version;
     if (version->generation > self->acknowledged.generation) {
         self->acknowledged = *version;
-        note_vote(simulation, node, version);
+        record_vote(simulation, node, version);
     }
     if (simulation->rule == RULE_COMMIT || simulation->rule == RULE_MAJORITY)
         self->lacks_vote_record = false;
@@ -664,7 +736,7 @@ static void propose(struct simulation *simulation, size_t node)
     simulation->undecided += version.generation > 0;
     if (version.generation == 0) {
         version.generation = bundle_order_next_generation(&machine->order);
-        version.digest[0] = (char)('a' + draw(simulation, NODES * 2));
+        version.digest[0] = (char)('a' + random_below(simulation, NODES * 2));
     }
     bundle_order_begin_ballot(&machine->ballot, simulation->count, &version);
     if (!acknowledge(simulation, node, &version))
@@ -678,7 +750,7 @@ static void propose(struct simulation *simulation, size_t node)
     }
 }
 
-static void take_answer(struct simulation *simulation, const struct message *message)
+static void handle_vote(struct simulation *simulation, const struct message *message)
 {
     struct machine *machine = &simulation->machines[message->to];
 
@@ -695,56 +767,57 @@ static void take_answer(struct simulation *simulation, const struct message *mes
     simulation->won++;
     commit(simulation, message->to, &message->version);
     for (size_t to = 0; to < simulation->count; to++) {
-        const struct message word = {
+        const struct message commit_message = {
             .kind = COMMIT, .from = message->to, .to = to, .version = message->version};
         if (to != message->to)
-            send_message(simulation, &word);
+            send_message(simulation, &commit_message);
     }
 }
 
-static void hear(struct simulation *simulation, const struct message *message)
+static void handle_state(struct simulation *simulation, const struct message *message)
 {
     struct machine *machine = &simulation->machines[message->to];
 
-    if (message->number < machine->numbers[message->from])
+    if (message->number < machine->last_numbers[message->from])
         return;
-    machine->numbers[message->from] = message->number;
-    machine->memories[message->from] = message->memory;
+    machine->last_numbers[message->from] = message->number;
+    machine->disk_ids[message->from] = message->disk_id;
     machine->order.reports[message->from] = message->report;
-    machine->order.reports[message->from].knows_our_store_id = message->met == machine->memory;
-    learn(simulation, message->to);
+    machine->order.reports[message->from].knows_our_store_id =
+        message->seen_disk_id == machine->disk_id;
+    try_rejoin(simulation, message->to);
 }
 
 /* An offer of a memory that is known to be lost is none. */
-static bool is_former(const struct simulation *simulation, const struct message *message)
+static bool is_from_lost_disk(const struct simulation *simulation, const struct message *message)
 {
-    const unsigned known = simulation->machines[message->to].memories[message->from];
+    const unsigned known = simulation->machines[message->to].disk_ids[message->from];
 
-    return simulation->rule != RULE_UNMET && known != 0 && known != message->memory;
+    return simulation->rule != RULE_LOSS_UNNOTICED && known != 0 && known != message->disk_id;
 }
 
 static void deliver(struct simulation *simulation)
 {
     if (simulation->message_count == 0)
         return;
-    const size_t at = draw(simulation, (unsigned)simulation->message_count);
-    const struct message message = simulation->messages[at];
+    const size_t message_index = random_below(simulation, (unsigned)simulation->message_count);
+    const struct message message = simulation->messages[message_index];
     struct message answer = message;
 
-    if (draw(simulation, 16) != 0) /* or it comes twice */
-        simulation->messages[at] = simulation->messages[--simulation->message_count];
+    if (random_below(simulation, 16) != 0) /* or it comes twice */
+        simulation->messages[message_index] = simulation->messages[--simulation->message_count];
     answer.from = message.to;
     answer.to = message.from;
     /* Questions come whenever they come; an answer ends with the process that asked. */
     if (message.kind != OFFER && message.kind != COMMIT &&
-        message.process != simulation->machines[message.to].process)
+        message.process_id != simulation->machines[message.to].process_id)
         return;
     switch (message.kind) {
     case STATE:
-        hear(simulation, &message);
+        handle_state(simulation, &message);
         break;
     case OFFER:
-        answer.kind = !is_former(simulation, &message) &&
+        answer.kind = !is_from_lost_disk(simulation, &message) &&
                               acknowledge(simulation, message.to, &message.version)
                           ? ACKNOWLEDGEMENT
                           : REFUSAL;
@@ -752,7 +825,7 @@ static void deliver(struct simulation *simulation)
         break;
     case ACKNOWLEDGEMENT:
     case REFUSAL:
-        take_answer(simulation, &message);
+        handle_vote(simulation, &message);
         break;
     case COMMIT:
         commit(simulation, message.to, &message.version);
@@ -760,14 +833,14 @@ static void deliver(struct simulation *simulation)
     }
 }
 
-static void tell(struct simulation *simulation, size_t node)
+static void broadcast_state(struct simulation *simulation, size_t node)
 {
     const struct machine *machine = &simulation->machines[node];
     struct message state = {.kind = STATE, .from = node, .report = machine->order.reports[node]};
 
     state.report.highest_seen = bundle_order_highest_seen(&machine->order);
     for (state.to = 0; state.to < simulation->count; state.to++) {
-        state.met = machine->memories[state.to];
+        state.seen_disk_id = machine->disk_ids[state.to];
         if (state.to != node)
             send_message(simulation, &state);
     }
@@ -776,26 +849,26 @@ static void tell(struct simulation *simulation, size_t node)
 static void restart(struct simulation *simulation, size_t node)
 {
     struct machine *machine = &simulation->machines[node];
-    const struct machine former = *machine;
+    const struct machine previous = *machine;
 
     memset(machine, 0, sizeof(*machine));
     machine->order.count = simulation->count;
     machine->order.self = node;
-    machine->order.reports[node] = former.order.reports[node];
+    machine->order.reports[node] = previous.order.reports[node];
     machine->order.reports[node].is_reachable = true;
-    machine->process = former.process + 1;
-    machine->memory = former.memory;
-    learn(simulation, node);
+    machine->process_id = previous.process_id + 1;
+    machine->disk_id = previous.disk_id;
+    try_rejoin(simulation, node);
 }
 
 /* As many as may be lost, and a majority still remembers each bundle that was ever current. */
 static bool may_wipe(const struct simulation *simulation, size_t node)
 {
-    size_t blank = 1;
+    size_t wiped_count = 1;
 
-    for (size_t at = 0; at < simulation->count; at++)
-        blank += at != node && simulation->machines[at].order.reports[at].lacks_vote_record;
-    return blank <= bundle_order_tolerated_failures(simulation->count);
+    for (size_t i = 0; i < simulation->count; i++)
+        wiped_count += i != node && simulation->machines[i].order.reports[i].lacks_vote_record;
+    return wiped_count <= bundle_order_tolerated_failures(simulation->count);
 }
 
 static void wipe(struct simulation *simulation, size_t node)
@@ -803,20 +876,20 @@ static void wipe(struct simulation *simulation, size_t node)
     struct machine *machine = &simulation->machines[node];
 
     machine->order.reports[node] = (struct bundle_order_report){.lacks_vote_record = true};
-    machine->memory++;
+    machine->disk_id++;
     for (size_t generation = 0; generation < GENERATIONS; generation++)
-        for (size_t at = 0; at < NODES * 2; at++)
-            simulation->kept[generation][at] &= ~(1u << node);
+        for (size_t i = 0; i < NODES * 2; i++)
+            simulation->stored_votes[generation][i] &= ~(1u << node);
     restart(simulation, node);
     simulation->wiped++;
 }
 
-static void step(struct simulation *simulation)
+static void simulate_step(struct simulation *simulation)
 {
-    const size_t node = draw(simulation, (unsigned)simulation->count);
+    const size_t node = random_below(simulation, (unsigned)simulation->count);
     struct machine *machine = &simulation->machines[node];
 
-    switch (draw(simulation, 16)) {
+    switch (random_below(simulation, 16)) {
     case 0:
         propose(simulation, node);
         break;
@@ -824,18 +897,19 @@ static void step(struct simulation *simulation)
         machine->is_trying = false; /* its deadline */
         break;
     case 2:
-        simulation->side = draw(simulation, 2) ? 0 : draw(simulation, 1u << simulation->count);
+        simulation->partition =
+            random_below(simulation, 2) ? 0 : random_below(simulation, 1u << simulation->count);
         break;
     case 3:
-        if (draw(simulation, 4) == 0)
+        if (random_below(simulation, 4) == 0)
             restart(simulation, node);
-        else if (draw(simulation, 4) == 0 && may_wipe(simulation, node))
+        else if (random_below(simulation, 4) == 0 && may_wipe(simulation, node))
             wipe(simulation, node);
         break;
     case 4:
     case 5:
     case 6:
-        tell(simulation, node);
+        broadcast_state(simulation, node);
         break;
     default:
         deliver(simulation);
@@ -846,7 +920,7 @@ static void step(struct simulation *simulation)
         commit(simulation, node, &current);
 }
 
-static void run(struct simulation *simulation, enum rule rule, unsigned seed)
+static void run_simulation(struct simulation *simulation, enum rule rule, unsigned seed)
 {
     memset(simulation, 0, sizeof(*simulation));
     simulation->rule = rule;
@@ -854,39 +928,39 @@ static void run(struct simulation *simulation, enum rule rule, unsigned seed)
     simulation->count = 2 + seed % (NODES - 1);
     for (size_t node = 0; node < simulation->count; node++) {
         simulation->machines[node].order.reports[node].lacks_vote_record = true;
-        simulation->machines[node].memory = 1;
+        simulation->machines[node].disk_id = 1;
         restart(simulation, node);
     }
-    for (unsigned at = 0; at < STEPS && !simulation->broken; at++)
-        step(simulation);
+    for (unsigned i = 0; i < STEPS && !simulation->violation; i++)
+        simulate_step(simulation);
 }
 
-static void test_never_two(void **state)
+static void test_generation_never_has_two_digests(void **state)
 {
     static struct simulation simulation;
-    size_t won = 0, undecided = 0, split = 0, wiped = 0, learnt = 0;
+    size_t won = 0, undecided = 0, split = 0, wiped = 0, rejoined = 0;
 
     (void)state;
     for (unsigned seed = 1; seed <= RUNS; seed++) {
-        run(&simulation, RULE_OURS, seed);
-        if (simulation.broken)
-            fail_msg("seed %u, %zu nodes: %s", seed, simulation.count, simulation.broken);
+        run_simulation(&simulation, RULE_CORRECT, seed);
+        if (simulation.violation)
+            fail_msg("seed %u, %zu nodes: %s", seed, simulation.count, simulation.violation);
         won += simulation.won;
         undecided += simulation.undecided;
         split += simulation.split;
         wiped += simulation.wiped;
-        learnt += simulation.learnt;
+        rejoined += simulation.rejoined;
     }
     print_message("%zu published, %zu settled again, %zu refused by too many, %zu disks lost, "
                   "%zu times learnt\n",
-                  won, undecided, split, wiped, learnt);
+                  won, undecided, split, wiped, rejoined);
     /* The generator reaches what it is for. */
     assert_true(won > RUNS && undecided > RUNS / 10 && split > RUNS / 10);
-    assert_true(wiped > RUNS && learnt > RUNS * 3);
+    assert_true(wiped > RUNS && rejoined > RUNS * 3);
 }
 
 /* Each of these is unsafe, and shown to be. */
-static void test_unsafe_rules(void **state)
+static void test_simulation_detects_unsafe_rules(void **state)
 {
     static const char *const names[RULES] = {"", "a majority is enough", "nobody need know",
                                              "what is current ends it"};
@@ -894,15 +968,15 @@ static void test_unsafe_rules(void **state)
 
     (void)state;
     for (enum rule rule = RULE_MAJORITY; rule < RULES; rule++) {
-        size_t broken = 0;
+        size_t violations = 0;
 
         for (unsigned seed = 1; seed <= RUNS; seed++) {
-            run(&simulation, rule, seed);
-            broken += simulation.broken != NULL;
+            run_simulation(&simulation, rule, seed);
+            violations += simulation.violation != NULL;
         }
-        print_message("%s: %zu of %d runs have two bundles in a generation\n", names[rule], broken,
-                      RUNS);
-        if (broken == 0)
+        print_message("%s: %zu of %d runs have two bundles in a generation\n", names[rule],
+                      violations, RUNS);
+        if (violations == 0)
             fail_msg("\"%s\" was not seen to be unsafe", names[rule]);
     }
 }
@@ -910,11 +984,15 @@ static void test_unsafe_rules(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_judge),        cmocka_unit_test(test_learn),
-        cmocka_unit_test(test_start),        cmocka_unit_test(test_agreed),
-        cmocka_unit_test(test_settling),     cmocka_unit_test(test_calm),
-        cmocka_unit_test(test_ballot),       cmocka_unit_test(test_never_two),
-        cmocka_unit_test(test_unsafe_rules),
+        cmocka_unit_test(test_vote_rules_for_offered_version),
+        cmocka_unit_test(test_wiped_node_rejoins_once_all_noticed),
+        cmocka_unit_test(test_start_decision_follows_quorum),
+        cmocka_unit_test(test_detects_files_common_to_all_nodes),
+        cmocka_unit_test(test_generation_for_undecided_bundle),
+        cmocka_unit_test(test_detects_converged_cluster),
+        cmocka_unit_test(test_ballot_needs_majority),
+        cmocka_unit_test(test_generation_never_has_two_digests),
+        cmocka_unit_test(test_simulation_detects_unsafe_rules),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

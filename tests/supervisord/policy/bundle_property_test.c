@@ -17,12 +17,13 @@
 
 #include "supervisord/policy/bundle_step.h"
 
-#define NODES 4
-#define STEPS 24
-#define WAIT  5 /* ticks of bundle_wait */
+#define NODES      4
+#define STEPS      24
+#define WAIT_TICKS 5 /* ticks of bundle_wait */
 /* Ticks with the same majority until a registry runs with what is current; some after an attempt. */
-#define FOLLOWS  (4 + BUNDLE_STEP_RETRY_NS / NS_PER_S)
-#define TRIAL    6 /* ticks, of a second each, until a bundle that does not serve is known for that */
+#define FOLLOW_TICKS (4 + BUNDLE_STEP_RETRY_NS / NS_PER_S)
+#define TRIAL_TICKS                                                                                \
+    6 /* ticks, of a second each, until a bundle that does not serve is known for that */
 #define VERSIONS 256
 #ifdef __SANITIZE_ADDRESS__
 #define STREAMS 5000
@@ -30,13 +31,24 @@
 #define STREAMS 20000
 #endif
 
-enum what { PASS, CUT, STOP, START, FILES, PUBLISH, ROLL_OUT, LOSSES, BREAK, WHATS };
+enum action {
+    PASS,
+    PARTITION,
+    STOP,
+    START,
+    CHANGE_FILES,
+    PUBLISH,
+    ROLL_OUT,
+    SET_LOSSY,
+    BREAK_BUNDLES,
+    ACTION_COUNT
+};
 
-static const char *const what_names[WHATS] = {"pass",    "cut",      "stop",   "start", "files",
-                                              "publish", "roll-out", "losses", "break"};
+static const char *const action_names[ACTION_COUNT] = {
+    "pass", "cut", "stop", "start", "files", "publish", "roll-out", "losses", "break"};
 
 struct step {
-    enum what what;
+    enum action action;
     unsigned node, value;
 };
 
@@ -48,46 +60,47 @@ struct stream {
 
 struct node {
     struct bundle_step_state state; /* its own report in the order is what is on its disk */
-    bool is_up, wants;
+    bool is_up, publish_requested;
     char files[2];
     char running[DIGEST_TEXT_BYTES]; /* by the registry, where it runs; "": it does not */
-    unsigned since;                  /* ticks since it was started */
-    unsigned steady;                 /* ticks that it has heard the same majority */
-    unsigned heard;                  /* bits of nodes */
+    unsigned uptime_ticks;           /* ticks since it was started */
+    unsigned stable_ticks;           /* ticks that it has heard the same majority */
+    unsigned reachable;              /* bits of nodes */
 };
 
-enum row {
-    ROW_CONFIRMED,
-    ROW_UNCONFIRMED,
-    ROW_OWN_FILES,
-    ROW_WAITS,
-    ROW_UNDECIDED,
-    ROW_WON,
-    ROW_LOST,
-    ROW_FOLLOWED,
-    ROW_RESTARTED, /* with another bundle than before */
-    ROW_BACK,
-    ROW_RETURNED,
-    ROW_NEITHER,
-    ROWS,
+enum coverage_case {
+    CASE_CONFIRMED,
+    CASE_UNCONFIRMED,
+    CASE_OWN_FILES,
+    CASE_WAITS,
+    CASE_UNDECIDED,
+    CASE_WON,
+    CASE_LOST,
+    CASE_FOLLOWED,
+    CASE_RESTARTED, /* with another bundle than before */
+    CASE_BACK,
+    CASE_RETURNED,
+    CASE_NEITHER,
+    CASE_COUNT,
 };
 
 struct model {
-    uint64_t draws;
+    uint64_t random_state;
     struct node nodes[NODES];
-    unsigned side; /* a bit per node: only nodes of one side hear each other */
-    bool loses;
-    struct bundle_order_version truth, former; /* what is current, now and two ticks ago */
-    struct bundle_order_version between;
-    unsigned truth_age;            /* ticks since it became another one */
-    unsigned useless;              /* a bit per bundle: a registry does not serve with it */
-    unsigned undisturbed, returns; /* ticks without a step but PASS, and what came back in them */
+    unsigned partition; /* a bit per node: only nodes of one side hear each other */
+    bool is_lossy;
+    struct bundle_order_version committed,
+        committed_two_ticks_ago; /* what is current, now and two ticks ago */
+    struct bundle_order_version committed_last_tick;
+    unsigned committed_age;          /* ticks since it became another one */
+    unsigned broken_bundles;         /* a bit per bundle: a registry does not serve with it */
+    unsigned quiet_ticks, rollbacks; /* ticks without a step but PASS, and what came back in them */
     int64_t ticks;
-    uint64_t *rows;
-    const char *broken;
+    uint64_t *coverage;
+    const char *violation;
 };
 
-static uint64_t draw(uint64_t *state)
+static uint64_t next_random(uint64_t *state)
 {
     uint64_t z = (*state += UINT64_C(0x9e3779b97f4a7c15));
 
@@ -96,29 +109,31 @@ static uint64_t draw(uint64_t *state)
     return z ^ (z >> 31);
 }
 
-static unsigned below(uint64_t *state, unsigned limit)
+static unsigned random_below(uint64_t *state, unsigned limit)
 {
-    return (unsigned)(draw(state) % limit);
+    return (unsigned)(next_random(state) % limit);
 }
 
 static struct stream make_stream(uint64_t number)
 {
     uint64_t state = number * 2654435761U + 1;
-    struct stream stream = {.seed = draw(&state)};
+    struct stream stream = {.seed = next_random(&state)};
 
-    stream.count = 4 + below(&state, STEPS - 3);
-    for (size_t at = 0; at < stream.count; at++)
-        stream.steps[at] =
-            (struct step){.what = below(&state, 3) == 0 ? PASS : (enum what)below(&state, WHATS),
-                          .node = below(&state, NODES),
-                          .value = below(&state, 16)};
+    stream.count = 4 + random_below(&state, STEPS - 3);
+    for (size_t i = 0; i < stream.count; i++)
+        stream.steps[i] =
+            (struct step){.action = random_below(&state, 3) == 0
+                                        ? PASS
+                                        : (enum action)random_below(&state, ACTION_COUNT),
+                          .node = random_below(&state, NODES),
+                          .value = random_below(&state, 16)};
     return stream;
 }
 
-static void promise(struct model *model, bool kept, const char *text)
+static void check_property(struct model *model, bool holds, const char *text)
 {
-    if (!kept && !model->broken)
-        model->broken = text;
+    if (!holds && !model->violation)
+        model->violation = text;
 }
 
 static struct bundle_order_report *disk(struct model *model, size_t node)
@@ -131,78 +146,80 @@ static struct monotime now_of(const struct model *model)
     return (struct monotime){(1000 + model->ticks) * NS_PER_S};
 }
 
-static void take_truth(struct model *model, const struct bundle_order_version *one)
+static void record_committed(struct model *model, const struct bundle_order_version *version)
 {
-    if (one->generation == 0 || one->generation < model->truth.generation)
+    if (version->generation == 0 || version->generation < model->committed.generation)
         return;
-    promise(model,
-            one->generation > model->truth.generation || bundle_order_is_same(one, &model->truth),
-            "a generation has one bundle");
-    if (!bundle_order_is_same(one, &model->truth))
-        model->truth_age = 0;
-    model->truth = *one;
+    check_property(model,
+                   version->generation > model->committed.generation ||
+                       bundle_order_is_same(version, &model->committed),
+                   "a generation has one bundle");
+    if (!bundle_order_is_same(version, &model->committed))
+        model->committed_age = 0;
+    model->committed = *version;
 }
 
 /*
  * Whoever runs, or does not: what is on a majority of the disks, or what a node has learned to be so.
  * What was so for a moment only, and no node learned it, nobody ran with.
  */
-static void find_truth(struct model *model)
+static void update_committed(struct model *model)
 {
-    for (size_t at = 0; at < NODES; at++) {
-        const struct bundle_order_version *one = &disk(model, at)->acknowledged;
+    for (size_t i = 0; i < NODES; i++) {
+        const struct bundle_order_version *version = &disk(model, i)->acknowledged;
         size_t votes = 0;
 
         for (size_t other = 0; other < NODES; other++)
-            votes += bundle_order_is_same(one, &disk(model, other)->acknowledged);
+            votes += bundle_order_is_same(version, &disk(model, other)->acknowledged);
         if (votes > NODES / 2)
-            take_truth(model, one);
-        take_truth(model, &disk(model, at)->current);
+            record_committed(model, version);
+        record_committed(model, &disk(model, i)->current);
     }
 }
 
-static bool hears(struct model *model, size_t from, size_t to)
+static bool can_deliver(struct model *model, size_t from, size_t to)
 {
     return model->nodes[from].is_up && model->nodes[to].is_up &&
-           ((model->side >> from) & 1) == ((model->side >> to) & 1) &&
-           (!model->loses || below(&model->draws, 4) != 0);
+           ((model->partition >> from) & 1) == ((model->partition >> to) & 1) &&
+           (!model->is_lossy || random_below(&model->random_state, 4) != 0);
 }
 
 /* What each says reaches the others a tick later. */
-static void exchange(struct model *model)
+static void exchange_reports(struct model *model)
 {
-    struct bundle_order_report said[NODES];
+    struct bundle_order_report reports[NODES];
 
-    for (size_t at = 0; at < NODES; at++)
-        said[at] = *disk(model, at);
-    for (size_t at = 0; at < NODES; at++) {
-        struct node *node = &model->nodes[at];
-        unsigned heard = 1u << at;
+    for (size_t i = 0; i < NODES; i++)
+        reports[i] = *disk(model, i);
+    for (size_t i = 0; i < NODES; i++) {
+        struct node *node = &model->nodes[i];
+        unsigned reachable = 1u << i;
 
         for (size_t other = 0; other < NODES; other++) {
-            if (other == at)
+            if (other == i)
                 continue;
-            node->state.order.reports[other].is_reachable = hears(model, other, at);
+            node->state.order.reports[other].is_reachable = can_deliver(model, other, i);
             if (!node->state.order.reports[other].is_reachable)
                 continue;
-            node->state.order.reports[other] = said[other];
+            node->state.order.reports[other] = reports[other];
             node->state.order.reports[other].is_reachable = true;
-            heard |= 1u << other;
+            reachable |= 1u << other;
         }
-        node->steady = heard == node->heard ? node->steady + 1 : 0;
-        node->heard = heard;
+        node->stable_ticks = reachable == node->reachable ? node->stable_ticks + 1 : 0;
+        node->reachable = reachable;
     }
 }
 
 /* All of it is written at once. */
-static void save(struct model *model, size_t at)
+static void save_state(struct model *model, size_t node_index)
 {
-    *disk(model, at) = model->nodes[at].state.own_report;
+    *disk(model, node_index) = model->nodes[node_index].state.own_report;
 }
 
-static void commit(struct model *model, size_t at, const struct bundle_order_version *version)
+static void commit(struct model *model, size_t node_index,
+                   const struct bundle_order_version *version)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
 
     if (version->generation <= state->own_report.current.generation)
         return;
@@ -214,46 +231,46 @@ static void commit(struct model *model, size_t at, const struct bundle_order_ver
         state->own_report.acknowledged = *version;
 }
 
-static bool vote(struct model *model, size_t at, const struct bundle_order_version *version)
+static bool vote(struct model *model, size_t node_index, const struct bundle_order_version *version)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
     const enum bundle_order_vote answer = bundle_step_check_offer(state, version);
 
     if (answer == BUNDLE_ORDER_YES)
         state->own_report.acknowledged = *version;
-    save(model, at);
+    save_state(model, node_index);
     return answer == BUNDLE_ORDER_YES || answer == BUNDLE_ORDER_DUPLICATE;
 }
 
 /* An offer or its answer may be lost; what is on a disk by then stays there. */
-static void offer(struct model *model, size_t at)
+static void send_offers(struct model *model, size_t node_index)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
 
     state->is_offered = true;
-    bundle_order_record_vote(&state->ballot, at, true);
+    bundle_order_record_vote(&state->ballot, node_index, true);
     for (size_t to = 0; to < NODES; to++) {
-        if (to == at || !hears(model, at, to))
+        if (to == node_index || !can_deliver(model, node_index, to))
             continue;
         const bool acknowledged = vote(model, to, &state->ballot.version);
-        if (hears(model, to, at))
+        if (can_deliver(model, to, node_index))
             bundle_order_record_vote(&state->ballot, to, acknowledged);
     }
     if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON)
-        find_truth(model); /* at once: the next offer may come within the same tick */
+        update_committed(model); /* at once: the next offer may come within the same tick */
 }
 
-static void begin(struct model *model, size_t at, const struct bundle_order_version *version,
-                  enum bundle_trial_cause by)
+static void begin_attempt(struct model *model, size_t node_index,
+                          const struct bundle_order_version *version, enum bundle_trial_cause by)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
 
     if (version->generation >= VERSIONS)
         return;
     state->proposed_trial = bundle_trial_begin(&state->own_report, version, by);
-    model->rows[ROW_BACK] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK;
-    model->rows[ROW_NEITHER] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_BOTH_FAILED;
-    model->rows[ROW_UNDECIDED] += bundle_order_undecided(&state->order).generation > 0;
+    model->coverage[CASE_BACK] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    model->coverage[CASE_NEITHER] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_BOTH_FAILED;
+    model->coverage[CASE_UNDECIDED] += bundle_order_undecided(&state->order).generation > 0;
     bundle_order_begin_ballot(&state->ballot, NODES, version);
     state->is_proposing = true;
     state->is_offered = false;
@@ -263,44 +280,45 @@ static void begin(struct model *model, size_t at, const struct bundle_order_vers
 }
 
 /* A person asks for it, as bundle_publish allows. */
-static void publish(struct model *model, size_t at)
+static void publish(struct model *model, size_t node_index)
 {
-    struct node *node = &model->nodes[at];
+    struct node *node = &model->nodes[node_index];
     const struct bundle_order *order = &node->state.order;
     struct bundle_order_version version = {bundle_order_next_generation(order), ""};
 
-    if (!node->wants || node->state.is_proposing || !bundle_order_has_majority(order) ||
+    if (!node->publish_requested || node->state.is_proposing || !bundle_order_has_majority(order) ||
         bundle_order_undecided(order).generation > 0)
         return;
-    node->wants = false;
+    node->publish_requested = false;
     memcpy(version.digest, node->files, sizeof(node->files));
-    begin(model, at, &version, BUNDLE_TRIAL_BY_PUBLISH);
+    begin_attempt(model, node_index, &version, BUNDLE_TRIAL_BY_PUBLISH);
 }
 
 static bool is_broken(const struct model *model, const char *digest)
 {
-    return digest[0] != '\0' && ((model->useless >> (digest[0] - 'a')) & 1) != 0;
+    return digest[0] != '\0' && ((model->broken_bundles >> (digest[0] - 'a')) & 1) != 0;
 }
 
 /* The first node that is up of each side has the address. */
-static bool is_active(const struct model *model, size_t at)
+static bool is_active(const struct model *model, size_t node_index)
 {
-    for (size_t other = 0; other < at; other++)
-        if (model->nodes[other].is_up && ((model->side >> other) & 1) == ((model->side >> at) & 1))
+    for (size_t other = 0; other < node_index; other++)
+        if (model->nodes[other].is_up &&
+            ((model->partition >> other) & 1) == ((model->partition >> node_index) & 1))
             return false;
     return true;
 }
 
-static struct bundle_step_evidence gather(const struct model *model, size_t at)
+static struct bundle_step_evidence gather_evidence(const struct model *model, size_t node_index)
 {
-    const struct node *node = &model->nodes[at];
+    const struct node *node = &model->nodes[node_index];
     const bool fails = is_broken(model, node->running);
 
     return (struct bundle_step_evidence){
-        .wait_expired = node->since >= WAIT,
+        .wait_expired = node->uptime_ticks >= WAIT_TICKS,
         .has_voted_bundle = true,
         .auto_publish = true,
-        .should_run = is_active(model, at),
+        .should_run = is_active(model, node_index),
         .running_digest = node->running,
         .trial = {.is_known = true,
                   .serves = node->running[0] != '\0' && !fails,
@@ -311,54 +329,54 @@ static struct bundle_step_evidence gather(const struct model *model, size_t at)
 }
 
 /* The registry runs where the address is, from the start with what is in force. */
-static void run(struct model *model, size_t at)
+static void run_registry(struct model *model, size_t node_index)
 {
-    struct node *node = &model->nodes[at];
+    struct node *node = &model->nodes[node_index];
 
-    if (!is_active(model, at))
+    if (!is_active(model, node_index))
         memset(node->running, 0, sizeof(node->running));
     else if (node->running[0] == '\0' && node->state.is_ready)
         memcpy(node->running, node->state.active.digest, sizeof(node->running));
 }
 
-static void end(struct model *model, size_t at, bool has_won)
+static void end_attempt(struct model *model, size_t node_index, bool has_won)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
 
-    model->rows[has_won ? ROW_WON : ROW_LOST]++;
+    model->coverage[has_won ? CASE_WON : CASE_LOST]++;
     if (has_won)
-        commit(model, at, &state->ballot.version);
+        commit(model, node_index, &state->ballot.version);
     state->is_proposing = false;
     state->retry_at = monotime_add(now_of(model), has_won ? 0 : BUNDLE_STEP_RETRY_NS);
 }
 
-static void act(struct model *model, size_t at, enum bundle_step step)
+static void execute_step(struct model *model, size_t node_index, enum bundle_step step)
 {
-    struct node *node = &model->nodes[at];
+    struct node *node = &model->nodes[node_index];
     const struct bundle_order_version current = bundle_order_current(&node->state.order);
     const struct bundle_order_version version = bundle_step_version(&node->state);
 
     switch (step) {
     case BUNDLE_STEP_SAVE:
-        save(model, at);
+        save_state(model, node_index);
         break;
     case BUNDLE_STEP_OFFER:
-        offer(model, at);
+        send_offers(model, node_index);
         break;
     case BUNDLE_STEP_COMMIT:
     case BUNDLE_STEP_ABORT:
-        end(model, at, step == BUNDLE_STEP_COMMIT);
+        end_attempt(model, node_index, step == BUNDLE_STEP_COMMIT);
         break;
     case BUNDLE_STEP_FOLLOW:
-        model->rows[ROW_FOLLOWED]++;
-        commit(model, at, &current);
+        model->coverage[CASE_FOLLOWED]++;
+        commit(model, node_index, &current);
         break;
     case BUNDLE_STEP_PROPOSE:
-        model->returns += bundle_step_needs_rollback(&node->state);
-        begin(model, at, &version, BUNDLE_TRIAL_AUTOMATIC);
+        model->rollbacks += bundle_step_needs_rollback(&node->state);
+        begin_attempt(model, node_index, &version, BUNDLE_TRIAL_AUTOMATIC);
         break;
     case BUNDLE_STEP_RESTART:
-        model->rows[ROW_RESTARTED]++;
+        model->coverage[CASE_RESTARTED]++;
         node->state.restarted_version = node->state.active;
         memcpy(node->running, node->state.active.digest, sizeof(node->running));
         break;
@@ -369,214 +387,218 @@ static void act(struct model *model, size_t at, enum bundle_step step)
     }
 }
 
-static void judge(struct model *model, size_t at)
+static void evaluate_node(struct model *model, size_t node_index)
 {
-    struct bundle_step_state *state = &model->nodes[at].state;
+    struct bundle_step_state *state = &model->nodes[node_index].state;
     enum bundle_step step = BUNDLE_STEP_SAVE;
     unsigned done = 0;
 
-    publish(model, at);
+    publish(model, node_index);
     while (step != BUNDLE_STEP_NONE) {
-        const struct bundle_step_evidence evidence = gather(model, at);
+        const struct bundle_step_evidence evidence = gather_evidence(model, node_index);
         const bool was_ready = state->is_ready;
 
         step = bundle_step_next(state, &evidence, done, now_of(model));
-        promise(model,
-                was_ready || !state->is_confirmed ||
-                    bundle_order_undecided(&state->order).generation == 0,
-                "P5: a start is not confirmed while another bundle may be current");
-        act(model, at, step);
+        check_property(model,
+                       was_ready || !state->is_confirmed ||
+                           bundle_order_undecided(&state->order).generation == 0,
+                       "P5: a start is not confirmed while another bundle may be current");
+        execute_step(model, node_index, step);
         done |= step == BUNDLE_STEP_SAVE ? 0 : 1u << step; /* it is judged again after each */
     }
-    run(model, at);
-    model->rows[!state->is_ready                ? ROW_WAITS
-                : state->active.generation == 0 ? ROW_OWN_FILES
-                : state->is_confirmed           ? ROW_CONFIRMED
-                                                : ROW_UNCONFIRMED]++;
-    model->rows[ROW_RETURNED] +=
+    run_registry(model, node_index);
+    model->coverage[!state->is_ready                ? CASE_WAITS
+                    : state->active.generation == 0 ? CASE_OWN_FILES
+                    : state->is_confirmed           ? CASE_CONFIRMED
+                                                    : CASE_UNCONFIRMED]++;
+    model->coverage[CASE_RETURNED] +=
         bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
 }
 
-static void check(struct model *model, size_t at)
+static void check_node(struct model *model, size_t node_index)
 {
-    const struct node *node = &model->nodes[at];
+    const struct node *node = &model->nodes[node_index];
     const struct bundle_step_state *state = &node->state;
     const bool has_majority = bundle_order_has_majority(&state->order);
 
     if (!node->is_up || !state->is_ready)
         return;
-    if (state->is_confirmed && has_majority && node->steady > 1 && !model->loses)
-        promise(model, state->active.generation >= model->former.generation,
-                "P5: what a majority confirms is what is current");
-    if (has_majority && node->steady >= FOLLOWS && model->truth_age >= FOLLOWS && !model->loses)
-        promise(model, bundle_order_is_same(&state->active, &model->truth),
-                "P5: with a majority a registry runs with the current bundle");
-    if (has_majority && node->steady >= FOLLOWS && model->truth_age >= FOLLOWS + TRIAL &&
-        model->undisturbed >= FOLLOWS + TRIAL && is_active(model, at) && !model->loses)
-        promise(model,
-                !is_broken(model, node->running) || !bundle_trial_is_open(&state->own_report),
-                "P9: a bundle on trial that does not serve gives way");
+    if (state->is_confirmed && has_majority && node->stable_ticks > 1 && !model->is_lossy)
+        check_property(model, state->active.generation >= model->committed_two_ticks_ago.generation,
+                       "P5: what a majority confirms is what is current");
+    if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
+        model->committed_age >= FOLLOW_TICKS && !model->is_lossy)
+        check_property(model, bundle_order_is_same(&state->active, &model->committed),
+                       "P5: with a majority a registry runs with the current bundle");
+    if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
+        model->committed_age >= FOLLOW_TICKS + TRIAL_TICKS &&
+        model->quiet_ticks >= FOLLOW_TICKS + TRIAL_TICKS && is_active(model, node_index) &&
+        !model->is_lossy)
+        check_property(
+            model, !is_broken(model, node->running) || !bundle_trial_is_open(&state->own_report),
+            "P9: a bundle on trial that does not serve gives way");
 }
 
 static void tick(struct model *model)
 {
-    model->former = model->between;
-    model->between = model->truth;
-    model->truth_age++;
-    model->undisturbed++;
+    model->committed_two_ticks_ago = model->committed_last_tick;
+    model->committed_last_tick = model->committed;
+    model->committed_age++;
+    model->quiet_ticks++;
     model->ticks++;
-    exchange(model);
-    for (size_t at = 0; at < NODES; at++) {
-        if (!model->nodes[at].is_up)
+    exchange_reports(model);
+    for (size_t i = 0; i < NODES; i++) {
+        if (!model->nodes[i].is_up)
             continue;
-        judge(model, at);
-        model->nodes[at].since++;
+        evaluate_node(model, i);
+        model->nodes[i].uptime_ticks++;
     }
-    find_truth(model);
-    for (size_t at = 0; at < NODES; at++)
-        check(model, at);
-    promise(model, model->returns <= 2 || model->loses, "P9: nothing alternates");
+    update_committed(model);
+    for (size_t i = 0; i < NODES; i++)
+        check_node(model, i);
+    check_property(model, model->rollbacks <= 2 || model->is_lossy, "P9: nothing alternates");
 }
 
 /* A node that starts has its disk, and knows nothing of the others. */
-static void start(struct model *model, size_t at)
+static void start_node(struct model *model, size_t node_index)
 {
-    struct node *node = &model->nodes[at];
-    struct bundle_order_report own = *disk(model, at);
+    struct node *node = &model->nodes[node_index];
+    struct bundle_order_report own = *disk(model, node_index);
 
     if (node->is_up)
         return;
     own.is_reachable = own.has_files = true;
     memset(&node->state, 0, sizeof(node->state));
     node->state.order.count = NODES;
-    node->state.order.self = at;
+    node->state.order.self = node_index;
     for (size_t other = 0; other < NODES; other++)
         node->state.order.reports[other].has_files = true;
-    node->state.order.reports[at] = node->state.own_report = own;
+    node->state.order.reports[node_index] = node->state.own_report = own;
     memset(node->running, 0, sizeof(node->running));
     node->is_up = true;
-    node->wants = false;
-    node->since = node->steady = 0;
+    node->publish_requested = false;
+    node->uptime_ticks = node->stable_ticks = 0;
 }
 
-static void take_files(struct model *model, size_t at, unsigned value)
+static void set_files(struct model *model, size_t node_index, unsigned value)
 {
-    struct node *node = &model->nodes[at];
+    struct node *node = &model->nodes[node_index];
 
     node->files[0] = (char)('a' + value % 4);
     memcpy(node->state.own_report.files_digest, node->files, sizeof(node->files));
-    memcpy(disk(model, at)->files_digest, node->files, sizeof(node->files));
+    memcpy(disk(model, node_index)->files_digest, node->files, sizeof(node->files));
 }
 
 /* One in sixteen is long enough for what alternates to do so. */
-static unsigned passes_of(const struct step *step)
+static unsigned ticks_of(const struct step *step)
 {
-    return step->value == 15 ? 8 * TRIAL : step->value;
+    return step->value == 15 ? 8 * TRIAL_TICKS : step->value;
 }
 
-static void change(struct model *model, const struct step *step)
+static void apply_step(struct model *model, const struct step *step)
 {
     struct node *node = &model->nodes[step->node];
 
-    if (step->what != PASS)
-        model->undisturbed = model->returns = 0;
-    switch (step->what) {
-    case CUT:
-        model->side = step->value;
+    if (step->action != PASS)
+        model->quiet_ticks = model->rollbacks = 0;
+    switch (step->action) {
+    case PARTITION:
+        model->partition = step->value;
         break;
     case STOP:
         node->is_up = false;
         break;
     case START:
-        start(model, step->node);
+        start_node(model, step->node);
         break;
-    case FILES:
-        take_files(model, step->node, step->value);
+    case CHANGE_FILES:
+        set_files(model, step->node, step->value);
         break;
     case PUBLISH:
-        node->wants = node->is_up;
+        node->publish_requested = node->is_up;
         break;
     case ROLL_OUT:
-        for (size_t at = 0; at < NODES; at++)
-            take_files(model, at, step->value);
+        for (size_t i = 0; i < NODES; i++)
+            set_files(model, i, step->value);
         break;
-    case LOSSES:
-        model->loses = step->value % 2;
+    case SET_LOSSY:
+        model->is_lossy = step->value % 2;
         break;
-    case BREAK:
-        model->useless = step->value;
+    case BREAK_BUNDLES:
+        model->broken_bundles = step->value;
         break;
     case PASS:
-        for (unsigned at = 0; at < passes_of(step) && !model->broken; at++)
+        for (unsigned i = 0; i < ticks_of(step) && !model->violation; i++)
             tick(model);
         break;
-    case WHATS:
+    case ACTION_COUNT:
         break;
     }
 }
 
-static const char *play(const struct stream *stream, uint64_t *rows)
+static const char *run_stream(const struct stream *stream, uint64_t *coverage)
 {
     static struct model model;
 
     memset(&model, 0, sizeof(model));
-    model.draws = stream->seed;
-    model.rows = rows;
-    for (size_t at = 0; at < NODES; at++) {
-        start(&model, at);
-        take_files(&model, at, 0);
+    model.random_state = stream->seed;
+    model.coverage = coverage;
+    for (size_t i = 0; i < NODES; i++) {
+        start_node(&model, i);
+        set_files(&model, i, 0);
     }
-    for (size_t at = 0; at < stream->count && !model.broken; at++) {
-        change(&model, &stream->steps[at]);
+    for (size_t i = 0; i < stream->count && !model.violation; i++) {
+        apply_step(&model, &stream->steps[i]);
         tick(&model);
     }
-    return model.broken;
+    return model.violation;
 }
 
 static void shrink(struct stream *stream)
 {
-    uint64_t rows[ROWS];
-    size_t at = 0;
+    uint64_t coverage[CASE_COUNT];
+    size_t i = 0;
 
-    while (at < stream->count) {
-        struct stream less = *stream;
+    while (i < stream->count) {
+        struct stream shorter = *stream;
 
-        less.count--;
-        memmove(&less.steps[at], &less.steps[at + 1], (less.count - at) * sizeof(less.steps[0]));
-        if (play(&less, rows))
-            *stream = less;
+        shorter.count--;
+        memmove(&shorter.steps[i], &shorter.steps[i + 1],
+                (shorter.count - i) * sizeof(shorter.steps[0]));
+        if (run_stream(&shorter, coverage))
+            *stream = shorter;
         else
-            at++;
+            i++;
     }
 }
 
-static void print_stream(const struct stream *stream, uint64_t number, const char *broken)
+static void print_stream(const struct stream *stream, uint64_t number, const char *violation)
 {
-    printf("stream %llu: %s\n", (unsigned long long)number, broken);
-    for (size_t at = 0; at < stream->count; at++)
-        printf("  %s node=%u value=%u\n", what_names[stream->steps[at].what],
-               stream->steps[at].node + 1, stream->steps[at].value);
+    printf("stream %llu: %s\n", (unsigned long long)number, violation);
+    for (size_t i = 0; i < stream->count; i++)
+        printf("  %s node=%u value=%u\n", action_names[stream->steps[i].action],
+               stream->steps[i].node + 1, stream->steps[i].value);
 }
 
-static int check_reached(const uint64_t *rows)
+static int check_coverage(const uint64_t *coverage)
 {
-    static const char *const names[ROWS] = {"confirmed",
-                                            "unconfirmed",
-                                            "own files",
-                                            "waits",
-                                            "undecided",
-                                            "won",
-                                            "lost",
-                                            "followed",
-                                            "restarted with another",
-                                            "the former one comes back",
-                                            "it serves",
-                                            "nor does that one serve"};
+    static const char *const names[CASE_COUNT] = {"confirmed",
+                                                  "unconfirmed",
+                                                  "own files",
+                                                  "waits",
+                                                  "undecided",
+                                                  "won",
+                                                  "lost",
+                                                  "followed",
+                                                  "restarted with another",
+                                                  "the former one comes back",
+                                                  "it serves",
+                                                  "nor does that one serve"};
     int missed = 0;
 
-    for (size_t row = 0; row < ROWS; row++) {
-        printf("  %10llu %s\n", (unsigned long long)rows[row], names[row]);
-        missed += rows[row] == 0;
+    for (size_t coverage_case = 0; coverage_case < CASE_COUNT; coverage_case++) {
+        printf("  %10llu %s\n", (unsigned long long)coverage[coverage_case], names[coverage_case]);
+        missed += coverage[coverage_case] == 0;
     }
     return missed;
 }
@@ -584,19 +606,19 @@ static int check_reached(const uint64_t *rows)
 int main(int argc, char **argv)
 {
     const uint64_t count = argc > 1 ? strtoull(argv[1], NULL, 10) : STREAMS;
-    uint64_t rows[ROWS] = {0};
+    uint64_t coverage[CASE_COUNT] = {0};
 
     for (uint64_t number = 1; number <= count; number++) {
         struct stream stream = make_stream(number);
-        const char *broken = play(&stream, rows);
+        const char *violation = run_stream(&stream, coverage);
 
-        if (broken) {
-            uint64_t unused[ROWS];
+        if (violation) {
+            uint64_t unused[CASE_COUNT];
             shrink(&stream);
-            print_stream(&stream, number, play(&stream, unused));
+            print_stream(&stream, number, run_stream(&stream, unused));
             return 1;
         }
     }
     printf("%llu streams\n", (unsigned long long)count);
-    return count >= STREAMS && check_reached(rows) > 0;
+    return count >= STREAMS && check_coverage(coverage) > 0;
 }

@@ -12,15 +12,15 @@
 #include "base/macro.h"
 #include "supervisord/policy/bundle_trial.h"
 
-#define NONE      BUNDLE_ORDER_TRIAL_NONE
-#define NEW       BUNDLE_ORDER_TRIAL_NEW
-#define BACK      BUNDLE_ORDER_TRIAL_ROLLBACK
-#define RETURNED  BUNDLE_ORDER_TRIAL_ROLLED_BACK
-#define NEITHER   BUNDLE_ORDER_TRIAL_BOTH_FAILED
-#define STAYS     BUNDLE_ORDER_TRIAL_ACCEPTED
-#define ITSELF    BUNDLE_TRIAL_AUTOMATIC
-#define PUBLISHED BUNDLE_TRIAL_BY_PUBLISH
-#define ROLLED    BUNDLE_TRIAL_BY_ROLLBACK
+#define NONE         BUNDLE_ORDER_TRIAL_NONE
+#define NEW          BUNDLE_ORDER_TRIAL_NEW
+#define BACK         BUNDLE_ORDER_TRIAL_ROLLBACK
+#define RETURNED     BUNDLE_ORDER_TRIAL_ROLLED_BACK
+#define NEITHER      BUNDLE_ORDER_TRIAL_BOTH_FAILED
+#define STAYS        BUNDLE_ORDER_TRIAL_ACCEPTED
+#define BY_AUTOMATIC BUNDLE_TRIAL_AUTOMATIC
+#define BY_PUBLISH   BUNDLE_TRIAL_BY_PUBLISH
+#define BY_ROLLBACK  BUNDLE_TRIAL_BY_ROLLBACK
 
 /* Generation 5, "b", is current; `other` of its trial is "a". */
 static struct bundle_order_report make_report(enum bundle_order_trial_state state)
@@ -31,49 +31,49 @@ static struct bundle_order_report make_report(enum bundle_order_trial_state stat
         .trial = {.generation = 5, .state = (uint8_t)state, .other = {4, "a"}, .reason = "why"}};
 }
 
-static void test_begin(void **slot)
+static void test_initial_trial_state_and_rollback_target(void **state)
 {
     static const struct {
-        enum bundle_order_trial_state former;
+        enum bundle_order_trial_state previous;
         enum bundle_trial_cause by;
         const char *next;
         enum bundle_order_trial_state state;
         const char *other; /* that comes if it does not serve; "": none does */
     } rows[] = {
-        {NONE, ITSELF, "c", NEW, "b"},         {STAYS, ITSELF, "c", NEW, "b"},
-        {STAYS, ITSELF, "a", NEW, "b"}, /* the former files once more */
-        {NEW, ITSELF, "c", NEW, "a"},   /* "b" has never served */
-        {BACK, ITSELF, "c", NEW, "b"},         {RETURNED, ITSELF, "c", NEW, "b"},
-        {NEW, ITSELF, "a", BACK, "b"},         {BACK, ITSELF, "a", NEITHER, "b"},
-        {NONE, PUBLISHED, "c", NEW, "b"}, /* people mistype, too */
-        {NEW, PUBLISHED, "c", NEW, "a"},       {NEW, PUBLISHED, "b", STAYS, ""}, /* they insist */
-        {NEW, PUBLISHED, "a", STAYS, ""},      {BACK, PUBLISHED, "a", STAYS, ""},
-        {RETURNED, PUBLISHED, "a", STAYS, ""}, {NEITHER, PUBLISHED, "a", STAYS, ""},
-        {NONE, ROLLED, "c", STAYS, ""},        {NEW, ROLLED, "a", STAYS, ""},
+        {NONE, BY_AUTOMATIC, "c", NEW, "b"},    {STAYS, BY_AUTOMATIC, "c", NEW, "b"},
+        {STAYS, BY_AUTOMATIC, "a", NEW, "b"}, /* the former files once more */
+        {NEW, BY_AUTOMATIC, "c", NEW, "a"},   /* "b" has never served */
+        {BACK, BY_AUTOMATIC, "c", NEW, "b"},    {RETURNED, BY_AUTOMATIC, "c", NEW, "b"},
+        {NEW, BY_AUTOMATIC, "a", BACK, "b"},    {BACK, BY_AUTOMATIC, "a", NEITHER, "b"},
+        {NONE, BY_PUBLISH, "c", NEW, "b"}, /* people mistype, too */
+        {NEW, BY_PUBLISH, "c", NEW, "a"},       {NEW, BY_PUBLISH, "b", STAYS, ""}, /* they insist */
+        {NEW, BY_PUBLISH, "a", STAYS, ""},      {BACK, BY_PUBLISH, "a", STAYS, ""},
+        {RETURNED, BY_PUBLISH, "a", STAYS, ""}, {NEITHER, BY_PUBLISH, "a", STAYS, ""},
+        {NONE, BY_ROLLBACK, "c", STAYS, ""},    {NEW, BY_ROLLBACK, "a", STAYS, ""},
     };
 
-    (void)slot;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order_report report = make_report(rows[at].former);
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order_report report = make_report(rows[i].previous);
         struct bundle_order_version next = {6, ""};
 
-        snprintf(next.digest, sizeof(next.digest), "%s", rows[at].next);
-        const struct bundle_order_trial trial = bundle_trial_begin(&report, &next, rows[at].by);
-        if (trial.generation != 6 || trial.state != rows[at].state ||
-            strcmp(trial.other.digest, rows[at].other) != 0)
-            fail_msg("row %zu: state %d, then \"%s\"", at, trial.state, trial.other.digest);
-        assert_string_equal(trial.reason, rows[at].state == NEITHER ? "why" : "");
+        snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
+        const struct bundle_order_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
+        if (trial.generation != 6 || trial.state != rows[i].state ||
+            strcmp(trial.other.digest, rows[i].other) != 0)
+            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other.digest);
+        assert_string_equal(trial.reason, rows[i].state == NEITHER ? "why" : "");
     }
 }
 
 /* The first bundle has nothing before it, and a trial of another generation says nothing. */
-static void test_nothing_before(void **slot)
+static void test_no_trial_for_first_or_other_generation(void **state)
 {
     struct bundle_order_report report = {.current = {0, ""}};
     const struct bundle_order_version next = {1, "a"};
 
-    (void)slot;
-    assert_int_equal(bundle_trial_begin(&report, &next, ITSELF).state, STAYS);
+    (void)state;
+    assert_int_equal(bundle_trial_begin(&report, &next, BY_AUTOMATIC).state, STAYS);
     assert_int_equal(bundle_trial_state(&report), NONE);
     report = make_report(NEW);
     report.trial.generation = 4;
@@ -84,10 +84,10 @@ static void test_nothing_before(void **slot)
 }
 
 /* Only a bundle that is quite new is taken for one on trial: of others their publisher must speak. */
-static void test_guess(void **slot)
+static void test_infers_trial_only_for_new_bundle(void **state)
 {
     static const struct {
-        enum bundle_order_trial_state former;
+        enum bundle_order_trial_state previous;
         const char *next;
         enum bundle_order_trial_state state;
         const char *other;
@@ -96,22 +96,22 @@ static void test_guess(void **slot)
         {RETURNED, "a", NONE, ""}, {NONE, "b", NONE, ""},
     };
 
-    (void)slot;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct bundle_order_report report = make_report(rows[at].former);
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct bundle_order_report report = make_report(rows[i].previous);
         struct bundle_order_version next = {6, ""};
 
-        snprintf(next.digest, sizeof(next.digest), "%s", rows[at].next);
+        snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
         const struct bundle_order_trial trial = bundle_trial_guess(&report, &next);
-        if (trial.generation != 6 || trial.state != rows[at].state ||
-            strcmp(trial.other.digest, rows[at].other) != 0)
-            fail_msg("row %zu: state %d, then \"%s\"", at, trial.state, trial.other.digest);
+        if (trial.generation != 6 || trial.state != rows[i].state ||
+            strcmp(trial.other.digest, rows[i].other) != 0)
+            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other.digest);
     }
 }
 
 #define S NS_PER_S
 
-static void test_watch(void **slot)
+static void test_trial_failure_deadline_per_symptom(void **state)
 {
     static const struct {
         const char *name;
@@ -127,10 +127,10 @@ static void test_watch(void **slot)
         {"cannot be told", {.is_unproven = true}, -1, STAYS},
     };
 
-    (void)slot;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct bundle_order_report own = make_report(NEW);
-        struct bundle_trial_evidence evidence = rows[at].evidence;
+        struct bundle_trial_evidence evidence = rows[i].evidence;
         struct bundle_trial_watch watch = {.since = {0}};
 
         const uint32_t starts = evidence.starts; /* each second */
@@ -141,21 +141,21 @@ static void test_watch(void **slot)
                 bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S + ns});
 
             evidence.starts += starts;
-            if (fails != (rows[at].fails_ns >= 0 && ns >= rows[at].fails_ns))
-                fail_msg("%s: %d after %lld s", rows[at].name, fails, (long long)(ns / S));
+            if (fails != (rows[i].fails_ns >= 0 && ns >= rows[i].fails_ns))
+                fail_msg("%s: %d after %lld s", rows[i].name, fails, (long long)(ns / S));
         }
-        assert_int_equal(own.trial.state, rows[at].state);
+        assert_int_equal(own.trial.state, rows[i].state);
     }
 }
 
 /* Errors that end in between begin anew; and what came back has returned once it serves. */
-static void test_watch_again(void **slot)
+static void test_error_timer_resets_and_rollback_completes(void **state)
 {
     struct bundle_order_report own = make_report(BACK);
     struct bundle_trial_evidence evidence = {.has_errors = true, .start_timeout_ns = 60 * S};
     struct bundle_trial_watch watch = {.since = {0}};
 
-    (void)slot;
+    (void)state;
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S}));
     evidence.has_errors = false;
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){104 * S}));
@@ -171,14 +171,14 @@ static void test_watch_again(void **slot)
 }
 
 /* The further state counts, of nodes that are heard and have the same bundle. */
-static void test_learn(void **slot)
+static void test_adopts_trial_state_from_peers(void **state)
 {
     struct bundle_order order = {.count = 4, .self = 0};
     struct bundle_order_report own = make_report(NEW);
 
-    (void)slot;
-    for (size_t at = 0; at < 4; at++)
-        order.reports[at] = make_report(NEW);
+    (void)state;
+    for (size_t i = 0; i < 4; i++)
+        order.reports[i] = make_report(NEW);
     order.reports[0].trial.state = STAYS; /* our own on the disk is no news */
     order.reports[1].trial.state = STAYS;
     order.reports[1].is_reachable = false;
@@ -204,9 +204,12 @@ static void test_learn(void **slot)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_begin),          cmocka_unit_test(test_guess),
-        cmocka_unit_test(test_nothing_before), cmocka_unit_test(test_watch),
-        cmocka_unit_test(test_watch_again),    cmocka_unit_test(test_learn),
+        cmocka_unit_test(test_initial_trial_state_and_rollback_target),
+        cmocka_unit_test(test_infers_trial_only_for_new_bundle),
+        cmocka_unit_test(test_no_trial_for_first_or_other_generation),
+        cmocka_unit_test(test_trial_failure_deadline_per_symptom),
+        cmocka_unit_test(test_error_timer_resets_and_rollback_completes),
+        cmocka_unit_test(test_adopts_trial_state_from_peers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,51 +24,51 @@
 #else
 #define STREAMS 100000
 #endif
-#define FORGET   (60 * NS_PER_S)
-#define HOLD     (2 * NS_PER_S)
-#define READONLY (10 * NS_PER_S)
-#define INTERVAL (15 * NS_PER_S) /* of the probes of the store */
-#define TIMEOUT  (12 * NS_PER_S)
-#define RECOVER  (7 * NS_PER_S)
-#define START    (10 * NS_PER_S)
-#define TICK     (1 * NS_PER_S)
+#define FORGET_NS        (60 * NS_PER_S)
+#define STARTUP_HOLD_NS  (2 * NS_PER_S)
+#define READONLY_HOLD_NS (10 * NS_PER_S)
+#define INTERVAL_NS      (15 * NS_PER_S) /* of the probes of the store */
+#define TIMEOUT_NS       (12 * NS_PER_S)
+#define RECOVER_NS       (7 * NS_PER_S)
+#define START_TIMEOUT_NS (10 * NS_PER_S)
+#define TICK_NS          (1 * NS_PER_S)
 /* All are there again within this, less than role_store waits for one that stays away. */
-#define HEALS_TICKS 4
-#define BEGIN       (1000 * NS_PER_S)
+#define RECOVERY_TICKS 4
+#define START_NS       (1000 * NS_PER_S)
 
 /* Streams. */
 
-enum what {
+enum action {
     /* What all share: */
     PASS,   /* time */
     WRITES, /* the store takes them, or no longer */
     READS,
     STALL, /* a storage peer is silent: reads stall, and the probes of the store say nothing */
-    SHARED_WHATS,
+    SHARED_ACTION_COUNT,
     /* And what is one node's: */
-    CUT = SHARED_WHATS, /* it alone cannot reach the store */
-    OTHER,              /* a required probe that is no service's */
-    DISK,               /* a required probe of its own part of the store */
-    BROKEN,             /* its registry starts and does not serve */
-    CRASH,              /* its registry dies until the launcher gives up */
+    STORAGE_CUT_OFF = SHARED_ACTION_COUNT, /* it alone cannot reach the store */
+    OTHER_PROBE,                           /* a required probe that is no service's */
+    DISK_PROBE,                            /* a required probe of its own part of the store */
+    BROKEN,                                /* its registry starts and does not serve */
+    CRASH,                                 /* its registry dies until the launcher gives up */
     MODE,
     FORCE,
     PAUSE,
-    SILENT, /* nobody hears it, it hears nobody */
+    ISOLATE, /* nobody hears it, it hears nobody */
     GATEWAY,
     HANDOVER,
     LAUNCHER,
     UNREADABLE,
-    TOLD, /* by people, to keep its registry stopped */
-    WHATS,
+    OPERATOR_STOP, /* by people, to keep its registry stopped */
+    ACTION_COUNT,
 };
 
-static const char *const what_names[WHATS] = {
+static const char *const action_names[ACTION_COUNT] = {
     "pass", "writes", "reads", "stall",  "cut",     "other",    "disk",     "broken",     "crash",
     "mode", "force",  "pause", "silent", "gateway", "handover", "launcher", "unreadable", "told"};
 
 struct step {
-    enum what what;
+    enum action action;
     unsigned node, value;
 };
 
@@ -81,7 +81,7 @@ struct stream {
 };
 
 /* splitmix64: small, and good enough for this. */
-static uint64_t draw(uint64_t *state)
+static uint64_t next_random(uint64_t *state)
 {
     uint64_t z = (*state += UINT64_C(0x9e3779b97f4a7c15));
 
@@ -90,40 +90,40 @@ static uint64_t draw(uint64_t *state)
     return z ^ (z >> 31);
 }
 
-static unsigned below(uint64_t *state, unsigned limit)
+static unsigned random_below(uint64_t *state, unsigned limit)
 {
-    return (unsigned)(draw(state) % limit);
+    return (unsigned)(next_random(state) % limit);
 }
 
 /* Half of them let time pass; where all is shared, reads that fail and heal are what is hardest. */
 static struct step make_step(uint64_t *state, bool is_shared)
 {
-    const unsigned whats = is_shared ? SHARED_WHATS + 3 : WHATS;
-    const unsigned what = below(state, 2) == 0 ? PASS : below(state, whats);
+    const unsigned action_count = is_shared ? SHARED_ACTION_COUNT + 3 : ACTION_COUNT;
+    const unsigned action = random_below(state, 2) == 0 ? PASS : random_below(state, action_count);
 
     return (struct step){
-        .what = is_shared && what >= SHARED_WHATS ? READS : (enum what)what,
-        .node = below(state, NODES),
-        .value = below(state, 8),
+        .action = is_shared && action >= SHARED_ACTION_COUNT ? READS : (enum action)action,
+        .node = random_below(state, NODES),
+        .value = random_below(state, 8),
     };
 }
 
 static struct stream make_stream(uint64_t number)
 {
     uint64_t state = number * 2654435761U + 1;
-    struct stream stream = {.seed = draw(&state), .is_shared = below(&state, 2) == 0};
+    struct stream stream = {.seed = next_random(&state), .is_shared = random_below(&state, 2) == 0};
 
     stream.policy = (struct role_policy){
-        .startup_hold_ns = HOLD,
-        .forget_ns = FORGET,
-        .readonly_hold_ns = READONLY,
-        .on_store_readonly = below(&state, 3),
-        .on_store_down = 1 + below(&state, 2),
-        .on_isolated = below(&state, 3),
+        .startup_hold_ns = STARTUP_HOLD_NS,
+        .forget_ns = FORGET_NS,
+        .readonly_hold_ns = READONLY_HOLD_NS,
+        .on_store_readonly = random_below(&state, 3),
+        .on_store_down = 1 + random_below(&state, 2),
+        .on_isolated = random_below(&state, 3),
     };
-    stream.count = 4 + below(&state, STEPS - 3);
-    for (size_t at = 0; at < stream.count; at++)
-        stream.steps[at] = make_step(&state, stream.is_shared);
+    stream.count = 4 + random_below(&state, STEPS - 3);
+    for (size_t i = 0; i < stream.count; i++)
+        stream.steps[i] = make_step(&state, stream.is_shared);
     return stream;
 }
 
@@ -141,70 +141,71 @@ struct node {
     struct role_memory memory;
     struct role_verdict verdict;
     enum vrrp_state state;
-    struct probe write, read, service, other, disk;
+    struct probe write, read, registry_probe, other, disk;
     struct monotime started; /* its registry */
     struct monotime failed, store_failed;
     enum registry_state registry;
     struct monotime proved[2][NODES]; /* of writes and reads */
-    struct monotime heals; /* its own server of the store is there again a little later */
-    bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, is_away, is_unreadable,
-        is_told, is_paused, is_forced, is_imposed;
+    struct monotime recovers_at; /* its own server of the store is there again a little later */
+    bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, launcher_is_down,
+        is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed;
     enum role_mode mode;
     enum probe_health gateway;
     enum role_handover handover;
     /* For the promises: */
     struct monotime yielded;
     bool was_readonly, was_yielding;
-    struct role_verdict before;
+    struct role_verdict previous_verdict;
 };
 
-enum row {
-    ROW_RESTART = ROLE_CAUSES,
-    ROW_RETRY,
-    ROW_DOUBT,     /* a failing read that is not held against the node */
-    ROW_UNSETTLED, /* the same, because a storage peer is silent */
-    ROW_NO_SECOND, /* it may not yield again yet */
-    ROW_NOT_YET,   /* it would yield, but an attempt elsewhere may still be on its way */
-    ROW_READONLY,
-    ROW_READWRITE,  /* back */
-    ROW_STORE_STOP, /* services do not run because of the store */
-    ROW_STORE_RUN,
-    ROW_PAUSED,
-    ROW_UNKNOWN,     /* a probe that says nothing, on the Active */
-    ROW_JUST_BEGUN,  /* a service that fails within its start_timeout */
-    ROW_ALONE_HOLDS, /* isolated, and holds */
-    ROW_SUCCESSOR,
-    ROW_FORCED,
-    ROW_IMPOSED,     /* not well, and stays where it was forced */
-    ROW_NOBODY,      /* no node is eligible, and the Active stays */
-    ROW_MOVE,        /* one node took over from another */
-    ROW_SPARES_NONE, /* the store can do without no storage peer, */
-    ROW_SPARES_MORE, /* without more than one, */
-    ROW_CUTS_MORE,   /* more than one is cut off */
-    ROW_BREAKER,     /* and the states and reasons of the breaker */
-    ROWS = ROW_BREAKER + BREAKER_STATES + BREAKER_REASONS,
+enum coverage_case {
+    CASE_RESTART = ROLE_CAUSES,
+    CASE_RETRY,
+    CASE_DOUBT,              /* a failing read that is not held against the node */
+    CASE_UNSETTLED,          /* the same, because a storage peer is silent */
+    CASE_YIELD_RATE_LIMITED, /* it may not yield again yet */
+    CASE_YIELD_PENDING,      /* it would yield, but an attempt elsewhere may still be on its way */
+    CASE_READONLY,
+    CASE_READWRITE,  /* back */
+    CASE_STORE_STOP, /* services do not run because of the store */
+    CASE_STORE_RUN,
+    CASE_PAUSED,
+    CASE_UNKNOWN,      /* a probe that says nothing, on the Active */
+    CASE_JUST_STARTED, /* a service that fails within its start_timeout */
+    CASE_ALONE_HOLDS,  /* isolated, and holds */
+    CASE_SUCCESSOR,
+    CASE_FORCED,
+    CASE_IMPOSED,       /* not well, and stays where it was forced */
+    CASE_NONE_ELIGIBLE, /* no node is eligible, and the Active stays */
+    CASE_FAILOVER,      /* one node took over from another */
+    CASE_SPARES_NONE,   /* the store can do without no storage peer, */
+    CASE_SPARES_MORE,   /* without more than one, */
+    CASE_SEVERAL_OPEN,  /* more than one is cut off */
+    CASE_BREAKER,       /* and the states and reasons of the breaker */
+    CASE_COUNT = CASE_BREAKER + BREAKER_STATES + BREAKER_REASONS,
 };
 
 struct model {
     const struct stream *stream;
-    uint64_t draws;
+    uint64_t random_state;
     struct monotime now;
     struct node nodes[NODES];
     bool writes_fail, reads_fail, stalls;
     bool failed[3]; /* whether reads did, or stalled, in the last seconds */
-    unsigned moves;
-    uint64_t *rows;
-    const char *broken; /* the promise that was not kept; NULL: none */
+    unsigned failovers;
+    uint64_t *coverage;
+    const char *violation; /* the promise that was not kept; NULL: none */
 };
 
-static void promise(struct model *model, bool kept, const char *text)
+static void check_property(struct model *model, bool holds, const char *text)
 {
-    if (!kept && !model->broken)
-        model->broken = text;
+    if (!holds && !model->violation)
+        model->violation = text;
 }
 
 /* rise 2, fall 3, as configured by default. */
-static void attempt(struct probe *probe, enum probe_outcome outcome, struct monotime now)
+static void record_probe_result(struct probe *probe, enum probe_outcome outcome,
+                                struct monotime now)
 {
     const bool good = outcome == PROBE_OUTCOME_SUCCESS;
 
@@ -236,57 +237,59 @@ static enum probe_outcome outcome_of(bool fails)
 /* What is asked each second is; what is asked seldom is asked when something hints at a change. */
 static bool cannot_read(const struct model *model, const struct node *node)
 {
-    return model->reads_fail || node->is_cut || !monotime_reached(node->heals, model->now);
+    return model->reads_fail || node->is_cut || !monotime_reached(node->recovers_at, model->now);
 }
 
 static void probe_store(struct model *model, struct node *node)
 {
-    const bool hinted =
-        node->read.streak > 0 || node->write.streak > 0 || node->service.failure_started.ns != 0;
-    const bool due = monotime_since(node->read.success_started, model->now) >= INTERVAL ||
+    const bool hinted = node->read.streak > 0 || node->write.streak > 0 ||
+                        node->registry_probe.failure_started.ns != 0;
+    const bool due = monotime_since(node->read.success_started, model->now) >= INTERVAL_NS ||
                      node->read.health != PROBE_UP || node->write.health != PROBE_UP;
 
-    if (!due && !hinted && below(&model->draws, 2) == 0)
+    if (!due && !hinted && random_below(&model->random_state, 2) == 0)
         return;
     if (model->stalls && !node->is_cut)
         return; /* it waits, and that is no failure */
     if (cannot_read(model, node))
         node->store_failed = model->now;
-    attempt(&node->read, outcome_of(cannot_read(model, node)), model->now);
-    attempt(&node->write, outcome_of(model->writes_fail || cannot_read(model, node)), model->now);
+    record_probe_result(&node->read, outcome_of(cannot_read(model, node)), model->now);
+    record_probe_result(&node->write, outcome_of(model->writes_fail || cannot_read(model, node)),
+                        model->now);
 }
 
-static bool runs(const struct node *node)
+static bool registry_runs(const struct node *node)
 {
     return node->registry == REGISTRY_RUNNING;
 }
 
-static void probe_service(struct model *model, struct node *node)
+static void probe_registry(struct model *model, struct node *node)
 {
     /* An attempt takes up to its timeout, and says how the store was when it began. */
-    const bool then = model->failed[below(&model->draws, 3)];
-    const bool fails = node->is_broken || then || cannot_read(model, node) || model->stalls;
+    const bool failed_at_start = model->failed[random_below(&model->random_state, 3)];
+    const bool fails =
+        node->is_broken || failed_at_start || cannot_read(model, node) || model->stalls;
 
-    if (!runs(node)) {
-        node->service = (struct probe){.health = PROBE_NOT_APPLICABLE};
+    if (!registry_runs(node)) {
+        node->registry_probe = (struct probe){.health = PROBE_NOT_APPLICABLE};
         return;
     }
-    if (node->service.health == PROBE_NOT_APPLICABLE)
-        node->service = (struct probe){.health = PROBE_UNKNOWN};
-    attempt(&node->service, outcome_of(fails), model->now);
+    if (node->registry_probe.health == PROBE_NOT_APPLICABLE)
+        node->registry_probe = (struct probe){.health = PROBE_UNKNOWN};
+    record_probe_result(&node->registry_probe, outcome_of(fails), model->now);
 }
 
 /* Since when another node contradicts this one's failure: the model's eye on all of them. */
-static void follow_proofs(struct model *model, size_t self, enum role_store_use use)
+static void track_peer_successes(struct model *model, size_t self, enum role_store_use use)
 {
     struct node *node = &model->nodes[self];
     const struct probe *ours = use == ROLE_STORE_READ ? &node->read : &node->write;
 
-    for (size_t at = 0; at < NODES; at++) {
-        const struct node *other = &model->nodes[at];
+    for (size_t i = 0; i < NODES; i++) {
+        const struct node *other = &model->nodes[i];
         const struct probe *theirs = use == ROLE_STORE_READ ? &other->read : &other->write;
-        struct monotime *since = &node->proved[use == ROLE_STORE_READ][at];
-        const bool proves = at != self && !other->is_silent && !node->is_silent &&
+        struct monotime *since = &node->proved[use == ROLE_STORE_READ][i];
+        const bool proves = i != self && !other->is_silent && !node->is_silent &&
                             theirs->health == PROBE_UP && theirs->failure_started.ns == 0 &&
                             role_store_contradicts(theirs->success_started, ours->failure_started);
 
@@ -301,8 +304,8 @@ static struct monotime proved_elsewhere(const struct node *node, enum role_store
 {
     struct monotime first = {0};
 
-    for (size_t at = 0; at < NODES; at++) {
-        const struct monotime since = node->proved[use == ROLE_STORE_READ][at];
+    for (size_t i = 0; i < NODES; i++) {
+        const struct monotime since = node->proved[use == ROLE_STORE_READ][i];
         if (since.ns != 0 && (first.ns == 0 || since.ns < first.ns))
             first = since;
     }
@@ -320,8 +323,8 @@ static struct role_store store_of(const struct model *model, size_t self, enum r
                                 .failure_started = probe->failure_started,
                                 .failed_attempt_start = probe->failed,
                                 .contradicted_since = proved_elsewhere(node, use),
-                                .interval_ns = INTERVAL,
-                                .timeout_ns = TIMEOUT,
+                                .interval_ns = INTERVAL_NS,
+                                .timeout_ns = TIMEOUT_NS,
                                 .is_refused = model->stream->seed % 2 == 0}};
 }
 
@@ -330,52 +333,51 @@ static bool is_out(const struct node *node)
     return node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE;
 }
 
-static void add_others(const struct model *model, size_t self, struct role_evidence *evidence)
+static void add_peers(const struct model *model, size_t self, struct role_evidence *evidence)
 {
-    for (size_t at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
+    for (size_t i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
 
-        if (at == self)
+        if (i == self)
             continue;
         evidence->peers[evidence->peer_count++] = (struct role_peer){
             .is_reachable = !node->is_silent && !model->nodes[self].is_silent,
             .is_active = node->state == VRRP_ACTIVE,
-            .stopped_mask = node->is_told,
+            .stopped_mask = node->stopped_by_operator,
             .is_out_of_service = is_out(node),
             .failed_mask =
-                node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
+                node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET_NS,
         };
     }
 }
 
-static struct role_evidence evidence_of(struct model *model, size_t self)
+static struct role_evidence make_evidence(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_store_backend behind = {node->read.health, node->read.changed,
-                                              node->read.success_started, node->store_failed};
+    const struct role_store_backend storage_probe = {
+        node->read.health, node->read.changed, node->read.success_started, node->store_failed};
     struct role_evidence evidence = {
         .requirement_count = 4,
-        .requirements = {{.health = node->other.health, .registry = ROLE_NO_REGISTRY},
-                         {.health = node->service.health,
-                          .reads_storage = true,
-                          .storage_in_doubt = role_store_in_doubt(
-                              &behind, node->service.failure_started, RECOVER, model->now),
-                          .registry = 0},
-                         {.health = node->disk.health,
-                          .is_storage = true,
-                          .registry = ROLE_NO_REGISTRY},
-                         {.health = node->read.health,
-                          .scope = PROBE_SCOPE_SHARED,
-                          .registry = ROLE_NO_REGISTRY,
-                          .shared = store_of(model, self, ROLE_STORE_READ).shared}},
+        .requirements =
+            {{.health = node->other.health, .registry = ROLE_NO_REGISTRY},
+             {.health = node->registry_probe.health,
+              .reads_storage = true,
+              .storage_in_doubt = role_store_in_doubt(
+                  &storage_probe, node->registry_probe.failure_started, RECOVER_NS, model->now),
+              .registry = 0},
+             {.health = node->disk.health, .is_storage = true, .registry = ROLE_NO_REGISTRY},
+             {.health = node->read.health,
+              .scope = PROBE_SCOPE_SHARED,
+              .registry = ROLE_NO_REGISTRY,
+              .shared = store_of(model, self, ROLE_STORE_READ).shared}},
         .registry_count = 1,
         .registries = {{.recovery = &node->past,
-                        .is_known = !node->is_away,
+                        .is_known = !node->launcher_is_down,
                         .is_unreadable = node->is_unreadable,
                         .state = node->registry,
                         .started = node->started,
-                        .start_timeout_ns = START,
-                        .is_stopped_by_operator = node->is_told}},
+                        .start_timeout_ns = START_TIMEOUT_NS,
+                        .is_stopped_by_operator = node->stopped_by_operator}},
         .store_count = 2,
         .stores = {store_of(model, self, ROLE_STORE_READ), store_of(model, self, ROLE_STORE_WRITE)},
         .store_unsettled = model->stalls,
@@ -389,11 +391,11 @@ static struct role_evidence evidence_of(struct model *model, size_t self)
         .is_paused = node->is_paused,
         .handover = node->handover,
         .is_pinned = node->is_imposed,
-        .probing_since = {BEGIN},
+        .probing_since = {START_NS},
         .policy = model->stream->policy,
     };
 
-    add_others(model, self, &evidence);
+    add_peers(model, self, &evidence);
     return evidence;
 }
 
@@ -415,10 +417,11 @@ static void check_yield(struct model *model, struct node *node)
     const bool yields = node->memory.is_yielding;
 
     if (yields && !node->was_yielding) {
-        promise(model, node->yielded.ns == 0 || monotime_since(node->yielded, model->now) >= FORGET,
-                "a node yields at most once per forget");
-        promise(model, cannot_read(model, node) || model->writes_fail || model->stalls,
-                "a node yields only while something fails");
+        check_property(
+            model, node->yielded.ns == 0 || monotime_since(node->yielded, model->now) >= FORGET_NS,
+            "a node yields at most once per forget");
+        check_property(model, cannot_read(model, node) || model->writes_fail || model->stalls,
+                       "a node yields only while something fails");
         node->yielded = model->now;
     }
     node->was_yielding = yields;
@@ -426,51 +429,53 @@ static void check_yield(struct model *model, struct node *node)
 
 static void check_readonly(struct model *model, struct node *node)
 {
-    const bool is = node->verdict.readonly;
+    const bool is_readonly = node->verdict.readonly;
     const struct monotime failing = node->write.failure_started.ns != 0
                                         ? node->write.failure_started
                                         : node->write.changed; /* it has succeeded once */
     const struct monotime since = failing.ns > node->read.changed.ns ? failing : node->read.changed;
 
-    if (is && !node->was_readonly)
-        promise(model,
-                node->write.health == PROBE_DOWN && node->read.health != PROBE_DOWN &&
-                    monotime_since(since, model->now) >= READONLY,
-                "read-only only when for readonly_hold writes have failed and reads worked");
-    if (!is && node->was_readonly)
-        promise(model,
-                model->stream->policy.on_store_readonly != ROLE_ON_STORE_READONLY ||
-                    (node->write.health == PROBE_UP &&
-                     monotime_since(node->write.changed, model->now) >= READONLY),
-                "back only when writes have worked for readonly_hold");
+    if (is_readonly && !node->was_readonly)
+        check_property(model,
+                       node->write.health == PROBE_DOWN && node->read.health != PROBE_DOWN &&
+                           monotime_since(since, model->now) >= READONLY_HOLD_NS,
+                       "read-only only when for readonly_hold writes have failed and reads worked");
+    if (!is_readonly && node->was_readonly)
+        check_property(model,
+                       model->stream->policy.on_store_readonly != ROLE_ON_STORE_READONLY ||
+                           (node->write.health == PROBE_UP &&
+                            monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
+                       "back only when writes have worked for readonly_hold");
     /* It is not forgotten: a second later than promised at most, for that is how often we look. */
-    const bool waits = model->stalls && node->registry == REGISTRY_RUNNING &&
-                       node->service.health == PROBE_DOWN; /* a restart would cut who waits */
+    const bool waits =
+        model->stalls && node->registry == REGISTRY_RUNNING &&
+        node->registry_probe.health == PROBE_DOWN; /* a restart would cut who waits */
     if (!node->is_paused && node->memory.startup_hold_over && !waits &&
         model->stream->policy.on_store_readonly == ROLE_ON_STORE_READONLY &&
         node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
-        promise(model, is || monotime_since(since, model->now) < READONLY + TICK,
-                "read-only in time");
-    model->rows[ROW_READONLY] += is && !node->was_readonly;
-    model->rows[ROW_READWRITE] += !is && node->was_readonly;
-    node->was_readonly = is;
+        check_property(
+            model, is_readonly || monotime_since(since, model->now) < READONLY_HOLD_NS + TICK_NS,
+            "read-only in time");
+    model->coverage[CASE_READONLY] += is_readonly && !node->was_readonly;
+    model->coverage[CASE_READWRITE] += !is_readonly && node->was_readonly;
+    node->was_readonly = is_readonly;
 }
 
 static bool may_run_elsewhere(const struct model *model, size_t self)
 {
-    size_t heard = 0, silent = 0, heard_all = 0;
+    size_t available = 0, silent = 0, reachable = 0;
 
-    for (size_t at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
-        const bool is_heard = !node->is_silent && !model->nodes[self].is_silent;
+    for (size_t i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
+        const bool is_reachable = !node->is_silent && !model->nodes[self].is_silent;
 
-        if (at == self || is_out(node))
+        if (i == self || is_out(node))
             continue;
-        heard_all += is_heard;
-        heard += (is_heard || node->state == VRRP_ACTIVE) && !node->is_told;
-        silent += !is_heard && !node->is_told;
+        reachable += is_reachable;
+        available += (is_reachable || node->state == VRRP_ACTIVE) && !node->stopped_by_operator;
+        silent += !is_reachable && !node->stopped_by_operator;
     }
-    return heard > 0 || (heard_all == 0 && silent > 0);
+    return available > 0 || (reachable == 0 && silent > 0);
 }
 
 static void check_verdict(struct model *model, size_t self)
@@ -478,93 +483,96 @@ static void check_verdict(struct model *model, size_t self)
     struct node *node = &model->nodes[self];
     const struct role_verdict *verdict = &node->verdict;
 
-    promise(model, is_degraded(verdict) || verdict->priority == 150 - 10 * self,
-            "the priority is the configured one, or in the degraded band");
-    promise(model, verdict->candidate || may_refuse(verdict->cause),
-            "health alone takes no candidacy: the Active stays where nobody is better");
-    promise(model, !verdict->run || node->state == VRRP_ACTIVE || verdict->successor,
-            "a service runs where its router is Active, or is about to be");
-    promise(model, !(verdict->run && verdict->store_stop), "what is stopped does not run");
+    check_property(model, is_degraded(verdict) || verdict->priority == 150 - 10 * self,
+                   "the priority is the configured one, or in the degraded band");
+    check_property(model, verdict->candidate || may_refuse(verdict->cause),
+                   "health alone takes no candidacy: the Active stays where nobody is better");
+    check_property(model, !verdict->run || node->state == VRRP_ACTIVE || verdict->successor,
+                   "a service runs where its router is Active, or is about to be");
+    check_property(model, !(verdict->run && verdict->store_stop), "what is stopped does not run");
     if (node->is_paused)
-        promise(model, verdict->restart_mask == 0 && verdict->retry_mask == 0,
-                "while paused nothing is restarted");
+        check_property(model, verdict->restart_mask == 0 && verdict->retry_mask == 0,
+                       "while paused nothing is restarted");
     if (node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE &&
         verdict->cause != ROLE_STARTING && node->handover != ROLE_HANDOVER_RETURN)
-        promise(model, !verdict->candidate, "who is drained or in maintenance is no candidate");
-    if (node->is_told && may_run_elsewhere(model, self) && verdict->candidate && !node->is_imposed)
-        promise(model, is_degraded(verdict), "who was told not to serve ranks behind all that do");
+        check_property(model, !verdict->candidate,
+                       "who is drained or in maintenance is no candidate");
+    if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->candidate &&
+        !node->is_imposed)
+        check_property(model, is_degraded(verdict),
+                       "who was told not to serve ranks behind all that do");
     check_yield(model, node);
     check_readonly(model, node);
 }
 
 /* Which rows of the model this was about. */
-static void count_rows(struct model *model, const struct node *node,
-                       const struct role_evidence *evidence)
+static void count_coverage(struct model *model, const struct node *node,
+                           const struct role_evidence *evidence)
 {
     const struct role_verdict *verdict = &node->verdict;
     const bool active = node->state == VRRP_ACTIVE;
-    const bool read_fails = active && node->service.health == PROBE_DOWN;
+    const bool read_fails = active && node->registry_probe.health == PROBE_DOWN;
     struct monotime again = MONOTIME_NEVER;
-    uint64_t *rows = model->rows;
+    uint64_t *coverage = model->coverage;
 
-    rows[verdict->cause]++;
-    rows[ROW_RESTART] += verdict->restart_mask != 0;
-    rows[ROW_RETRY] += verdict->retry_mask != 0;
-    rows[ROW_DOUBT] += read_fails && evidence->requirements[1].storage_in_doubt;
-    rows[ROW_UNSETTLED] += read_fails && evidence->store_unsettled;
+    coverage[verdict->cause]++;
+    coverage[CASE_RESTART] += verdict->restart_mask != 0;
+    coverage[CASE_RETRY] += verdict->retry_mask != 0;
+    coverage[CASE_DOUBT] += read_fails && evidence->requirements[1].storage_in_doubt;
+    coverage[CASE_UNSETTLED] += read_fails && evidence->store_unsettled;
     const int lost = role_store_find_lost(evidence, model->now, &again);
-    rows[ROW_NO_SECOND] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
-    rows[ROW_NOT_YET] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
-    rows[ROW_STORE_STOP] += verdict->store_stop && !node->before.store_stop;
-    rows[ROW_STORE_RUN] += !verdict->store_stop && node->before.store_stop;
-    rows[ROW_PAUSED] += node->is_paused && node->memory.has_last_verdict;
-    rows[ROW_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
-    rows[ROW_JUST_BEGUN] +=
-        read_fails && node->is_broken && monotime_since(node->started, model->now) < START;
-    rows[ROW_ALONE_HOLDS] += active && evidence->is_alone && verdict->candidate;
-    rows[ROW_SUCCESSOR] += verdict->successor;
-    rows[ROW_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
-                         verdict->candidate && !is_degraded(verdict);
-    rows[ROW_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
+    coverage[CASE_YIELD_RATE_LIMITED] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
+    coverage[CASE_YIELD_PENDING] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
+    coverage[CASE_STORE_STOP] += verdict->store_stop && !node->previous_verdict.store_stop;
+    coverage[CASE_STORE_RUN] += !verdict->store_stop && node->previous_verdict.store_stop;
+    coverage[CASE_PAUSED] += node->is_paused && node->memory.has_last_verdict;
+    coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
+    coverage[CASE_JUST_STARTED] += read_fails && node->is_broken &&
+                                   monotime_since(node->started, model->now) < START_TIMEOUT_NS;
+    coverage[CASE_ALONE_HOLDS] += active && evidence->is_alone && verdict->candidate;
+    coverage[CASE_SUCCESSOR] += verdict->successor;
+    coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
+                              verdict->candidate && !is_degraded(verdict);
+    coverage[CASE_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
 }
 
 /* The launcher does as it is told, at once; one that crashes is given up. */
-static void follow(struct model *model, struct node *node)
+static void simulate_launcher(struct model *model, struct node *node)
 {
-    const bool was = runs(node);
-    const bool anew = (node->verdict.restart_mask | node->verdict.retry_mask) != 0;
+    const bool was_running = registry_runs(node);
+    const bool restarts = (node->verdict.restart_mask | node->verdict.retry_mask) != 0;
 
-    if (!node->verdict.run || node->is_away || node->is_told)
-        node->registry = node->is_away ? node->registry : REGISTRY_STOPPED;
+    if (!node->verdict.run || node->launcher_is_down || node->stopped_by_operator)
+        node->registry = node->launcher_is_down ? node->registry : REGISTRY_STOPPED;
     else if (node->crashes)
         node->registry = REGISTRY_FAILED;
-    else if (node->registry != REGISTRY_FAILED || anew)
+    else if (node->registry != REGISTRY_FAILED || restarts)
         node->registry = REGISTRY_RUNNING;
-    if (runs(node) && (!was || anew))
+    if (registry_runs(node) && (!was_running || restarts))
         node->started = model->now;
     if (node->verdict.failed_mask != 0)
         node->failed = model->now;
 }
 
-static void judge(struct model *model, size_t self)
+static void evaluate_node(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_evidence evidence = evidence_of(model, self);
+    const struct role_evidence evidence = make_evidence(model, self);
 
-    node->before = node->verdict;
+    node->previous_verdict = node->verdict;
     node->verdict = role_evaluate(&evidence, &node->memory, model->now);
     check_verdict(model, self);
-    count_rows(model, node, &evidence);
-    follow(model, node);
+    count_coverage(model, node, &evidence);
+    simulate_launcher(model, node);
 }
 
 /* As vrrp/fsm elects, without its milliseconds; who is silent takes part in no election. */
 
 static int find_active(const struct model *model)
 {
-    for (int at = 0; at < NODES; at++)
-        if (model->nodes[at].state == VRRP_ACTIVE && !model->nodes[at].is_silent)
-            return at;
+    for (int i = 0; i < NODES; i++)
+        if (model->nodes[i].state == VRRP_ACTIVE && !model->nodes[i].is_silent)
+            return i;
     return -1;
 }
 
@@ -572,14 +580,14 @@ static int find_best(const struct model *model, bool healthy)
 {
     int best = -1;
 
-    for (int at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
+    for (int i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
 
         if (node->is_silent || !node->verdict.candidate || node->state == VRRP_ACTIVE ||
             (healthy && is_degraded(&node->verdict)))
             continue;
         if (best < 0 || node->verdict.priority > model->nodes[best].verdict.priority)
-            best = at;
+            best = i;
     }
     return best;
 }
@@ -589,56 +597,56 @@ static void elect(struct model *model)
     const int active = find_active(model);
     const struct role_verdict *verdict = active >= 0 ? &model->nodes[active].verdict : NULL;
     const bool resigns = verdict && !verdict->candidate;
-    const bool asks = verdict && verdict->candidate && is_degraded(verdict);
+    const bool wants_takeover = verdict && verdict->candidate && is_degraded(verdict);
     const int next = !verdict || resigns ? find_best(model, false)
-                     : asks              ? find_best(model, true)
+                     : wants_takeover    ? find_best(model, true)
                                          : -1;
 
-    model->rows[ROW_NOBODY] += asks && next < 0;
+    model->coverage[CASE_NONE_ELIGIBLE] += wants_takeover && next < 0;
     if (resigns)
         model->nodes[active].state = VRRP_BACKUP;
-    for (int at = 0; at < NODES; at++) /* one that is alone gives up what it may not keep, too */
-        if (model->nodes[at].is_silent && !model->nodes[at].verdict.candidate)
-            model->nodes[at].state = VRRP_BACKUP;
+    for (int i = 0; i < NODES; i++) /* one that is alone gives up what it may not keep, too */
+        if (model->nodes[i].is_silent && !model->nodes[i].verdict.candidate)
+            model->nodes[i].state = VRRP_BACKUP;
     if (next < 0)
         return;
     if (active >= 0)
         model->nodes[active].state = VRRP_BACKUP;
     model->nodes[next].state = VRRP_ACTIVE;
-    model->moves += active >= 0;
-    model->rows[ROW_MOVE] += active >= 0;
+    model->failovers += active >= 0;
+    model->coverage[CASE_FAILOVER] += active >= 0;
 }
 
 /* Steps. */
 
 static void tick(struct model *model)
 {
-    model->now = monotime_add(model->now, TICK);
-    for (size_t at = 0; at < NODES; at++) {
-        struct node *node = &model->nodes[at];
+    model->now = monotime_add(model->now, TICK_NS);
+    for (size_t i = 0; i < NODES; i++) {
+        struct node *node = &model->nodes[i];
 
         probe_store(model, node);
-        probe_service(model, node);
-        if (node->other.health != PROBE_UNKNOWN || draw(&model->draws) % 2)
-            attempt(&node->other, outcome_of(node->other_fails), model->now);
-        attempt(&node->disk, outcome_of(node->disk_fails), model->now);
+        probe_registry(model, node);
+        if (node->other.health != PROBE_UNKNOWN || next_random(&model->random_state) % 2)
+            record_probe_result(&node->other, outcome_of(node->other_fails), model->now);
+        record_probe_result(&node->disk, outcome_of(node->disk_fails), model->now);
     }
-    for (size_t at = 0; at < NODES; at++) {
-        follow_proofs(model, at, ROLE_STORE_READ);
-        follow_proofs(model, at, ROLE_STORE_WRITE);
+    for (size_t i = 0; i < NODES; i++) {
+        track_peer_successes(model, i, ROLE_STORE_READ);
+        track_peer_successes(model, i, ROLE_STORE_WRITE);
     }
-    for (size_t at = 0; at < NODES; at++)
-        judge(model, at);
+    for (size_t i = 0; i < NODES; i++)
+        evaluate_node(model, i);
     elect(model);
     memmove(&model->failed[1], &model->failed[0], 2 * sizeof(model->failed[0]));
     model->failed[0] = model->reads_fail || model->stalls;
 }
 
-static void pass(struct model *model, unsigned value)
+static void pass_time(struct model *model, unsigned value)
 {
     static const unsigned ticks[] = {1, 1, 2, 4, 8, 12, 30, 65};
 
-    for (unsigned at = 0; at < ticks[value] && !model->broken; at++)
+    for (unsigned i = 0; i < ticks[value] && !model->violation; i++)
         tick(model);
 }
 
@@ -646,69 +654,69 @@ static void pass(struct model *model, unsigned value)
  * Who heals last is seen to before something else fails: what is promised is that one outage moves
  * nothing, and two within seconds may look, to who has not healed in between, like his own.
  */
-static void heal(struct model *model)
+static void wait_for_recovery(struct model *model)
 {
-    for (size_t at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
+    for (size_t i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
 
-        for (unsigned tries = 0; tries < 2 * HEALS_TICKS && node->heals.ns != 0 &&
+        for (unsigned tries = 0; tries < 2 * RECOVERY_TICKS && node->recovers_at.ns != 0 &&
                                  node->read.failure_started.ns != 0 && !node->is_cut;
              tries++)
             tick(model);
     }
 }
 
-static void change(struct model *model, struct node *node, const struct step *step)
+static void apply_step(struct model *model, struct node *node, const struct step *step)
 {
-    const bool set = step->value % 2;
+    const bool enable = step->value % 2;
 
-    switch (step->what) {
+    switch (step->action) {
     case WRITES:
-        heal(model);
-        model->writes_fail = set;
+        wait_for_recovery(model);
+        model->writes_fail = enable;
         break;
     case READS:
-        heal(model);
-        for (size_t at = 0; model->reads_fail && !set && at < NODES; at++)
-            model->nodes[at].heals =
-                monotime_add(model->now, (int64_t)below(&model->draws, HEALS_TICKS) * TICK);
-        model->reads_fail = set;
+        wait_for_recovery(model);
+        for (size_t i = 0; model->reads_fail && !enable && i < NODES; i++)
+            model->nodes[i].recovers_at = monotime_add(
+                model->now, (int64_t)random_below(&model->random_state, RECOVERY_TICKS) * TICK_NS);
+        model->reads_fail = enable;
         break;
     case STALL:
-        model->stalls = set;
+        model->stalls = enable;
         break;
-    case CUT:
-        node->is_cut = set;
+    case STORAGE_CUT_OFF:
+        node->is_cut = enable;
         break;
-    case OTHER:
-        node->other_fails = set;
+    case OTHER_PROBE:
+        node->other_fails = enable;
         node->other.health = step->value == 6 ? PROBE_UNKNOWN : node->other.health;
         break;
-    case DISK:
-        node->disk_fails = set;
+    case DISK_PROBE:
+        node->disk_fails = enable;
         break;
     case BROKEN:
-        for (size_t at = 0; at < NODES; at++)
-            if (step->value > 5 || node == &model->nodes[at])
-                model->nodes[at].is_broken = set;
+        for (size_t i = 0; i < NODES; i++)
+            if (step->value > 5 || node == &model->nodes[i])
+                model->nodes[i].is_broken = enable;
         break;
     case CRASH:
-        for (size_t at = 0; at < NODES; at++)
-            if (step->value > 3 || node == &model->nodes[at])
-                model->nodes[at].crashes = set;
+        for (size_t i = 0; i < NODES; i++)
+            if (step->value > 3 || node == &model->nodes[i])
+                model->nodes[i].crashes = enable;
         break;
     case MODE:
         node->mode = (enum role_mode)(step->value % 3);
         break;
     case FORCE:
-        node->is_forced = set;
+        node->is_forced = enable;
         node->is_imposed = step->value > 5;
         break;
     case PAUSE:
-        node->is_paused = set;
+        node->is_paused = enable;
         break;
-    case SILENT:
-        node->is_silent = set;
+    case ISOLATE:
+        node->is_silent = enable;
         break;
     case GATEWAY:
         node->gateway = (enum probe_health)(step->value % 3);
@@ -717,101 +725,103 @@ static void change(struct model *model, struct node *node, const struct step *st
         node->handover = (enum role_handover)(step->value % 5);
         break;
     case LAUNCHER:
-        node->is_away = set;
+        node->launcher_is_down = enable;
         break;
     case UNREADABLE:
-        node->is_unreadable = set;
+        node->is_unreadable = enable;
         break;
-    case TOLD:
-        node->is_told = set;
+    case OPERATOR_STOP:
+        node->stopped_by_operator = enable;
         break;
     case PASS:
-    case WHATS:
+    case ACTION_COUNT:
         break;
     }
 }
 
-static void begin(struct model *model, const struct stream *stream, uint64_t *rows)
+static void model_init(struct model *model, const struct stream *stream, uint64_t *coverage)
 {
-    *model = (struct model){.stream = stream, .draws = stream->seed, .now = {BEGIN}, .rows = rows};
-    for (size_t at = 0; at < NODES; at++)
-        model->nodes[at].other.health = PROBE_UNKNOWN;
+    *model = (struct model){
+        .stream = stream, .random_state = stream->seed, .now = {START_NS}, .coverage = coverage};
+    for (size_t i = 0; i < NODES; i++)
+        model->nodes[i].other.health = PROBE_UNKNOWN;
     model->nodes[stream->seed % NODES].other_fails = !stream->is_shared && stream->seed % 5 == 0;
-    for (int at = 0; at < 6; at++)
+    for (int i = 0; i < 6; i++)
         tick(model); /* until somebody is Active, and its registry serves */
 }
 
 /* The promise that the stream breaks, or NULL. */
-static const char *run(const struct stream *stream, uint64_t *rows)
+static const char *run_stream(const struct stream *stream, uint64_t *coverage)
 {
     struct model model;
 
-    begin(&model, stream, rows);
-    model.moves = 0;
-    for (size_t at = 0; at < stream->count && !model.broken; at++) {
-        const struct step *step = &stream->steps[at];
+    model_init(&model, stream, coverage);
+    model.failovers = 0;
+    for (size_t i = 0; i < stream->count && !model.violation; i++) {
+        const struct step *step = &stream->steps[i];
 
-        if (step->what == PASS)
-            pass(&model, step->value);
+        if (step->action == PASS)
+            pass_time(&model, step->value);
         else
-            change(&model, &model.nodes[step->node], step);
+            apply_step(&model, &model.nodes[step->node], step);
         if (stream->is_shared)
-            promise(&model, model.moves == 0, "P6: what all share moves nothing");
+            check_property(&model, model.failovers == 0, "P6: what all share moves nothing");
     }
-    return model.broken;
+    return model.violation;
 }
 
 /* The same promise is broken by fewer steps? Then those are told. */
 static void shrink(struct stream *stream)
 {
-    uint64_t rows[ROWS];
-    size_t at = 0;
+    uint64_t coverage[CASE_COUNT];
+    size_t i = 0;
 
-    while (at < stream->count) {
-        struct stream less = *stream;
+    while (i < stream->count) {
+        struct stream shorter = *stream;
 
-        less.count--;
-        memmove(&less.steps[at], &less.steps[at + 1], (less.count - at) * sizeof(less.steps[0]));
-        if (run(&less, rows))
-            *stream = less;
+        shorter.count--;
+        memmove(&shorter.steps[i], &shorter.steps[i + 1],
+                (shorter.count - i) * sizeof(shorter.steps[0]));
+        if (run_stream(&shorter, coverage))
+            *stream = shorter;
         else
-            at++;
+            i++;
     }
 }
 
-static void print_stream(const struct stream *stream, uint64_t number, const char *broken)
+static void print_stream(const struct stream *stream, uint64_t number, const char *violation)
 {
     printf("stream %llu: %s\n  %s, on_store_readonly=%d on_store_down=%d on_isolated=%d\n",
-           (unsigned long long)number, broken, stream->is_shared ? "all shared" : "of all kinds",
+           (unsigned long long)number, violation, stream->is_shared ? "all shared" : "of all kinds",
            stream->policy.on_store_readonly, stream->policy.on_store_down,
            stream->policy.on_isolated);
-    for (size_t at = 0; at < stream->count; at++)
-        printf("  %s node=%u value=%u\n", what_names[stream->steps[at].what],
-               stream->steps[at].node + 1, stream->steps[at].value);
+    for (size_t i = 0; i < stream->count; i++)
+        printf("  %s node=%u value=%u\n", action_names[stream->steps[i].action],
+               stream->steps[i].node + 1, stream->steps[i].value);
 }
 
 /* The breaker: P8 says that it makes nothing worse. */
 
 #define PEERS 4
 
-enum manner {
+enum behavior {
     ANSWERS,
     DEAD,   /* its host, too */
     FROZEN, /* its host is silent, its kernel still takes connections */
     HANGS,  /* only the server */
-    MANNERS,
+    BEHAVIOR_COUNT,
 };
 
-struct cutter {
+struct breaker_model {
     struct breaker breaker;
     struct breaker_evidence evidence;
-    enum manner manners[PEERS];
+    enum behavior behaviors[PEERS];
     struct monotime now;
-    uint64_t draws;
-    const char *broken;
+    uint64_t random_state;
+    const char *violation;
 };
 
-static void answer(struct breaker_peer *peer, struct monotime now)
+static void simulate_answer(struct breaker_peer *peer, struct monotime now)
 {
     peer->unanswered_since = peer->second_attempt_at = peer->connected_at = peer->missed_at =
         (struct monotime){0};
@@ -821,42 +831,44 @@ static void answer(struct breaker_peer *peer, struct monotime now)
     peer->answered_at = now;
 }
 
-static void stay_silent(struct breaker_peer *peer, enum manner manner, struct monotime now)
+static void simulate_silence(struct breaker_peer *peer, enum behavior behavior, struct monotime now)
 {
-    peer->host = manner == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
-    if (manner != HANGS && peer->missed_at.ns == 0)
+    peer->host = behavior == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
+    if (behavior != HANGS && peer->missed_at.ns == 0)
         peer->missed_at = now;
     if (peer->unanswered_since.ns == 0)
         peer->unanswered_since = now;
     peer->last_attempt_at = peer->attempt_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
     if (++peer->attempt_count == 2)
         peer->second_attempt_at = now;
-    if (manner != DEAD && peer->connected_at.ns == 0)
+    if (behavior != DEAD && peer->connected_at.ns == 0)
         peer->connected_at = now;
 }
 
 /* What each of them does, and now and then something else. */
-static void go_on(struct cutter *cutter)
+static void advance_peers(struct breaker_model *breaker_model)
 {
-    for (size_t at = 0; at < PEERS; at++) {
-        enum manner *manner = &cutter->manners[at];
+    for (size_t i = 0; i < PEERS; i++) {
+        enum behavior *behavior = &breaker_model->behaviors[i];
 
-        if (below(&cutter->draws, at == 1 ? 8 : 32) == 0)
-            *manner =
-                below(&cutter->draws, 2) ? ANSWERS : (enum manner)below(&cutter->draws, MANNERS);
-        if (*manner == ANSWERS)
-            answer(&cutter->evidence.peers[at], cutter->now);
+        if (random_below(&breaker_model->random_state, i == 1 ? 8 : 32) == 0)
+            *behavior =
+                random_below(&breaker_model->random_state, 2)
+                    ? ANSWERS
+                    : (enum behavior)random_below(&breaker_model->random_state, BEHAVIOR_COUNT);
+        if (*behavior == ANSWERS)
+            simulate_answer(&breaker_model->evidence.peers[i], breaker_model->now);
         else
-            stay_silent(&cutter->evidence.peers[at], *manner, cutter->now);
+            simulate_silence(&breaker_model->evidence.peers[i], *behavior, breaker_model->now);
     }
 }
 
 /* Another one answered what was asked no earlier: so it is not us, and not everything. */
-static bool is_vouched(const struct breaker_evidence *evidence, size_t opened)
+static bool other_peer_answered(const struct breaker_evidence *evidence, size_t opened)
 {
-    for (size_t at = 0; at < PEERS; at++)
-        if (at != opened && evidence->peers[at].answered_probe_start.ns >=
-                                evidence->peers[opened].unanswered_since.ns)
+    for (size_t i = 0; i < PEERS; i++)
+        if (i != opened && evidence->peers[i].answered_probe_start.ns >=
+                               evidence->peers[opened].unanswered_since.ns)
             return true;
     return false;
 }
@@ -870,41 +882,44 @@ static bool stays_readable(const struct breaker_params *params, unsigned open)
            params->read_quorum + open * params->drives_per_node <= params->drives_per_set;
 }
 
-static void check_cuts(struct cutter *cutter, const struct breaker_verdict *verdict)
+static void check_breaker_properties(struct breaker_model *breaker_model,
+                                     const struct breaker_verdict *verdict)
 {
-    const struct breaker_evidence *evidence = &cutter->evidence;
+    const struct breaker_evidence *evidence = &breaker_model->evidence;
     unsigned open = 0;
 
-    for (size_t at = 0; at < PEERS; at++) {
-        const struct breaker_peer *peer = &evidence->peers[at];
-        const struct breaker_peer_verdict *judged = &verdict->peers[at];
+    for (size_t i = 0; i < PEERS; i++) {
+        const struct breaker_peer *peer = &evidence->peers[i];
+        const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
 
-        open += judged->state == BREAKER_OPEN;
-        if (judged->state != BREAKER_OPEN || !judged->has_changed)
+        open += peer_verdict->state == BREAKER_OPEN;
+        if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_changed)
             continue;
         if (peer->is_excluded || evidence->is_off || peer->unanswered_since.ns == 0)
-            cutter->broken = "P8: nothing is cut off that answers, is here, or while it is off";
+            breaker_model->violation =
+                "P8: nothing is cut off that answers, is here, or while it is off";
         if (verdict->has_stalled)
-            cutter->broken = "P8: nothing is cut off because we stood still";
-        if (!is_vouched(evidence, at))
-            cutter->broken = "P8: nothing is cut off when nobody answers";
+            breaker_model->violation = "P8: nothing is cut off because we stood still";
+        if (!other_peer_answered(evidence, i))
+            breaker_model->violation = "P8: nothing is cut off when nobody answers";
     }
     if (!stays_readable(&evidence->params, open))
-        cutter->broken = "P8: what is cut off never makes a readable store unreadable";
+        breaker_model->violation = "P8: what is cut off never makes a readable store unreadable";
     if (open > evidence->params.max_open)
-        cutter->broken = "P8: never more than max_open";
+        breaker_model->violation = "P8: never more than max_open";
 }
 
 /*
  * A store of MinIO, whose parity is half of a set at most. Now and then one of the figures is not
  * known, as before the first answer of the store, or the set was configured too small.
  */
-static void draw_drives(uint64_t *draws, struct breaker_params *params)
+static void random_drive_layout(uint64_t *random_state, struct breaker_params *params)
 {
-    params->drives_per_node = 1 + below(draws, 4);
+    params->drives_per_node = 1 + random_below(random_state, 4);
     params->drives_per_set = PEERS * params->drives_per_node;
-    params->read_quorum = params->drives_per_set - below(draws, params->drives_per_set / 2 + 1);
-    switch (below(draws, 12)) {
+    params->read_quorum =
+        params->drives_per_set - random_below(random_state, params->drives_per_set / 2 + 1);
+    switch (random_below(random_state, 12)) {
     case 0:
         params->drives_per_node = 0;
         break;
@@ -920,46 +935,46 @@ static void draw_drives(uint64_t *draws, struct breaker_params *params)
     }
 }
 
-static void count_cuts(const struct breaker_verdict *verdict, uint64_t *rows)
+static void count_breaker_coverage(const struct breaker_verdict *verdict, uint64_t *coverage)
 {
-    rows[ROW_SPARES_NONE] += verdict->limit == 0;
-    rows[ROW_SPARES_MORE] += verdict->limit > 1;
-    rows[ROW_CUTS_MORE] += verdict->open_count > 1;
-    for (size_t at = 0; at < PEERS; at++) {
-        rows[ROW_BREAKER + (int)verdict->peers[at].state]++;
-        rows[ROW_BREAKER + BREAKER_STATES + (int)verdict->peers[at].reason]++;
+    coverage[CASE_SPARES_NONE] += verdict->limit == 0;
+    coverage[CASE_SPARES_MORE] += verdict->limit > 1;
+    coverage[CASE_SEVERAL_OPEN] += verdict->open_count > 1;
+    for (size_t i = 0; i < PEERS; i++) {
+        coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
+        coverage[CASE_BREAKER + BREAKER_STATES + (int)verdict->peers[i].reason]++;
     }
 }
 
-static const char *run_breaker(uint64_t number, uint64_t *rows)
+static const char *run_breaker(uint64_t number, uint64_t *coverage)
 {
-    struct cutter cutter = {.now = {BEGIN}, .draws = number * 7919 + 3};
+    struct breaker_model breaker_model = {.now = {START_NS}, .random_state = number * 7919 + 3};
 
-    cutter.evidence.params = (struct breaker_params){
+    breaker_model.evidence.params = (struct breaker_params){
         .interval_ns = NS_PER_S,
         .suspect_interval_ns = 100 * NS_PER_MS,
         .connect_timeout_ns = 150 * NS_PER_MS,
         .answer_timeout_ns = 1500 * NS_PER_MS,
         .silence_ns = 200 * NS_PER_MS,
-        .max_open = 1 + below(&cutter.draws, 3),
+        .max_open = 1 + random_below(&breaker_model.random_state, 3),
     };
-    draw_drives(&cutter.draws, &cutter.evidence.params);
-    cutter.evidence.is_off = below(&cutter.draws, 10) == 0;
-    cutter.evidence.peer_count = PEERS;
-    cutter.evidence.peers[0].is_excluded = below(&cutter.draws, 2);
-    for (int step = 0; step < 32 && !cutter.broken; step++) {
-        const bool stands_still = below(&cutter.draws, 40) == 0;
-        cutter.now = monotime_add(cutter.now, (stands_still ? 2000 : 50) * NS_PER_MS);
-        go_on(&cutter);
+    random_drive_layout(&breaker_model.random_state, &breaker_model.evidence.params);
+    breaker_model.evidence.is_off = random_below(&breaker_model.random_state, 10) == 0;
+    breaker_model.evidence.peer_count = PEERS;
+    breaker_model.evidence.peers[0].is_excluded = random_below(&breaker_model.random_state, 2);
+    for (int step = 0; step < 32 && !breaker_model.violation; step++) {
+        const bool is_stalled = random_below(&breaker_model.random_state, 40) == 0;
+        breaker_model.now = monotime_add(breaker_model.now, (is_stalled ? 2000 : 50) * NS_PER_MS);
+        advance_peers(&breaker_model);
         const struct breaker_verdict verdict =
-            breaker_evaluate(&cutter.breaker, &cutter.evidence, cutter.now);
-        check_cuts(&cutter, &verdict);
-        count_cuts(&verdict, rows);
+            breaker_evaluate(&breaker_model.breaker, &breaker_model.evidence, breaker_model.now);
+        check_breaker_properties(&breaker_model, &verdict);
+        count_breaker_coverage(&verdict, coverage);
     }
-    return cutter.broken;
+    return breaker_model.violation;
 }
 
-static void row_name(size_t row, char text[64])
+static void coverage_case_name(size_t coverage_case, char text[64])
 {
     static const char *const names[] = {"restarted",
                                         "tried again",
@@ -984,16 +999,17 @@ static void row_name(size_t row, char text[64])
                                         "more than one to spare",
                                         "more than one cut off"};
 
-    if (row < ROLE_CAUSES)
-        snprintf(text, 64, "%s", role_cause_text((enum role_cause)row));
-    else if (row < ROW_BREAKER)
-        snprintf(text, 64, "%s", names[row - ROLE_CAUSES]);
-    else if (row < ROW_BREAKER + BREAKER_STATES)
+    if (coverage_case < ROLE_CAUSES)
+        snprintf(text, 64, "%s", role_cause_text((enum role_cause)coverage_case));
+    else if (coverage_case < CASE_BREAKER)
+        snprintf(text, 64, "%s", names[coverage_case - ROLE_CAUSES]);
+    else if (coverage_case < CASE_BREAKER + BREAKER_STATES)
         snprintf(text, 64, "breaker %s",
-                 breaker_state_name((enum breaker_state)(row - ROW_BREAKER)));
+                 breaker_state_name((enum breaker_state)(coverage_case - CASE_BREAKER)));
     else
         snprintf(text, 64, "breaker reason %s",
-                 breaker_reason_name((enum breaker_reason)(row - ROW_BREAKER - BREAKER_STATES)));
+                 breaker_reason_name(
+                     (enum breaker_reason)(coverage_case - CASE_BREAKER - BREAKER_STATES)));
 }
 
 /*
@@ -1001,16 +1017,17 @@ static void row_name(size_t row, char text[64])
  * the addresses: their rows are role_test's. The registries here do not say what is behind a failure:
  * that is role_tried_test's.
  */
-static int check_reached(const uint64_t *rows)
+static int check_coverage(const uint64_t *coverage)
 {
     int missed = 0;
     char name[64];
 
-    for (size_t row = 0; row < ROWS; row++) {
-        row_name(row, name);
-        printf("  %10llu %s\n", (unsigned long long)rows[row], name);
-        if (rows[row] == 0 && row != ROLE_WITNESS && row != ROLE_VRID_IN_USE &&
-            row != ROLE_WRONG_NETWORK && row != ROLE_READS_FAIL) {
+    for (size_t coverage_case = 0; coverage_case < CASE_COUNT; coverage_case++) {
+        coverage_case_name(coverage_case, name);
+        printf("  %10llu %s\n", (unsigned long long)coverage[coverage_case], name);
+        if (coverage[coverage_case] == 0 && coverage_case != ROLE_WITNESS &&
+            coverage_case != ROLE_VRID_IN_USE && coverage_case != ROLE_WRONG_NETWORK &&
+            coverage_case != ROLE_READS_FAIL) {
             printf("  ^ never reached: the generator proves nothing of it\n");
             missed++;
         }
@@ -1021,23 +1038,23 @@ static int check_reached(const uint64_t *rows)
 int main(int argc, char **argv)
 {
     const uint64_t count = argc > 1 ? strtoull(argv[1], NULL, 10) : STREAMS;
-    uint64_t rows[ROWS] = {0};
+    uint64_t coverage[CASE_COUNT] = {0};
 
     for (uint64_t number = 1; number <= count; number++) {
         struct stream stream = make_stream(number);
-        const char *broken = run(&stream, rows);
-        const char *cut = run_breaker(number, rows);
+        const char *violation = run_stream(&stream, coverage);
+        const char *breaker_violation = run_breaker(number, coverage);
 
-        if (broken) {
-            uint64_t unused[ROWS];
+        if (violation) {
+            uint64_t unused[CASE_COUNT];
             shrink(&stream);
-            print_stream(&stream, number, run(&stream, unused));
+            print_stream(&stream, number, run_stream(&stream, unused));
         }
-        if (cut)
-            printf("breaker stream %llu: %s\n", (unsigned long long)number, cut);
-        if (broken || cut)
+        if (breaker_violation)
+            printf("breaker stream %llu: %s\n", (unsigned long long)number, breaker_violation);
+        if (violation || breaker_violation)
             return 1;
     }
     printf("%llu streams\n", (unsigned long long)count);
-    return count >= STREAMS && check_reached(rows) > 0;
+    return count >= STREAMS && check_coverage(coverage) > 0;
 }

@@ -12,46 +12,46 @@
 #include "supervisord/policy/role.h"
 #include "supervisord/policy/role_store.h"
 
-#define PRIORITY       150
-#define SETTINGS_NODES 32
-#define FORGET         (300 * NS_PER_S)
-#define HOLD           (2 * NS_PER_S)
-#define START          (10 * NS_PER_S)
-#define READONLY_HOLD  (10 * NS_PER_S)
-#define INTERVAL       (15 * NS_PER_S) /* of a probe of the store */
-#define TIMEOUT        (12 * NS_PER_S)
-#define NOW            (1000 * NS_PER_S)
+#define PRIORITY         150
+#define SETTINGS_NODES   32
+#define FORGET_NS        (300 * NS_PER_S)
+#define STARTUP_HOLD_NS  (2 * NS_PER_S)
+#define START_TIMEOUT_NS (10 * NS_PER_S)
+#define READONLY_HOLD_NS (10 * NS_PER_S)
+#define INTERVAL_NS      (15 * NS_PER_S) /* of a probe of the store */
+#define TIMEOUT_NS       (12 * NS_PER_S)
+#define NOW              (1000 * NS_PER_S)
 
 /* What the band makes of the second best node. */
-#define WORKS   7
-#define STORAGE 4
-#define FAILED  2
+#define PRIORITY_DEGRADED     7
+#define PRIORITY_STORAGE_DOWN 4
+#define PRIORITY_FAILED       2
 
 struct row {
     const char *rule;
     enum vrrp_state state;
-    enum probe_health other;   /* a required local probe that is no service's */
-    enum probe_health storage; /* a required local probe of the store */
-    enum probe_health shared;  /* a required shared probe */
-    enum probe_health read;    /* the service's own probe */
-    bool in_doubt;             /* the storage read behind it is not UP */
-    enum probe_fault fault;    /* of the service */
-    bool launcher_away, lost;
+    enum probe_health other_probe;    /* a required local probe that is no service's */
+    enum probe_health storage_probe;  /* a required local probe of the store */
+    enum probe_health shared_probe;   /* a required shared probe */
+    enum probe_health registry_probe; /* the service's own probe */
+    bool in_doubt;                    /* the storage read behind it is not UP */
+    enum probe_fault fault;           /* of the service */
+    bool launcher_down, lost;
     bool unreadable;
-    bool told_to_stop; /* by people */
-    enum registry_state service;
+    bool stopped_by_operator; /* by people */
+    enum registry_state registry_state;
     int64_t age_ns;       /* since the service started */
-    int64_t asked_ns;     /* since reghad began */
+    int64_t uptime_ns;    /* since reghad began */
     int64_t restarted_ns; /* since we restarted it; 0: never */
     int64_t failed_ns;    /* until a failure is forgotten; 0: none */
     /* The store: */
-    enum probe_health write, reads; /* probes of it that are not required */
-    int64_t store_ns;               /* since their first failure, or since they are UP */
-    int64_t reads_ns;               /* since reads are UP; 0: as store_ns */
-    int64_t proved_ns;              /* since another node contradicts it; 0: nobody does */
-    int64_t tried_ns;               /* since the last attempt here began; 0: just now */
-    bool refused;                   /* nobody listens here */
-    bool hanging;                   /* no answer comes here */
+    enum probe_health write_probe, read_probe; /* probes of it that are not required */
+    int64_t store_ns;                          /* since their first failure, or since they are UP */
+    int64_t reads_ns;                          /* since reads are UP; 0: as store_ns */
+    int64_t proved_ns; /* since another node contradicts it; 0: nobody does */
+    int64_t tried_ns;  /* since the last attempt here began; 0: just now */
+    bool refused;      /* nobody listens here */
+    bool hanging;      /* no answer comes here */
     bool unsettled;
     bool was_readonly, was_stopped;
     enum role_on_store on_readonly, on_down;
@@ -75,16 +75,18 @@ struct row {
     bool readonly, store_stop;
 };
 
-#define BACKUP_WELL                                                                                \
-    .state = VRRP_BACKUP, .other = PROBE_UP, .storage = PROBE_UP, .shared = PROBE_UP,              \
-    .read = PROBE_NOT_APPLICABLE, .service = REGISTRY_STOPPED, .asked_ns = 60 * NS_PER_S,          \
-    .candidate = true, .priority = PRIORITY, .write = PROBE_UP, .reads = PROBE_UP,                 \
+#define HEALTHY_BACKUP                                                                             \
+    .state = VRRP_BACKUP, .other_probe = PROBE_UP, .storage_probe = PROBE_UP,                      \
+    .shared_probe = PROBE_UP, .registry_probe = PROBE_NOT_APPLICABLE,                              \
+    .registry_state = REGISTRY_STOPPED, .uptime_ns = 60 * NS_PER_S, .candidate = true,             \
+    .priority = PRIORITY, .write_probe = PROBE_UP, .read_probe = PROBE_UP,                         \
     .store_ns = 60 * NS_PER_S, .peers = "www"
-#define ACTIVE_WELL                                                                                \
-    .state = VRRP_ACTIVE, .other = PROBE_UP, .storage = PROBE_UP, .shared = PROBE_UP,              \
-    .read = PROBE_UP, .service = REGISTRY_RUNNING, .age_ns = 60 * NS_PER_S,                        \
-    .asked_ns = 60 * NS_PER_S, .candidate = true, .priority = PRIORITY, .run = true,               \
-    .write = PROBE_UP, .reads = PROBE_UP, .store_ns = 60 * NS_PER_S, .peers = "www"
+#define HEALTHY_ACTIVE                                                                             \
+    .state = VRRP_ACTIVE, .other_probe = PROBE_UP, .storage_probe = PROBE_UP,                      \
+    .shared_probe = PROBE_UP, .registry_probe = PROBE_UP, .registry_state = REGISTRY_RUNNING,      \
+    .age_ns = 60 * NS_PER_S, .uptime_ns = 60 * NS_PER_S, .candidate = true, .priority = PRIORITY,  \
+    .run = true, .write_probe = PROBE_UP, .read_probe = PROBE_UP, .store_ns = 60 * NS_PER_S,       \
+    .peers = "www"
 
 /* The second initializer of a member is the row's own. */
 #pragma GCC diagnostic push
@@ -93,230 +95,248 @@ struct row {
 #pragma clang diagnostic ignored "-Winitializer-overrides"
 #endif
 static const struct row rows[] = {
-    {"all well: VRRP decides, the standby runs nothing", BACKUP_WELL},
-    {"all well: it runs on the Active", ACTIVE_WELL},
+    {"all well: VRRP decides, the standby runs nothing", HEALTHY_BACKUP},
+    {"all well: it runs on the Active", HEALTHY_ACTIVE},
 
-    {"required local probe DOWN: not eligible", BACKUP_WELL, .other = PROBE_DOWN, .priority = WORKS,
-     .cause = ROLE_REQUIREMENT_DOWN},
+    {"required local probe DOWN: not eligible", HEALTHY_BACKUP, .other_probe = PROBE_DOWN,
+     .priority = PRIORITY_DEGRADED, .cause = ROLE_REQUIREMENT_DOWN},
     {"required local probe DOWN on the Active: says so, serves until somebody takes over",
-     ACTIVE_WELL, .other = PROBE_DOWN, .priority = WORKS, .cause = ROLE_REQUIREMENT_DOWN},
-    {"nobody eligible: the store decides the rank", BACKUP_WELL, .storage = PROBE_DOWN,
-     .priority = STORAGE, .cause = ROLE_STORAGE_DOWN},
-    {"the worst finding is told", BACKUP_WELL, .storage = PROBE_DOWN, .other = PROBE_DOWN,
-     .priority = STORAGE, .cause = ROLE_STORAGE_DOWN},
+     HEALTHY_ACTIVE, .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED,
+     .cause = ROLE_REQUIREMENT_DOWN},
+    {"nobody eligible: the store decides the rank", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_DOWN},
+    {"the worst finding is told", HEALTHY_BACKUP, .storage_probe = PROBE_DOWN,
+     .other_probe = PROBE_DOWN, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_DOWN},
 
-    {"a service not meant to run here does not count", BACKUP_WELL, .read = PROBE_NOT_APPLICABLE},
-    {"not even with a verdict from earlier", BACKUP_WELL, .read = PROBE_DOWN},
+    {"a service not meant to run here does not count", HEALTHY_BACKUP,
+     .registry_probe = PROBE_NOT_APPLICABLE},
+    {"not even with a verdict from earlier", HEALTHY_BACKUP, .registry_probe = PROBE_DOWN},
 
-    {"UNKNOWN never demotes", ACTIVE_WELL, .other = PROBE_UNKNOWN, .storage = PROBE_UNKNOWN,
-     .shared = PROBE_UNKNOWN, .read = PROBE_UNKNOWN},
-    {"at start the election waits for first results", BACKUP_WELL, .other = PROBE_UNKNOWN,
-     .asked_ns = HOLD - 1, .candidate = false, .cause = ROLE_STARTING},
-    {"at most startup_hold", BACKUP_WELL, .other = PROBE_UNKNOWN, .asked_ns = HOLD},
-    {"the probe of a service that does not run is not waited for", BACKUP_WELL,
-     .read = PROBE_UNKNOWN, .asked_ns = 1},
-    {"the launcher is waited for", BACKUP_WELL, .launcher_away = true, .asked_ns = 1,
+    {"UNKNOWN never demotes", HEALTHY_ACTIVE, .other_probe = PROBE_UNKNOWN,
+     .storage_probe = PROBE_UNKNOWN, .shared_probe = PROBE_UNKNOWN,
+     .registry_probe = PROBE_UNKNOWN},
+    {"at start the election waits for first results", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
+     .uptime_ns = STARTUP_HOLD_NS - 1, .candidate = false, .cause = ROLE_STARTING},
+    {"at most startup_hold", HEALTHY_BACKUP, .other_probe = PROBE_UNKNOWN,
+     .uptime_ns = STARTUP_HOLD_NS},
+    {"the probe of a service that does not run is not waited for", HEALTHY_BACKUP,
+     .registry_probe = PROBE_UNKNOWN, .uptime_ns = 1},
+    {"the launcher is waited for", HEALTHY_BACKUP, .launcher_down = true, .uptime_ns = 1,
      .candidate = false, .cause = ROLE_STARTING},
-    {"what is found Active is not questioned", ACTIVE_WELL, .other = PROBE_UNKNOWN, .asked_ns = 1},
+    {"what is found Active is not questioned", HEALTHY_ACTIVE, .other_probe = PROBE_UNKNOWN,
+     .uptime_ns = 1},
 
-    {"a service just started is not judged yet", ACTIVE_WELL, .read = PROBE_DOWN,
-     .age_ns = START - 1},
-    {"from start_timeout on it is: restarted first", ACTIVE_WELL, .read = PROBE_DOWN,
-     .age_ns = START, .restart = 1},
-    {"the process from before the restart is not judged", ACTIVE_WELL, .read = PROBE_DOWN,
-     .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
-    {"it fails again: resigns, ranks last", ACTIVE_WELL, .read = PROBE_DOWN, .age_ns = START,
-     .restarted_ns = START + 1, .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
-    {"ranks last for as long as that is remembered", BACKUP_WELL, .failed_ns = 1,
-     .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
-    {"a restart long ago is forgotten", ACTIVE_WELL, .read = PROBE_DOWN, .age_ns = FORGET,
-     .restarted_ns = FORGET, .restart = 1},
+    {"a service just started is not judged yet", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+     .age_ns = START_TIMEOUT_NS - 1},
+    {"from start_timeout on it is: restarted first", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+     .age_ns = START_TIMEOUT_NS, .restart = 1},
+    {"the process from before the restart is not judged", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .age_ns = 60 * NS_PER_S, .restarted_ns = NS_PER_S},
+    {"it fails again: resigns, ranks last", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+     .age_ns = START_TIMEOUT_NS, .restarted_ns = START_TIMEOUT_NS + 1, .priority = PRIORITY_FAILED,
+     .cause = ROLE_REGISTRY_FAILED},
+    {"ranks last for as long as that is remembered", HEALTHY_BACKUP, .failed_ns = 1,
+     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+    {"a restart long ago is forgotten", HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN,
+     .age_ns = FORGET_NS, .restarted_ns = FORGET_NS, .restart = 1},
 
-    {"shared DOWN: unchanged", ACTIVE_WELL, .shared = PROBE_DOWN},
-    {"shared DOWN on a Backup: unchanged", BACKUP_WELL, .shared = PROBE_DOWN},
-    {"a read fails while the store is in doubt: shared, unchanged", ACTIVE_WELL, .read = PROBE_DOWN,
-     .in_doubt = true},
+    {"shared DOWN: unchanged", HEALTHY_ACTIVE, .shared_probe = PROBE_DOWN},
+    {"shared DOWN on a Backup: unchanged", HEALTHY_BACKUP, .shared_probe = PROBE_DOWN},
+    {"a read fails while the store is in doubt: shared, unchanged", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .in_doubt = true},
 
-    {"one that does not even answer /v2/ is to blame all the same", ACTIVE_WELL, .read = PROBE_DOWN,
-     .in_doubt = true, .fault = PROBE_FAULT_SERVER, .restart = 1},
+    {"one that does not even answer /v2/ is to blame all the same", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .in_doubt = true, .fault = PROBE_FAULT_SERVER, .restart = 1},
     {"it answers, its reads fail though the store is read: no restart, another node tries",
-     ACTIVE_WELL, .read = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS, .priority = FAILED,
-     .cause = ROLE_REGISTRY_FAILED},
-    {"a read hangs though the store is read: restarted", ACTIVE_WELL, .read = PROBE_DOWN,
-     .fault = PROBE_FAULT_READ_HANGS, .restart = 1},
-    {"reads failed on another node, too: the address stays", ACTIVE_WELL, .read = PROBE_DOWN,
-     .fault = PROBE_FAULT_READ_FAILS, .peers = "wfw", .cause = ROLE_READS_FAIL},
+     HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS,
+     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+    {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_HANGS, .restart = 1},
+    {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS, .peers = "wfw",
+     .cause = ROLE_READS_FAIL},
 
-    {"crash loop: resigns", ACTIVE_WELL, .service = REGISTRY_FAILED, .priority = FAILED,
-     .cause = ROLE_REGISTRY_FAILED},
-    {"a death that is being repaired changes nothing", ACTIVE_WELL, .service = REGISTRY_BACKOFF,
-     .read = PROBE_DOWN},
+    {"crash loop: resigns", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
+     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+    {"a death that is being repaired changes nothing", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_BACKOFF, .registry_probe = PROBE_DOWN},
 
-    {"the launcher is away on a Backup: it could start nothing", BACKUP_WELL, .launcher_away = true,
-     .priority = WORKS, .cause = ROLE_REGISTRY_UNKNOWN},
-    {"the launcher is away on the Active: the registry goes on", ACTIVE_WELL,
-     .launcher_away = true},
-    {"but not where the registry is gone, too: nobody starts it here", ACTIVE_WELL,
-     .launcher_away = true, .service = REGISTRY_STOPPED, .lost = true, .priority = WORKS,
-     .cause = ROLE_REGISTRY_UNKNOWN},
-    {"a configuration that cannot be read here: it could not start", BACKUP_WELL,
-     .unreadable = true, .priority = FAILED, .cause = ROLE_REGISTRY_UNREADABLE},
-    {"one that became unreadable under a running registry: it runs on", ACTIVE_WELL,
+    {"the launcher is away on a Backup: it could start nothing", HEALTHY_BACKUP,
+     .launcher_down = true, .priority = PRIORITY_DEGRADED, .cause = ROLE_REGISTRY_UNKNOWN},
+    {"the launcher is away on the Active: the registry goes on", HEALTHY_ACTIVE,
+     .launcher_down = true},
+    {"but not where the registry is gone, too: nobody starts it here", HEALTHY_ACTIVE,
+     .launcher_down = true, .registry_state = REGISTRY_STOPPED, .lost = true,
+     .priority = PRIORITY_DEGRADED, .cause = ROLE_REGISTRY_UNKNOWN},
+    {"a configuration that cannot be read here: it could not start", HEALTHY_BACKUP,
+     .unreadable = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_UNREADABLE},
+    {"one that became unreadable under a running registry: it runs on", HEALTHY_ACTIVE,
      .unreadable = true},
 
-    {"stopped by people on a Backup: it would not serve, so it ranks last", BACKUP_WELL,
-     .told_to_stop = true, .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
-    {"stopped by people on the Active: says so, for somebody else to take over", ACTIVE_WELL,
-     .service = REGISTRY_STOPPED, .told_to_stop = true, .peers = "tw", .priority = FAILED,
+    {"stopped by people on a Backup: it would not serve, so it ranks last", HEALTHY_BACKUP,
+     .stopped_by_operator = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+    {"stopped by people on the Active: says so, for somebody else to take over", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "tw",
+     .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+    {"or for a silent one: its registry may serve while its word is lost", HEALTHY_BACKUP,
+     .stopped_by_operator = true, .peers = "so", .priority = PRIORITY_FAILED,
      .cause = ROLE_REGISTRY_STOPPED},
-    {"or for a silent one: its registry may serve while its word is lost", BACKUP_WELL,
-     .told_to_stop = true, .peers = "so", .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
-    {"not for a silent one while another one is heard", ACTIVE_WELL, .service = REGISTRY_STOPPED,
-     .told_to_stop = true, .peers = "ts"},
-    {"but for one that holds the address, though its reghad is away", BACKUP_WELL,
-     .told_to_stop = true, .peers = "at", .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
-    {"stopped by people wherever it could run: no reason to move", ACTIVE_WELL,
-     .service = REGISTRY_STOPPED, .told_to_stop = true, .peers = "totg"},
-    {"the same on a Backup", BACKUP_WELL, .told_to_stop = true, .peers = "tt"},
-    {"the same on the only node", ACTIVE_WELL, .service = REGISTRY_STOPPED, .told_to_stop = true,
-     .peers = ""},
-    {"stopped by people, and the address was forced there: stays", ACTIVE_WELL, .imposed = true,
-     .service = REGISTRY_STOPPED, .told_to_stop = true, .cause = ROLE_REGISTRY_STOPPED},
-    {"stopped by people: no successor", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE,
-     .told_to_stop = true, .priority = FAILED, .cause = ROLE_REGISTRY_STOPPED},
-    {"stopped by people, and isolated: what takes the candidacy is told", ACTIVE_WELL,
-     .told_to_stop = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
+    {"not for a silent one while another one is heard", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "ts"},
+    {"but for one that holds the address, though its reghad is away", HEALTHY_BACKUP,
+     .stopped_by_operator = true, .peers = "at", .priority = PRIORITY_FAILED,
+     .cause = ROLE_REGISTRY_STOPPED},
+    {"stopped by people wherever it could run: no reason to move", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true, .peers = "totg"},
+    {"the same on a Backup", HEALTHY_BACKUP, .stopped_by_operator = true, .peers = "tt"},
+    {"the same on the only node", HEALTHY_ACTIVE, .registry_state = REGISTRY_STOPPED,
+     .stopped_by_operator = true, .peers = ""},
+    {"stopped by people, and the address was forced there: stays", HEALTHY_ACTIVE, .imposed = true,
+     .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true,
+     .cause = ROLE_REGISTRY_STOPPED},
+    {"stopped by people: no successor", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE,
+     .stopped_by_operator = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
+    {"stopped by people, and isolated: what takes the candidacy is told", HEALTHY_ACTIVE,
+     .stopped_by_operator = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
      .cause = ROLE_ISOLATED},
 
-    {"a read fails while a storage peer is silent or being cut: shared, unchanged", ACTIVE_WELL,
-     .read = PROBE_DOWN, .unsettled = true},
-    {"the store is out of reach, peers agree or are unknown: unchanged", ACTIVE_WELL,
-     .reads = PROBE_DOWN, .write = PROBE_DOWN, .store_ns = 600 * NS_PER_S},
-    {"the same on a Backup", BACKUP_WELL, .reads = PROBE_DOWN, .write = PROBE_DOWN,
+    {"a read fails while a storage peer is silent or being cut: shared, unchanged", HEALTHY_ACTIVE,
+     .registry_probe = PROBE_DOWN, .unsettled = true},
+    {"the store is out of reach, peers agree or are unknown: unchanged", HEALTHY_ACTIVE,
+     .read_probe = PROBE_DOWN, .write_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S},
+    {"the same on a Backup", HEALTHY_BACKUP, .read_probe = PROBE_DOWN, .write_probe = PROBE_DOWN,
      .store_ns = 600 * NS_PER_S},
-    {"another node contradicts it for long enough: yield", ACTIVE_WELL, .reads = PROBE_DOWN,
-     .store_ns = 60 * NS_PER_S, .proved_ns = INTERVAL + TIMEOUT, .priority = STORAGE,
-     .cause = ROLE_STORAGE_LOST},
-    {"not before an attempt here would have ended: what failed all may heal here last", ACTIVE_WELL,
-     .reads = PROBE_DOWN, .store_ns = 600 * NS_PER_S, .proved_ns = INTERVAL + TIMEOUT - 1},
-    {"where nobody listens here a few seconds are enough", ACTIVE_WELL, .reads = PROBE_DOWN,
-     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS, .priority = STORAGE,
-     .cause = ROLE_STORAGE_LOST},
-    {"but no fewer, for it may be a restart", ACTIVE_WELL, .reads = PROBE_DOWN, .refused = true,
-     .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS - 1},
-    {"where attempts hang, a last one must have failed", ACTIVE_WELL, .reads = PROBE_DOWN,
+    {"another node contradicts it for long enough: yield", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+     .store_ns = 60 * NS_PER_S, .proved_ns = INTERVAL_NS + TIMEOUT_NS,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+    {"not before an attempt here would have ended: what failed all may heal here last",
+     HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S,
+     .proved_ns = INTERVAL_NS + TIMEOUT_NS - 1},
+    {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+    {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS - 1},
+    {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
      .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = ROLE_REFUSED_NS + 1, .tried_ns = 2},
-    {"and then counts", ACTIVE_WELL, .reads = PROBE_DOWN, .refused = true, .unsettled = true,
-     .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS + 1, .tried_ns = 1,
-     .priority = STORAGE, .cause = ROLE_STORAGE_LOST},
-    {"nor where attempts hang while a storage peer is silent", ACTIVE_WELL, .reads = PROBE_DOWN,
-     .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = 59 * NS_PER_S,
-     .tried_ns = 1},
-    {"and none where others are refused, too", ACTIVE_WELL, .reads = PROBE_DOWN, .refused = true,
-     .store_ns = 60 * NS_PER_S},
-    {"at most once per forget", ACTIVE_WELL, .reads = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
-     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET - 1},
-    {"and then once more", ACTIVE_WELL, .reads = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
-     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET, .priority = STORAGE,
+    {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .refused = true,
+     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS + 1, .tried_ns = 1,
+     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+    {"nor where attempts hang while a storage peer is silent", HEALTHY_ACTIVE,
+     .read_probe = PROBE_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
+     .proved_ns = 59 * NS_PER_S, .tried_ns = 1},
+    {"and none where others are refused, too", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+     .refused = true, .store_ns = 60 * NS_PER_S},
+    {"at most once per forget", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
+     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS - 1},
+    {"and then once more", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
+     .proved_ns = 60 * NS_PER_S, .yielded_ns = FORGET_NS, .priority = PRIORITY_STORAGE_DOWN,
      .cause = ROLE_STORAGE_LOST},
-    {"a Backup that alone cannot reach the store is not eligible", BACKUP_WELL, .reads = PROBE_DOWN,
-     .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .yielded_ns = 1, .priority = STORAGE,
-     .cause = ROLE_STORAGE_LOST},
-    {"any shared probe that is required counts", ACTIVE_WELL, .shared = PROBE_DOWN,
-     .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .priority = STORAGE,
+    {"a Backup that alone cannot reach the store is not eligible", HEALTHY_BACKUP,
+     .read_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S,
+     .yielded_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+    {"any shared probe that is required counts", HEALTHY_ACTIVE, .shared_probe = PROBE_DOWN,
+     .store_ns = 60 * NS_PER_S, .proved_ns = 60 * NS_PER_S, .priority = PRIORITY_STORAGE_DOWN,
      .cause = ROLE_STORAGE_LOST},
 
-    {"writes fail, reads work: read-only after readonly_hold", ACTIVE_WELL, .write = PROBE_DOWN,
-     .store_ns = READONLY_HOLD, .readonly = true},
-    {"not before", ACTIVE_WELL, .write = PROBE_DOWN, .store_ns = READONLY_HOLD - 1},
-    {"nor while reads wait for a peer that has just fallen silent", ACTIVE_WELL,
-     .write = PROBE_DOWN, .store_ns = READONLY_HOLD, .read = PROBE_DOWN, .unsettled = true},
-    {"its silence alone is no reason to wait", ACTIVE_WELL, .write = PROBE_DOWN,
-     .store_ns = READONLY_HOLD, .unsettled = true, .readonly = true},
-    {"after an outage of all, reads came back first: not before, either", ACTIVE_WELL,
-     .write = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD - 1},
-    {"and then, if writes still fail", ACTIVE_WELL, .write = PROBE_DOWN, .store_ns = 60 * NS_PER_S,
-     .reads_ns = READONLY_HOLD, .readonly = true},
-    {"where it does not run, too: its next start is read-only", BACKUP_WELL, .write = PROBE_DOWN,
-     .store_ns = READONLY_HOLD, .readonly = true},
-    {"on_store_readonly = keep", ACTIVE_WELL, .write = PROBE_DOWN, .store_ns = READONLY_HOLD,
-     .on_readonly = ROLE_ON_STORE_KEEP, .was_readonly = true},
-    {"on_store_readonly = stop", ACTIVE_WELL, .write = PROBE_DOWN, .store_ns = READONLY_HOLD,
-     .on_readonly = ROLE_ON_STORE_STOP, .run = false, .store_stop = true},
-    {"healed: back after readonly_hold", ACTIVE_WELL, .was_readonly = true,
-     .store_ns = READONLY_HOLD},
-    {"healed, not before", ACTIVE_WELL, .was_readonly = true, .store_ns = READONLY_HOLD - 1,
+    {"writes fail, reads work: read-only after readonly_hold", HEALTHY_ACTIVE,
+     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
+    {"not before", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS - 1},
+    {"nor while reads wait for a peer that has just fallen silent", HEALTHY_ACTIVE,
+     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .registry_probe = PROBE_DOWN,
+     .unsettled = true},
+    {"its silence alone is no reason to wait", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .store_ns = READONLY_HOLD_NS, .unsettled = true, .readonly = true},
+    {"after an outage of all, reads came back first: not before, either", HEALTHY_ACTIVE,
+     .write_probe = PROBE_DOWN, .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD_NS - 1},
+    {"and then, if writes still fail", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .store_ns = 60 * NS_PER_S, .reads_ns = READONLY_HOLD_NS, .readonly = true},
+    {"where it does not run, too: its next start is read-only", HEALTHY_BACKUP,
+     .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
+    {"on_store_readonly = keep", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORE_KEEP, .was_readonly = true},
+    {"on_store_readonly = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORE_STOP, .run = false,
+     .store_stop = true},
+    {"healed: back after readonly_hold", HEALTHY_ACTIVE, .was_readonly = true,
+     .store_ns = READONLY_HOLD_NS},
+    {"healed, not before", HEALTHY_ACTIVE, .was_readonly = true, .store_ns = READONLY_HOLD_NS - 1,
      .readonly = true},
-    {"nor while a peer of the store has just fallen silent", ACTIVE_WELL, .was_readonly = true,
-     .store_ns = READONLY_HOLD, .unsettled = true, .readonly = true},
-    {"writes UNKNOWN turn nothing", ACTIVE_WELL, .write = PROBE_UNKNOWN, .was_readonly = true,
-     .readonly = true},
-    {"nor to read-only", ACTIVE_WELL, .write = PROBE_UNKNOWN},
-    {"writes are told by nobody, people disabled it: back after readonly_hold", ACTIVE_WELL,
-     .write = PROBE_NOT_APPLICABLE, .was_readonly = true, .store_ns = READONLY_HOLD},
-    {"disabled, not before", ACTIVE_WELL, .write = PROBE_NOT_APPLICABLE, .was_readonly = true,
-     .store_ns = READONLY_HOLD - 1, .readonly = true},
-    {"reads fail, too: what was read-only stays so", ACTIVE_WELL, .write = PROBE_DOWN,
-     .reads = PROBE_DOWN, .was_readonly = true, .readonly = true},
-    {"and what was not does not turn", ACTIVE_WELL, .write = PROBE_DOWN, .reads = PROBE_DOWN},
-    {"on_store_down = stop", ACTIVE_WELL, .write = PROBE_DOWN, .reads = PROBE_DOWN,
+    {"nor while a peer of the store has just fallen silent", HEALTHY_ACTIVE, .was_readonly = true,
+     .store_ns = READONLY_HOLD_NS, .unsettled = true, .readonly = true},
+    {"writes UNKNOWN turn nothing", HEALTHY_ACTIVE, .write_probe = PROBE_UNKNOWN,
+     .was_readonly = true, .readonly = true},
+    {"nor to read-only", HEALTHY_ACTIVE, .write_probe = PROBE_UNKNOWN},
+    {"writes are told by nobody, people disabled it: back after readonly_hold", HEALTHY_ACTIVE,
+     .write_probe = PROBE_NOT_APPLICABLE, .was_readonly = true, .store_ns = READONLY_HOLD_NS},
+    {"disabled, not before", HEALTHY_ACTIVE, .write_probe = PROBE_NOT_APPLICABLE,
+     .was_readonly = true, .store_ns = READONLY_HOLD_NS - 1, .readonly = true},
+    {"reads fail, too: what was read-only stays so", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .read_probe = PROBE_DOWN, .was_readonly = true, .readonly = true},
+    {"and what was not does not turn", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
+     .read_probe = PROBE_DOWN},
+    {"on_store_down = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN, .read_probe = PROBE_DOWN,
      .on_down = ROLE_ON_STORE_STOP, .run = false, .store_stop = true},
-    {"on_store_down = stop, after the hold", ACTIVE_WELL, .reads = PROBE_DOWN,
-     .store_ns = READONLY_HOLD - 1, .on_down = ROLE_ON_STORE_STOP},
-    {"stopped for the store's sake: runs as soon as reads work", ACTIVE_WELL, .write = PROBE_DOWN,
-     .store_ns = NS_PER_S, .was_stopped = true, .on_down = ROLE_ON_STORE_STOP},
-    {"stopped, and the store is UNKNOWN: stays stopped", ACTIVE_WELL, .write = PROBE_UNKNOWN,
-     .reads = PROBE_UNKNOWN, .was_stopped = true, .run = false, .store_stop = true},
+    {"on_store_down = stop, after the hold", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
+     .store_ns = READONLY_HOLD_NS - 1, .on_down = ROLE_ON_STORE_STOP},
+    {"stopped for the store's sake: runs as soon as reads work", HEALTHY_ACTIVE,
+     .write_probe = PROBE_DOWN, .store_ns = NS_PER_S, .was_stopped = true,
+     .on_down = ROLE_ON_STORE_STOP},
+    {"stopped, and the store is UNKNOWN: stays stopped", HEALTHY_ACTIVE,
+     .write_probe = PROBE_UNKNOWN, .read_probe = PROBE_UNKNOWN, .was_stopped = true, .run = false,
+     .store_stop = true},
 
-    {"every peer failed the same way within forget: stays", ACTIVE_WELL, .service = REGISTRY_FAILED,
-     .peers = "fff", .cause = ROLE_FAILED_EVERYWHERE},
-    {"those who are silent or out do not count for that", ACTIVE_WELL, .service = REGISTRY_FAILED,
-     .peers = "fso", .cause = ROLE_FAILED_EVERYWHERE},
-    {"one that has not failed may try", ACTIVE_WELL, .service = REGISTRY_FAILED, .peers = "ffw",
-     .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
-    {"nobody else is there: says so, and stays all the same", ACTIVE_WELL,
-     .service = REGISTRY_FAILED, .peers = "sso", .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
-    {"a Backup that failed ranks last, whoever else failed", BACKUP_WELL,
-     .service = REGISTRY_FAILED, .peers = "fff", .priority = FAILED, .cause = ROLE_REGISTRY_FAILED},
+    {"every peer failed the same way within forget: stays", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_FAILED, .peers = "fff", .cause = ROLE_FAILED_EVERYWHERE},
+    {"those who are silent or out do not count for that", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_FAILED, .peers = "fso", .cause = ROLE_FAILED_EVERYWHERE},
+    {"one that has not failed may try", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,
+     .peers = "ffw", .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
+    {"nobody else is there: says so, and stays all the same", HEALTHY_ACTIVE,
+     .registry_state = REGISTRY_FAILED, .peers = "sso", .priority = PRIORITY_FAILED,
+     .cause = ROLE_REGISTRY_FAILED},
+    {"a Backup that failed ranks last, whoever else failed", HEALTHY_BACKUP,
+     .registry_state = REGISTRY_FAILED, .peers = "fff", .priority = PRIORITY_FAILED,
+     .cause = ROLE_REGISTRY_FAILED},
 
-    {"isolated, no gateway: hold", ACTIVE_WELL, .alone = true},
-    {"isolated, the gateway answers: hold", ACTIVE_WELL, .alone = true, .gateway = PROBE_UP},
-    {"isolated, the gateway is silent: release", ACTIVE_WELL, .alone = true, .gateway = PROBE_DOWN,
+    {"isolated, no gateway: hold", HEALTHY_ACTIVE, .alone = true},
+    {"isolated, the gateway answers: hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_UP},
+    {"isolated, the gateway is silent: release", HEALTHY_ACTIVE, .alone = true,
+     .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_ISOLATED},
+    {"isolated, on a Backup: not eligible", HEALTHY_BACKUP, .alone = true, .gateway = PROBE_DOWN,
      .candidate = false, .cause = ROLE_ISOLATED},
-    {"isolated, on a Backup: not eligible", BACKUP_WELL, .alone = true, .gateway = PROBE_DOWN,
-     .candidate = false, .cause = ROLE_ISOLATED},
-    {"the gateway is silent, but others are heard: nothing", ACTIVE_WELL, .gateway = PROBE_DOWN},
-    {"on_isolated = release: whatever the gateway says", ACTIVE_WELL, .alone = true,
+    {"the gateway is silent, but others are heard: nothing", HEALTHY_ACTIVE, .gateway = PROBE_DOWN},
+    {"on_isolated = release: whatever the gateway says", HEALTHY_ACTIVE, .alone = true,
      .gateway = PROBE_UP, .on_isolated = ROLE_ON_ISOLATED_RELEASE, .candidate = false,
      .cause = ROLE_ISOLATED},
-    {"on_isolated = hold", ACTIVE_WELL, .alone = true, .gateway = PROBE_DOWN,
+    {"on_isolated = hold", HEALTHY_ACTIVE, .alone = true, .gateway = PROBE_DOWN,
      .on_isolated = ROLE_ON_ISOLATED_HOLD},
 
-    {"drained: not eligible", BACKUP_WELL, .mode = ROLE_MODE_DRAINED, .candidate = false,
+    {"drained: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_DRAINED, .candidate = false,
      .cause = ROLE_DRAINED},
-    {"in maintenance: not eligible", BACKUP_WELL, .mode = ROLE_MODE_MAINTENANCE, .candidate = false,
-     .cause = ROLE_MAINTENANCE},
-    {"to be drained: holds until another one is ready", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED},
-    {"and then hands over", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED, .handover = ROLE_HANDOVER_GIVE,
-     .candidate = false, .cause = ROLE_HANDING_OVER},
-    {"forced: resigns, whoever is there", ACTIVE_WELL, .mode = ROLE_MODE_DRAINED, .forced = true,
+    {"in maintenance: not eligible", HEALTHY_BACKUP, .mode = ROLE_MODE_MAINTENANCE,
+     .candidate = false, .cause = ROLE_MAINTENANCE},
+    {"to be drained: holds until another one is ready", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED},
+    {"and then hands over", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED,
+     .handover = ROLE_HANDOVER_GIVE, .candidate = false, .cause = ROLE_HANDING_OVER},
+    {"forced: resigns, whoever is there", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED, .forced = true,
      .candidate = false, .cause = ROLE_DRAINED},
-    {"the successor gets ready", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE, .run = true},
-    {"unless it is not eligible", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE, .other = PROBE_DOWN,
-     .priority = WORKS, .cause = ROLE_REQUIREMENT_DOWN},
-    {"unless it was forced there", BACKUP_WELL, .handover = ROLE_HANDOVER_TAKE, .imposed = true,
-     .other = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN, .run = true},
-    {"where it stays although it is not well", ACTIVE_WELL, .imposed = true, .other = PROBE_DOWN,
-     .cause = ROLE_REQUIREMENT_DOWN},
-    {"but not where nobody is heard", ACTIVE_WELL, .imposed = true, .alone = true,
+    {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE, .run = true},
+    {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE,
+     .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED, .cause = ROLE_REQUIREMENT_DOWN},
+    {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE, .imposed = true,
+     .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN, .run = true},
+    {"where it stays although it is not well", HEALTHY_ACTIVE, .imposed = true,
+     .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN},
+    {"but not where nobody is heard", HEALTHY_ACTIVE, .imposed = true, .alone = true,
      .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_ISOLATED},
-    {"one whose successor is not seen to serve takes it back", BACKUP_WELL,
+    {"one whose successor is not seen to serve takes it back", HEALTHY_BACKUP,
      .handover = ROLE_HANDOVER_RETURN, .run = true},
-    {"even if it was to be drained", BACKUP_WELL, .handover = ROLE_HANDOVER_RETURN,
+    {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_RETURN,
      .mode = ROLE_MODE_DRAINED, .run = true},
-    {"the others step aside meanwhile", BACKUP_WELL, .handover = ROLE_HANDOVER_ELSEWHERE,
-     .priority = WORKS, .cause = ROLE_STEPPING_ASIDE},
+    {"the others step aside meanwhile", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_ELSEWHERE,
+     .priority = PRIORITY_DEGRADED, .cause = ROLE_STEPPING_ASIDE},
 };
 #pragma GCC diagnostic pop
 
@@ -331,8 +351,8 @@ static struct role_shared_probe shared_of(const struct row *row, enum probe_heal
         .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
         .is_up_elsewhere = row->proved_ns > 0,
         .contradicted_since = {row->proved_ns > 0 ? NOW - row->proved_ns : 0},
-        .interval_ns = INTERVAL,
-        .timeout_ns = TIMEOUT,
+        .interval_ns = INTERVAL_NS,
+        .timeout_ns = TIMEOUT_NS,
         .is_refused = row->refused,
         .is_hanging = row->hanging,
     };
@@ -354,38 +374,40 @@ static void add_peers(struct role_evidence *evidence, const char *letters)
 static struct role_recovery past;
 
 /* The memory of a node that has just begun. */
-static struct role_memory fresh(void)
+static struct role_memory fresh_memory(void)
 {
     past = (struct role_recovery){.retried_at = {0}};
     return (struct role_memory){.startup_hold_over = false};
 }
 
-static struct role_evidence evidence_of(const struct row *row)
+static struct role_evidence make_evidence(const struct row *row)
 {
     const struct monotime started = {row->age_ns > 0 ? NOW - row->age_ns : 0};
     struct role_evidence evidence = {
         .requirement_count = 4,
         .requirements =
             {
-                {.health = row->other, .scope = PROBE_SCOPE_LOCAL, .registry = ROLE_NO_REGISTRY},
-                {.health = row->storage, .is_storage = true, .registry = ROLE_NO_REGISTRY},
-                {.health = row->shared,
+                {.health = row->other_probe,
+                 .scope = PROBE_SCOPE_LOCAL,
+                 .registry = ROLE_NO_REGISTRY},
+                {.health = row->storage_probe, .is_storage = true, .registry = ROLE_NO_REGISTRY},
+                {.health = row->shared_probe,
                  .scope = PROBE_SCOPE_SHARED,
                  .is_storage = true,
                  .registry = ROLE_NO_REGISTRY,
-                 .shared = shared_of(row, row->shared)},
-                {.health = row->read,
+                 .shared = shared_of(row, row->shared_probe)},
+                {.health = row->registry_probe,
                  .reads_storage = true,
                  .storage_in_doubt = row->in_doubt,
                  .fault = row->fault,
                  .registry = 0},
             },
         .registry_count = 1,
-        .registries = {{&past, !row->launcher_away, row->lost, row->unreadable, row->service,
-                        started, START, row->told_to_stop}},
+        .registries = {{&past, !row->launcher_down, row->lost, row->unreadable, row->registry_state,
+                        started, START_TIMEOUT_NS, row->stopped_by_operator}},
         .store_count = 2,
-        .stores = {{ROLE_STORE_WRITE, shared_of(row, row->write)},
-                   {ROLE_STORE_READ, shared_of(row, row->reads)}},
+        .stores = {{ROLE_STORE_WRITE, shared_of(row, row->write_probe)},
+                   {ROLE_STORE_READ, shared_of(row, row->read_probe)}},
         .store_unsettled = row->unsettled,
         .is_alone = row->alone,
         .gateway = row->gateway,
@@ -396,8 +418,9 @@ static struct role_evidence evidence_of(const struct row *row)
         .is_forced = row->forced,
         .handover = row->handover,
         .is_pinned = row->imposed,
-        .probing_since = {NOW - row->asked_ns},
-        .policy = {HOLD, FORGET, READONLY_HOLD, row->on_readonly, row->on_down, row->on_isolated},
+        .probing_since = {NOW - row->uptime_ns},
+        .policy = {STARTUP_HOLD_NS, FORGET_NS, READONLY_HOLD_NS, row->on_readonly, row->on_down,
+                   row->on_isolated},
     };
 
     if (row->reads_ns > 0)
@@ -407,7 +430,7 @@ static struct role_evidence evidence_of(const struct row *row)
     return evidence;
 }
 
-static struct role_memory memory_of(const struct row *row)
+static struct role_memory make_memory(const struct row *row)
 {
     struct role_memory memory = {.readonly = row->was_readonly, .store_stop = row->was_stopped};
 
@@ -423,8 +446,8 @@ static struct role_memory memory_of(const struct row *row)
 
 static void check_row(const struct row *row)
 {
-    const struct role_evidence evidence = evidence_of(row);
-    struct role_memory memory = memory_of(row);
+    const struct role_evidence evidence = make_evidence(row);
+    struct role_memory memory = make_memory(row);
 
     const struct role_verdict got = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     if (got.candidate != row->candidate || got.priority != row->priority ||
@@ -441,72 +464,76 @@ static void check_row(const struct row *row)
                  got.restart_mask, got.retry_mask, got.run, got.readonly, got.store_stop);
 }
 
-static void every_row_of_the_model(void **unused)
+static void verdict_matches_each_rule(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_row(&rows[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        check_row(&rows[i]);
 }
 
 /* A crash loop from its first failure until the node is eligible again, and again. */
-static void a_failure_is_remembered_then_tried_again(void **unused)
+static void failed_registry_is_retried_after_forget_time(void **unused)
 {
     const struct row *crash_loop = NULL;
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (rows[at].service == REGISTRY_FAILED)
-            crash_loop = &rows[at];
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (rows[i].registry_state == REGISTRY_FAILED)
+            crash_loop = &rows[i];
     assert_non_null(crash_loop);
-    const struct role_evidence evidence = evidence_of(crash_loop);
+    const struct role_evidence evidence = make_evidence(crash_loop);
 
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
-    assert_int_equal(verdict.priority, FAILED);
-    assert_int_equal(verdict.next_check.ns, NOW + FORGET);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET - 1});
-    assert_int_equal(verdict.priority, FAILED);
+    assert_int_equal(verdict.priority, PRIORITY_FAILED);
+    assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS);
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS - 1});
+    assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.retry_mask, 0);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET});
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 1);
     /* The launcher has not answered yet: its old report is no new failure. */
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET + 1});
+    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS + 1});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 0);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET + START});
-    assert_int_equal(verdict.priority, FAILED);
-    assert_int_equal(verdict.next_check.ns, NOW + FORGET + START + FORGET);
+    verdict =
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
+    assert_int_equal(verdict.priority, PRIORITY_FAILED);
+    assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
 }
 
 /* It is as if it had never failed, and what the launcher still reports is no new failure. */
-static void people_may_forgive_a_failure(void **unused)
+static void operator_can_clear_a_failure(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
     struct role_recovery another = {.retried_at = {0}};
 
     (void)unused;
-    row.service = REGISTRY_FAILED;
-    const struct role_evidence evidence = evidence_of(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority, FAILED);
+    row.registry_state = REGISTRY_FAILED;
+    const struct role_evidence evidence = make_evidence(&row);
+    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority,
+                     PRIORITY_FAILED);
     role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* another one */
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).priority,
-                     FAILED);
+                     PRIORITY_FAILED);
     role_clear_failure(&memory, &past, (struct monotime){NOW + 1});
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).priority,
                      PRIORITY);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + START}).priority,
-                     PRIORITY);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1 + START}).priority,
-                     FAILED);
+    assert_int_equal(
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + START_TIMEOUT_NS}).priority,
+        PRIORITY);
+    assert_int_equal(
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + 1 + START_TIMEOUT_NS}).priority,
+        PRIORITY_FAILED);
 }
 
 /* Of two that follow, the second one failed, and it is the one that is named. */
-static void the_one_that_failed_is_named(void **unused)
+static void verdict_identifies_failed_registry(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[0]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.registry_count = 2;
@@ -520,15 +547,15 @@ static void the_one_that_failed_is_named(void **unused)
 }
 
 /* Whoever failed while a storage peer was silent has its time to be seen to work again. */
-static void what_was_unsettled_settles(void **unused)
+static void restart_waits_until_storage_has_settled(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     row.unsettled = true;
-    row.read = PROBE_DOWN;
-    struct role_evidence evidence = evidence_of(&row);
+    row.registry_probe = PROBE_DOWN;
+    struct role_evidence evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).restart_mask, 0);
     evidence.store_unsettled = false;
     const struct role_verdict verdict =
@@ -540,13 +567,13 @@ static void what_was_unsettled_settles(void **unused)
         1);
 }
 
-static void the_store_is_to_blame_unless_it_was_seen_to_work(void **unused)
+static void storage_is_suspected_unless_seen_working(void **unused)
 {
     static const struct {
         const char *rule;
-        struct role_store_backend behind;
+        struct role_store_backend storage;
         bool doubt;
-    } doubts[] = {
+    } cases[] = {
         {"down", {PROBE_DOWN, {1}, {1}, {0}}, true},
         {"not known", {PROBE_UNKNOWN, {1}, {1}, {0}}, true},
         {"not read since this one began to fail", {PROBE_UP, {1}, {99 * NS_PER_S}, {0}}, true},
@@ -560,27 +587,27 @@ static void the_store_is_to_blame_unless_it_was_seen_to_work(void **unused)
     };
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(doubts); at++)
-        if (role_store_in_doubt(&doubts[at].behind, (struct monotime){100 * NS_PER_S}, 7 * NS_PER_S,
-                                (struct monotime){110 * NS_PER_S}) != doubts[at].doubt)
-            fail_msg("%s", doubts[at].rule);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+        if (role_store_in_doubt(&cases[i].storage, (struct monotime){100 * NS_PER_S}, 7 * NS_PER_S,
+                                (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
+            fail_msg("%s", cases[i].rule);
 }
 
 /* Degraded nodes keep their order, the three best ones apart, and never leave the band. */
-static void the_band_keeps_the_order(void **unused)
+static void degraded_priorities_keep_node_order(void **unused)
 {
     const struct row row = rows[2]; /* a required local probe DOWN */
     uint8_t last = VRRP_PRIORITY_DEGRADED_MAX + 1;
 
     (void)unused;
     assert_int_equal(row.cause, ROLE_REQUIREMENT_DOWN);
-    for (size_t betters = 0; betters < SETTINGS_NODES; betters++) {
-        struct role_evidence evidence = evidence_of(&row);
-        struct role_memory memory = fresh();
-        evidence.higher_priority_nodes = betters;
+    for (size_t better_nodes = 0; better_nodes < SETTINGS_NODES; better_nodes++) {
+        struct role_evidence evidence = make_evidence(&row);
+        struct role_memory memory = fresh_memory();
+        evidence.higher_priority_nodes = better_nodes;
         const struct role_verdict verdict =
             role_evaluate(&evidence, &memory, (struct monotime){NOW});
-        assert_true(betters < 3 ? verdict.priority < last : verdict.priority <= last);
+        assert_true(better_nodes < 3 ? verdict.priority < last : verdict.priority <= last);
         assert_in_range(verdict.priority, VRRP_PRIORITY_ORPHANED + 1, VRRP_PRIORITY_DEGRADED_MAX);
         last = verdict.priority;
     }
@@ -588,8 +615,8 @@ static void the_band_keeps_the_order(void **unused)
 
 static void a_witness_is_never_a_candidate(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[0]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.is_witness = true;
@@ -598,10 +625,10 @@ static void a_witness_is_never_a_candidate(void **unused)
     assert_int_equal(verdict.cause, ROLE_WITNESS);
 }
 
-static void who_has_a_rival_is_no_candidate_and_runs_nothing(void **unused)
+static void other_vrrp_daemon_blocks_candidacy(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[0]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.state = VRRP_ACTIVE;
@@ -617,23 +644,23 @@ static void who_has_a_rival_is_no_candidate_and_runs_nothing(void **unused)
 }
 
 /* One success is none yet for a probe that is DOWN; nor has the outage lasted for ever then. */
-static void a_first_success_turns_nothing_read_only(void **unused)
+static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[1]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.stores[0].shared =
-        (struct role_shared_probe){.health = PROBE_DOWN, .changed = {NOW - READONLY_HOLD + 1}};
+        (struct role_shared_probe){.health = PROBE_DOWN, .changed = {NOW - READONLY_HOLD_NS + 1}};
     assert_false(role_evaluate(&evidence, &memory, (struct monotime){NOW}).readonly);
     assert_true(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
 }
 
 /* No network of this host holds the addresses: another holder, in that network, would not be heard. */
-static void a_guessed_interface_makes_no_second_holder(void **unused)
+static void guessed_interface_causes_no_split_brain(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[1]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.state = VRRP_BACKUP;
@@ -660,10 +687,10 @@ static void a_guessed_interface_makes_no_second_holder(void **unused)
 }
 
 /* Nothing changes by itself; but where it runs is the election's to say, and people's word counts. */
-static void a_pause_keeps_what_was_judged(void **unused)
+static void pause_freezes_verdict(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[1]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
@@ -696,10 +723,10 @@ static void a_pause_keeps_what_was_judged(void **unused)
 }
 
 /* What is down in the first seconds after a boot must not last as long as the pause does. */
-static void a_pause_that_was_there_first_waits_until_all_is_well(void **unused)
+static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[1]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
@@ -723,10 +750,10 @@ static void a_pause_that_was_there_first_waits_until_all_is_well(void **unused)
 }
 
 /* What was down when people paused stays as it was: nothing moves because it heals. */
-static void a_pause_keeps_what_was_bad_before(void **unused)
+static void pause_freezes_earlier_failure(void **unused)
 {
-    struct role_evidence evidence = evidence_of(&rows[1]);
-    struct role_memory memory = fresh();
+    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
@@ -738,15 +765,15 @@ static void a_pause_keeps_what_was_bad_before(void **unused)
 }
 
 /* It stays until it has worked; what it tried once is not tried again while it is away. */
-static void a_yield_lasts_while_its_reason_does(void **unused)
+static void yields_once_while_storage_is_unreachable(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
-    row.reads = PROBE_DOWN;
+    row.read_probe = PROBE_DOWN;
     row.proved_ns = 60 * NS_PER_S;
-    struct role_evidence evidence = evidence_of(&row);
+    struct role_evidence evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
                      ROLE_STORAGE_LOST);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).cause,
@@ -760,26 +787,26 @@ static void a_yield_lasts_while_its_reason_does(void **unused)
 }
 
 /* It is looked at again when a wait is over, though nothing happens then. */
-static void waits_end_by_themselves(void **unused)
+static void schedules_reevaluation_when_wait_ends(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
-    row.write = PROBE_DOWN;
+    row.write_probe = PROBE_DOWN;
     row.store_ns = NS_PER_S;
-    struct role_evidence evidence = evidence_of(&row);
+    struct role_evidence evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
-                     NOW - NS_PER_S + READONLY_HOLD);
+                     NOW - NS_PER_S + READONLY_HOLD_NS);
     row.proved_ns = NS_PER_S;
-    row.store_ns = READONLY_HOLD;
-    evidence = evidence_of(&row);
+    row.store_ns = READONLY_HOLD_NS;
+    evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
-                     NOW - row.proved_ns + INTERVAL + TIMEOUT);
+                     NOW - row.proved_ns + INTERVAL_NS + TIMEOUT_NS);
 }
 
 /* What others say is dated when it is heard: it may be older by that. */
-static void only_what_began_later_contradicts(void **unused)
+static void only_later_peer_success_contradicts_failure(void **unused)
 {
     const struct monotime failed = {NOW};
 
@@ -791,15 +818,15 @@ static void only_what_began_later_contradicts(void **unused)
 }
 
 /* Somebody may be repairing what fails on every node. */
-static void what_fails_everywhere_is_tried_again(void **unused)
+static void registry_failing_everywhere_is_retried(void **unused)
 {
     struct row row = rows[1];
-    struct role_memory memory = fresh();
+    struct role_memory memory = fresh_memory();
 
     (void)unused;
-    row.service = REGISTRY_FAILED;
+    row.registry_state = REGISTRY_FAILED;
     row.peers = "fff";
-    const struct role_evidence evidence = evidence_of(&row);
+    const struct role_evidence evidence = make_evidence(&row);
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.failed_mask, 1);
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
@@ -812,14 +839,14 @@ static void what_fails_everywhere_is_tried_again(void **unused)
 }
 
 /* Once it has served for some time again, and not only when the failure is forgotten. */
-static void what_was_mended_has_not_failed(void **unused)
+static void recovery_clears_failure(void **unused)
 {
     struct row row = rows[1];
 
     (void)unused;
-    row.failed_ns = FORGET;
-    struct role_memory memory = memory_of(&row);
-    struct role_evidence evidence = evidence_of(&row);
+    row.failed_ns = FORGET_NS;
+    struct role_memory memory = make_memory(&row);
+    struct role_evidence evidence = make_evidence(&row);
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
     evidence.registries[0].is_healthy = true;
@@ -829,18 +856,18 @@ static void what_was_mended_has_not_failed(void **unused)
 }
 
 /* There is nobody to take over from the last node, or from the only one. */
-static void the_last_node_tries_again(void **unused)
+static void last_node_retries_failed_registry(void **unused)
 {
     static const char *const others[] = {"", "sso"};
 
     (void)unused;
-    for (size_t at = 0; at < 2; at++) {
+    for (size_t i = 0; i < 2; i++) {
         struct row row = rows[1];
-        struct role_memory memory = fresh();
+        struct role_memory memory = fresh_memory();
 
-        row.service = REGISTRY_FAILED;
-        row.peers = others[at];
-        const struct role_evidence evidence = evidence_of(&row);
+        row.registry_state = REGISTRY_FAILED;
+        row.peers = others[i];
+        const struct role_evidence evidence = make_evidence(&row);
         assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).failed_mask, 1);
         assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).retry_mask,
                          1);
@@ -852,26 +879,26 @@ static void the_last_node_tries_again(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_row_of_the_model),
-        cmocka_unit_test(a_failure_is_remembered_then_tried_again),
-        cmocka_unit_test(people_may_forgive_a_failure),
-        cmocka_unit_test(the_one_that_failed_is_named),
-        cmocka_unit_test(what_was_unsettled_settles),
-        cmocka_unit_test(the_store_is_to_blame_unless_it_was_seen_to_work),
-        cmocka_unit_test(the_band_keeps_the_order),
-        cmocka_unit_test(a_first_success_turns_nothing_read_only),
-        cmocka_unit_test(a_guessed_interface_makes_no_second_holder),
-        cmocka_unit_test(a_pause_keeps_what_was_judged),
-        cmocka_unit_test(a_pause_that_was_there_first_waits_until_all_is_well),
-        cmocka_unit_test(a_pause_keeps_what_was_bad_before),
-        cmocka_unit_test(a_yield_lasts_while_its_reason_does),
-        cmocka_unit_test(waits_end_by_themselves),
-        cmocka_unit_test(only_what_began_later_contradicts),
-        cmocka_unit_test(what_fails_everywhere_is_tried_again),
-        cmocka_unit_test(what_was_mended_has_not_failed),
-        cmocka_unit_test(the_last_node_tries_again),
+        cmocka_unit_test(verdict_matches_each_rule),
+        cmocka_unit_test(failed_registry_is_retried_after_forget_time),
+        cmocka_unit_test(operator_can_clear_a_failure),
+        cmocka_unit_test(verdict_identifies_failed_registry),
+        cmocka_unit_test(restart_waits_until_storage_has_settled),
+        cmocka_unit_test(storage_is_suspected_unless_seen_working),
+        cmocka_unit_test(degraded_priorities_keep_node_order),
+        cmocka_unit_test(first_write_success_does_not_skip_readonly_hold),
+        cmocka_unit_test(guessed_interface_causes_no_split_brain),
+        cmocka_unit_test(pause_freezes_verdict),
+        cmocka_unit_test(pause_at_startup_freezes_only_once_healthy),
+        cmocka_unit_test(pause_freezes_earlier_failure),
+        cmocka_unit_test(yields_once_while_storage_is_unreachable),
+        cmocka_unit_test(schedules_reevaluation_when_wait_ends),
+        cmocka_unit_test(only_later_peer_success_contradicts_failure),
+        cmocka_unit_test(registry_failing_everywhere_is_retried),
+        cmocka_unit_test(recovery_clears_failure),
+        cmocka_unit_test(last_node_retries_failed_registry),
         cmocka_unit_test(a_witness_is_never_a_candidate),
-        cmocka_unit_test(who_has_a_rival_is_no_candidate_and_runs_nothing),
+        cmocka_unit_test(other_vrrp_daemon_blocks_candidacy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,15 +11,15 @@
 #include "base/macro.h"
 #include "supervisord/policy/role.h"
 
-#define NODES  4
-#define S      NS_PER_S
-#define BEGIN  (1000 * S)
-#define FORGET (300 * S)
-#define START  (10 * S)
-#define FAULT  (BEGIN + 60 * S)
-#define CURE   (FAULT + 3000 * S)
-#define END    (CURE + 600 * S)
-#define FALL   3 /* seconds until the registry's probe is DOWN, or UP again */
+#define NODES            4
+#define S                NS_PER_S
+#define START_NS         (1000 * S)
+#define FORGET_NS        (300 * S)
+#define START_TIMEOUT_NS (10 * S)
+#define FAULT_NS         (START_NS + 60 * S)
+#define REPAIR_NS        (FAULT_NS + 3000 * S)
+#define END_NS           (REPAIR_NS + 600 * S)
+#define FALL_S           3 /* seconds until the registry's probe is DOWN, or UP again */
 
 struct row {
     const char *rule;
@@ -30,35 +30,36 @@ struct row {
     bool has_second; /* another registry, which serves, follows the address */
     bool preempt;
     bool active_dies; /* the second holder, while the fault lasts */
-    unsigned moves;
+    unsigned failovers;
 };
 
 static const struct row rows[] = {
     {"reads fail, nobody can ask the storage: one other node tries", PROBE_FAULT_READ_FAILS,
-     .moves = 1},
-    {"with preemption, too", PROBE_FAULT_READ_FAILS, .preempt = true, .moves = 1},
-    {"reads hang", PROBE_FAULT_READ_HANGS, .moves = 1},
-    {"reads fail though the store is read", PROBE_FAULT_READ_FAILS, .has_store = true, .moves = 1},
+     .failovers = 1},
+    {"with preemption, too", PROBE_FAULT_READ_FAILS, .preempt = true, .failovers = 1},
+    {"reads hang", PROBE_FAULT_READ_HANGS, .failovers = 1},
+    {"reads fail though the store is read", PROBE_FAULT_READ_FAILS, .has_store = true,
+     .failovers = 1},
     {"reads fail on one node: the other one serves", PROBE_FAULT_READ_FAILS, .is_local = true,
-     .moves = 1},
+     .failovers = 1},
     {"the one that tried dies: a third holds, and nobody tries again", PROBE_FAULT_READ_FAILS,
-     .active_dies = true, .moves = 2},
+     .active_dies = true, .failovers = 2},
     {"another registry serves at the address: it is not cut", PROBE_FAULT_READ_FAILS,
      .has_second = true},
     {"a cache that does not start: one other node tries", PROBE_FAULT_UNKNOWN, .is_cache = true,
-     .moves = 1},
+     .failovers = 1},
     {"a cache beside another registry", PROBE_FAULT_UNKNOWN, .is_cache = true, .has_second = true},
 };
 
 struct node {
     struct role_memory memory;
-    struct role_recovery past, second;
+    struct role_recovery past, second_past;
     struct role_verdict verdict;
     enum vrrp_state state;
     enum registry_state registry;
     struct monotime started, failed; /* its registry, as it tells others */
     struct monotime since;           /* what the probe sees now has been so */
-    bool seen;                       /* to fail */
+    bool probe_fails;                /* to fail */
     enum probe_health health;
     bool is_dead, was_ready;
 };
@@ -67,18 +68,19 @@ struct model {
     const struct row *row;
     struct node nodes[NODES];
     struct monotime now;
-    unsigned moves, restarts;
+    unsigned failovers, restarts;
 };
 
-static bool is_faulty(const struct model *model, size_t at)
+static bool is_faulty(const struct model *model, size_t node_index)
 {
-    return model->now.ns >= FAULT && model->now.ns < CURE && (!model->row->is_local || at == 0);
+    return model->now.ns >= FAULT_NS && model->now.ns < REPAIR_NS &&
+           (!model->row->is_local || node_index == 0);
 }
 
-static void run_registry(struct model *model, size_t at)
+static void run_registry(struct model *model, size_t node_index)
 {
-    struct node *node = &model->nodes[at];
-    const bool fails = is_faulty(model, at);
+    struct node *node = &model->nodes[node_index];
+    const bool fails = is_faulty(model, node_index);
     const bool runs = node->state == VRRP_ACTIVE;
     const bool gives_up = model->row->is_cache && fails;
 
@@ -97,36 +99,36 @@ static void run_registry(struct model *model, size_t at)
     if (node->registry != REGISTRY_RUNNING)
         return;
     const bool bad = fails && !model->row->is_cache;
-    if (bad != node->seen)
+    if (bad != node->probe_fails)
         node->since = model->now;
-    node->seen = bad;
+    node->probe_fails = bad;
     node->was_ready |= !bad;
     if (!bad && node->health == PROBE_UNKNOWN)
         node->health = PROBE_UP;
-    if (monotime_since(node->since, model->now) >= FALL * S &&
-        monotime_since(node->started, model->now) >= START)
+    if (monotime_since(node->since, model->now) >= FALL_S * S &&
+        monotime_since(node->started, model->now) >= START_TIMEOUT_NS)
         node->health = bad ? PROBE_DOWN : PROBE_UP;
 }
 
 static void add_peers(const struct model *model, size_t self, struct role_evidence *evidence)
 {
-    for (size_t at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
+    for (size_t i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
 
-        if (at != self)
+        if (i != self)
             evidence->peers[evidence->peer_count++] = (struct role_peer){
                 .is_reachable = !node->is_dead,
                 .is_active = node->state == VRRP_ACTIVE,
                 .failed_mask =
-                    node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET,
+                    node->failed.ns != 0 && monotime_since(node->failed, model->now) < FORGET_NS,
                 .ready_mask = node->registry == REGISTRY_RUNNING && node->was_ready,
             };
     }
 }
 
-static void judge(struct model *model, size_t at)
+static void evaluate_node(struct model *model, size_t node_index)
 {
-    struct node *node = &model->nodes[at];
+    struct node *node = &model->nodes[node_index];
     const bool runs = node->state == VRRP_ACTIVE;
     struct role_evidence evidence = {
         .requirement_count = 1,
@@ -139,21 +141,21 @@ static void judge(struct model *model, size_t at)
                         .is_known = true,
                         .state = node->registry,
                         .started = node->started,
-                        .start_timeout_ns = START,
+                        .start_timeout_ns = START_TIMEOUT_NS,
                         .is_healthy = node->health == PROBE_UP &&
                                       monotime_since(node->since, model->now) >= 5 * S,
                         .is_cache = model->row->is_cache},
-                       {.recovery = &node->second,
+                       {.recovery = &node->second_past,
                         .is_known = true,
                         .state = runs ? REGISTRY_RUNNING : REGISTRY_STOPPED}},
         .state = node->state,
-        .priority = (uint8_t)(150 - 10 * at),
-        .higher_priority_nodes = at,
-        .probing_since = {BEGIN - 60 * S},
-        .policy = {.forget_ns = FORGET},
+        .priority = (uint8_t)(150 - 10 * node_index),
+        .higher_priority_nodes = node_index,
+        .probing_since = {START_NS - 60 * S},
+        .policy = {.forget_ns = FORGET_NS},
     };
 
-    add_peers(model, at, &evidence);
+    add_peers(model, node_index, &evidence);
     node->verdict = role_evaluate(&evidence, &node->memory, model->now);
     model->restarts += node->verdict.restart_mask != 0;
     if (node->verdict.recovered_mask != 0)
@@ -167,73 +169,73 @@ static void elect(struct model *model)
 {
     int active = -1, best = -1;
 
-    for (int at = 0; at < NODES; at++) {
-        const struct node *node = &model->nodes[at];
+    for (int i = 0; i < NODES; i++) {
+        const struct node *node = &model->nodes[i];
 
         if (!node->is_dead && node->state == VRRP_ACTIVE)
-            active = at;
+            active = i;
         if (!node->is_dead &&
             (best < 0 || node->verdict.priority > model->nodes[best].verdict.priority))
-            best = at;
+            best = i;
     }
     if (active == best || (active >= 0 && !model->row->preempt &&
                            model->nodes[active].verdict.priority > VRRP_PRIORITY_DEGRADED_MAX))
         return;
-    for (int at = 0; at < NODES; at++)
-        model->nodes[at].state = at == best ? VRRP_ACTIVE : VRRP_BACKUP;
-    model->moves += model->now.ns < CURE; /* with preemption it comes back then */
+    for (int i = 0; i < NODES; i++)
+        model->nodes[i].state = i == best ? VRRP_ACTIVE : VRRP_BACKUP;
+    model->failovers += model->now.ns < REPAIR_NS; /* with preemption it comes back then */
 }
 
-static void check_cure(const struct model *model)
+static void check_recovery(const struct model *model)
 {
-    if (model->now.ns < CURE + 40 * S)
+    if (model->now.ns < REPAIR_NS + 40 * S)
         return;
-    for (size_t at = 0; at < NODES; at++)
-        if (!model->nodes[at].is_dead && model->nodes[at].verdict.cause != ROLE_HEALTHY)
+    for (size_t i = 0; i < NODES; i++)
+        if (!model->nodes[i].is_dead && model->nodes[i].verdict.cause != ROLE_HEALTHY)
             fail_msg("%s: %d s after the cure node %zu says \"%s\"", model->row->rule,
-                     (int)((model->now.ns - CURE) / S), at + 1,
-                     role_cause_text(model->nodes[at].verdict.cause));
+                     (int)((model->now.ns - REPAIR_NS) / S), i + 1,
+                     role_cause_text(model->nodes[i].verdict.cause));
 }
 
 static void tick(struct model *model)
 {
-    for (size_t at = 0; at < NODES; at++) {
-        struct node *node = &model->nodes[at];
+    for (size_t i = 0; i < NODES; i++) {
+        struct node *node = &model->nodes[i];
 
-        if (model->row->active_dies && model->now.ns == FAULT + 600 * S &&
+        if (model->row->active_dies && model->now.ns == FAULT_NS + 600 * S &&
             node->state == VRRP_ACTIVE)
             node->is_dead = true;
         if (node->is_dead)
             node->state = VRRP_BACKUP;
-        run_registry(model, at);
-        judge(model, at);
+        run_registry(model, i);
+        evaluate_node(model, i);
     }
     elect(model);
-    check_cure(model);
+    check_recovery(model);
 }
 
-static void what_all_share_moves_the_address_once(void **unused)
+static void common_fault_causes_only_one_failover(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct model model = {.row = &rows[at], .now = {BEGIN}};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct model model = {.row = &rows[i], .now = {START_NS}};
 
         for (size_t node = 0; node < NODES; node++)
             model.nodes[node].state = node == 0 ? VRRP_ACTIVE : VRRP_BACKUP;
-        for (; model.now.ns < END; model.now.ns += S) {
+        for (; model.now.ns < END_NS; model.now.ns += S) {
             /* A cache that runs goes on: it is looked at when it has to start. */
-            if (rows[at].is_cache && model.now.ns == FAULT)
+            if (rows[i].is_cache && model.now.ns == FAULT_NS)
                 model.nodes[0].registry = REGISTRY_STOPPED;
             tick(&model);
         }
-        if (model.moves != rows[at].moves || model.restarts != 0)
-            fail_msg("%s: %u moves, %u restarts", rows[at].rule, model.moves, model.restarts);
+        if (model.failovers != rows[i].failovers || model.restarts != 0)
+            fail_msg("%s: %u moves, %u restarts", rows[i].rule, model.failovers, model.restarts);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(what_all_share_moves_the_address_once)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(common_fault_causes_only_one_failover)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,8 +9,8 @@
 
 #include "base/macro.h"
 
-#define STANDBY RUN_MODE_ACTIVE_STANDBY
-#define BOTH    RUN_MODE_ACTIVE_ACTIVE
+#define STANDBY       RUN_MODE_ACTIVE_STANDBY
+#define ACTIVE_ACTIVE RUN_MODE_ACTIVE_ACTIVE
 
 static const struct {
     const char *rule;
@@ -19,7 +19,10 @@ static const struct {
     bool wanted;
 } rows[] = {
     {"no election yet: as found", {.mode = STANDBY}, RUN_AS_FOUND, false},
-    {"no election yet, everywhere", {.mode = BOTH, .candidate = true}, RUN_AS_FOUND, false},
+    {"no election yet, everywhere",
+     {.mode = ACTIVE_ACTIVE, .candidate = true},
+     RUN_AS_FOUND,
+     false},
     {"Active: it runs", {.mode = STANDBY, .is_decided = true, .run = true}, RUN_BY_ROLE, true},
     {"Backup: it does not",
      {.mode = STANDBY, .is_decided = true, .candidate = true, .wanted = true},
@@ -46,27 +49,31 @@ static const struct {
      RUN_BY_ROLE,
      false},
     {"everywhere: on a Backup, too",
-     {.mode = BOTH, .is_decided = true, .candidate = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true, .candidate = true},
      RUN_BY_ROLE,
      true},
     {"everywhere: not where nothing may serve",
-     {.mode = BOTH, .is_decided = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: not where the store's state forbids it",
-     {.mode = BOTH, .is_decided = true, .candidate = true, .store_stop = true, .wanted = true},
+     {.mode = ACTIVE_ACTIVE,
+      .is_decided = true,
+      .candidate = true,
+      .store_stop = true,
+      .wanted = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: a drained node finishes its connections",
-     {.mode = BOTH, .is_decided = true, .is_finishing = true, .wanted = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true, .is_finishing = true, .wanted = true},
      RUN_FINISHING,
      true},
     {"but starts no registry for that",
-     {.mode = BOTH, .is_decided = true, .is_finishing = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true, .is_finishing = true},
      RUN_BY_ROLE,
      false},
     {"everywhere: first results are awaited",
-     {.mode = BOTH, .is_decided = true, .in_startup_hold = true, .found_running = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true, .in_startup_hold = true, .found_running = true},
      RUN_AS_FOUND,
      true},
     {"Active-standby does not ask for first results here",
@@ -74,7 +81,7 @@ static const struct {
      RUN_BY_ROLE,
      false},
     {"everywhere: a cold cluster elects who purges first",
-     {.mode = BOTH, .is_decided = true, .candidate = true, .is_electing = true},
+     {.mode = ACTIVE_ACTIVE, .is_decided = true, .candidate = true, .is_electing = true},
      RUN_AWAITS_ELECTION,
      false},
     {"its bundle is awaited",
@@ -115,19 +122,23 @@ static const struct {
      RUN_HANDED_OVER,
      false},
     {"everywhere: one that runs is not stopped for an election",
-     {.mode = BOTH, .is_decided = true, .candidate = true, .is_electing = true, .wanted = true},
+     {.mode = ACTIVE_ACTIVE,
+      .is_decided = true,
+      .candidate = true,
+      .is_electing = true,
+      .wanted = true},
      RUN_BY_ROLE,
      true},
 };
 
-static void it_runs_or_not(void **state)
+static void decides_whether_registry_runs(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        print_message("%s\n", rows[at].rule);
-        const struct run_decision decision = run_policy_evaluate(&rows[at].evidence);
-        assert_int_equal(decision.reason, rows[at].reason);
-        assert_int_equal(decision.wanted, rows[at].wanted);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        print_message("%s\n", rows[i].rule);
+        const struct run_decision decision = run_policy_evaluate(&rows[i].evidence);
+        assert_int_equal(decision.reason, rows[i].reason);
+        assert_int_equal(decision.wanted, rows[i].wanted);
     }
 }
 
@@ -135,40 +146,45 @@ static void it_runs_or_not(void **state)
     {                                                                                              \
         100 * NS_PER_S                                                                             \
     }
-#define MOVING .mode = BOTH, .is_running = true, .restarts_gracefully = true, .since = SINCE
+#define PURGING_DEFAULTS                                                                           \
+    .mode = ACTIVE_ACTIVE, .is_running = true, .restarts_gracefully = true, .since = SINCE
 
 static const struct {
     const char *rule;
     struct run_policy_purging purging;
     int64_t after_ns; /* since the router is in its state */
     bool moves;
-    bool asks_again;
-} purgings[] = {
-    {"as it should be, Active", {MOVING, .is_active = true}, 0, false, false},
-    {"as it should be, Backup", {MOVING, .no_purging = true}, 0, false, false},
+    bool is_reevaluated;
+} purging_rows[] = {
+    {"as it should be, Active", {PURGING_DEFAULTS, .is_active = true}, 0, false, false},
+    {"as it should be, Backup", {PURGING_DEFAULTS, .no_purging = true}, 0, false, false},
     {"became Active a moment ago",
-     {MOVING, .is_active = true, .no_purging = true},
+     {PURGING_DEFAULTS, .is_active = true, .no_purging = true},
      NS_PER_S,
      false,
      true},
     {"has been Active for long",
-     {MOVING, .is_active = true, .no_purging = true},
+     {PURGING_DEFAULTS, .is_active = true, .no_purging = true},
      RUN_POLICY_SETTLED_NS,
      true,
      false},
-    {"has been Backup for long", {MOVING}, RUN_POLICY_SETTLED_NS, true, false},
+    {"has been Backup for long", {PURGING_DEFAULTS}, RUN_POLICY_SETTLED_NS, true, false},
     {"has been Active for long, and paused",
-     {MOVING, .is_active = true, .no_purging = true, .is_paused = true},
+     {PURGING_DEFAULTS, .is_active = true, .no_purging = true, .is_paused = true},
      RUN_POLICY_SETTLED_NS,
      false,
      false},
     {"a restart would cut somebody",
-     {.mode = BOTH, .is_running = true, .is_active = true, .no_purging = true, .since = SINCE},
+     {.mode = ACTIVE_ACTIVE,
+      .is_running = true,
+      .is_active = true,
+      .no_purging = true,
+      .since = SINCE},
      RUN_POLICY_SETTLED_NS,
      false,
      false},
     {"does not run",
-     {.mode = BOTH,
+     {.mode = ACTIVE_ACTIVE,
       .restarts_gracefully = true,
       .is_active = true,
       .no_purging = true,
@@ -183,24 +199,25 @@ static const struct {
      false},
 };
 
-static void purging_moves(void **state)
+static void purging_moves_once_role_has_settled(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(purgings); at++) {
-        const struct monotime now = {100 * NS_PER_S + purgings[at].after_ns};
+    for (size_t i = 0; i < ARRAY_SIZE(purging_rows); i++) {
+        const struct monotime now = {100 * NS_PER_S + purging_rows[i].after_ns};
         struct monotime again;
 
-        print_message("%s\n", purgings[at].rule);
-        assert_int_equal(run_policy_needs_purging_restart(&purgings[at].purging, now, &again),
-                         purgings[at].moves);
-        assert_int_equal(again.ns, purgings[at].asks_again ? 100 * NS_PER_S + RUN_POLICY_SETTLED_NS
-                                                           : MONOTIME_NEVER.ns);
+        print_message("%s\n", purging_rows[i].rule);
+        assert_int_equal(run_policy_needs_purging_restart(&purging_rows[i].purging, now, &again),
+                         purging_rows[i].moves);
+        assert_int_equal(again.ns, purging_rows[i].is_reevaluated
+                                       ? 100 * NS_PER_S + RUN_POLICY_SETTLED_NS
+                                       : MONOTIME_NEVER.ns);
     }
 }
 
-static void purging_waits_for_a_quiet_port(void **state)
+static void purging_move_waits_for_idle_port(void **state)
 {
-    const struct run_policy_purging busy = {MOVING, .is_busy = true};
+    const struct run_policy_purging busy = {PURGING_DEFAULTS, .is_busy = true};
     const struct monotime now = {200 * NS_PER_S + RUN_POLICY_SETTLED_NS};
     struct monotime again;
 
@@ -209,22 +226,22 @@ static void purging_waits_for_a_quiet_port(void **state)
     assert_int_equal(again.ns, now.ns + NS_PER_S);
 }
 
-static void one_node_purges(void **state)
+static void only_active_node_purges(void **state)
 {
     (void)state;
     assert_false(run_policy_disables_purging(STANDBY, false));
     assert_false(run_policy_disables_purging(STANDBY, true));
-    assert_false(run_policy_disables_purging(BOTH, true));
-    assert_true(run_policy_disables_purging(BOTH, false));
+    assert_false(run_policy_disables_purging(ACTIVE_ACTIVE, true));
+    assert_true(run_policy_disables_purging(ACTIVE_ACTIVE, false));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_runs_or_not),
-        cmocka_unit_test(purging_moves),
-        cmocka_unit_test(purging_waits_for_a_quiet_port),
-        cmocka_unit_test(one_node_purges),
+        cmocka_unit_test(decides_whether_registry_runs),
+        cmocka_unit_test(purging_moves_once_role_has_settled),
+        cmocka_unit_test(purging_move_waits_for_idle_port),
+        cmocka_unit_test(only_active_node_purges),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

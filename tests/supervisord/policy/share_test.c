@@ -12,49 +12,56 @@
 #include "base/macro.h"
 #include "supervisord/policy/share.h"
 
-#define TOLD  .has_address = true, .reports_serving = true
-#define HEARD TOLD, .is_reachable = true
+#define REPORTS_SERVING       .has_address = true, .reports_serving = true
+#define REACHABLE_AND_SERVING REPORTS_SERVING, .is_reachable = true
 
-static void test_states(void **state)
+static void test_share_state_follows_evidence(void **state)
 {
     static const struct {
-        const char *what;
+        const char *rule;
         struct share_evidence evidence;
         enum share_state wanted;
     } rows[] = {
-        {"all is well", {HEARD, .path = VRRP_RING_REACHABLE}, SHARE_SERVING},
+        {"all is well", {REACHABLE_AND_SERVING, .path = VRRP_RING_REACHABLE}, SHARE_SERVING},
         {"an older regha", {.is_reachable = true, .is_starting_up = true}, SHARE_ABSENT},
-        {"it joins, and is not tested yet", {HEARD}, SHARE_ABSENT},
-        {"this reghad has just started", {HEARD, .is_starting_up = true}, SHARE_SUSPECT},
+        {"it joins, and is not tested yet", {REACHABLE_AND_SERVING}, SHARE_ABSENT},
+        {"this reghad has just started",
+         {REACHABLE_AND_SERVING, .is_starting_up = true},
+         SHARE_SUSPECT},
         {"drained",
          {.has_address = true, .is_reachable = true, .path = VRRP_RING_REACHABLE},
          SHARE_STANDBY},
         {"it runs the former bundle",
-         {HEARD, .is_skipped = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .is_skipped = true, .path = VRRP_RING_REACHABLE},
          SHARE_STANDBY},
         {"a partition has just healed",
-         {HEARD, .has_returned = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .has_returned = true, .path = VRRP_RING_REACHABLE},
          SHARE_SUSPECT},
         {"one frame is missed",
-         {HEARD, .is_late = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .is_late = true, .path = VRRP_RING_REACHABLE},
          SHARE_SUSPECT},
-        {"its regha has crashed", {TOLD, .path = VRRP_RING_REACHABLE}, SHARE_SUSPECT},
+        {"its regha has crashed", {REPORTS_SERVING, .path = VRRP_RING_REACHABLE}, SHARE_SUSPECT},
         {"its reghad stays away",
-         {HEARD, .is_late = true, .is_unmanaged = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .is_late = true, .is_unmanaged = true,
+          .path = VRRP_RING_REACHABLE},
          SHARE_ABSENT},
-        {"a full link loses test packets", {HEARD, .path = VRRP_RING_LATE}, SHARE_SUSPECT},
-        {"a switch drops them", {HEARD, .path = VRRP_RING_BROKEN}, SHARE_PATH_DOWN},
-        {"power-off", {TOLD, .path = VRRP_RING_LATE}, SHARE_LOST},
-        {"and it stays off", {TOLD, .is_unmanaged = true, .path = VRRP_RING_BROKEN}, SHARE_LOST},
+        {"a full link loses test packets",
+         {REACHABLE_AND_SERVING, .path = VRRP_RING_LATE},
+         SHARE_SUSPECT},
+        {"a switch drops them", {REACHABLE_AND_SERVING, .path = VRRP_RING_BROKEN}, SHARE_PATH_DOWN},
+        {"power-off", {REPORTS_SERVING, .path = VRRP_RING_LATE}, SHARE_LOST},
+        {"and it stays off",
+         {REPORTS_SERVING, .is_unmanaged = true, .path = VRRP_RING_BROKEN},
+         SHARE_LOST},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (share_evaluate(&rows[at].evidence) != rows[at].wanted)
-            fail_msg("%s: %s", rows[at].what, share_state_name(share_evaluate(&rows[at].evidence)));
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (share_evaluate(&rows[i].evidence) != rows[i].wanted)
+            fail_msg("%s: %s", rows[i].rule, share_state_name(share_evaluate(&rows[i].evidence)));
 }
 
-static void test_leave(void **state)
+static void test_leave_ends_when_idle_or_at_limit(void **state)
 {
     struct share_leave leave = {.last_busy = {5 * NS_PER_S}, .limit_ns = 60 * NS_PER_S};
 
@@ -68,27 +75,28 @@ static void test_leave(void **state)
     assert_int_equal(share_leave_end(&leave).ns, 160 * NS_PER_S);
 }
 
-static void test_deaf(void **state)
+static void test_unanswered_syns_cause_backoff(void **state)
 {
-    struct share_syn_backoff deaf = {.counted = 0};
+    struct share_syn_backoff backoff = {.counted = 0};
     const struct monotime first = {NS_PER_S}, second = monotime_add(first, SHARE_SYN_BACKOFF_NS);
 
     (void)state;
-    assert_false(share_syn_backoff_update(&deaf, 2, first));
-    assert_true(share_syn_backoff_update(&deaf, 3, first));
-    assert_false(share_syn_backoff_update(&deaf, 9, first)); /* these were under way */
-    assert_int_equal(deaf.until.ns, second.ns);
-    assert_false(share_syn_backoff_update(&deaf, 9, second));
-    assert_true(share_syn_backoff_update(&deaf, 12, second));
-    assert_int_equal(deaf.until.ns, second.ns + 2 * SHARE_SYN_BACKOFF_NS);
-    assert_false(share_syn_backoff_update(&deaf, 0, second)); /* one was answered */
-    assert_int_equal(deaf.until.ns, 0);
+    assert_false(share_syn_backoff_update(&backoff, 2, first));
+    assert_true(share_syn_backoff_update(&backoff, 3, first));
+    assert_false(share_syn_backoff_update(&backoff, 9, first)); /* these were under way */
+    assert_int_equal(backoff.until.ns, second.ns);
+    assert_false(share_syn_backoff_update(&backoff, 9, second));
+    assert_true(share_syn_backoff_update(&backoff, 12, second));
+    assert_int_equal(backoff.until.ns, second.ns + 2 * SHARE_SYN_BACKOFF_NS);
+    assert_false(share_syn_backoff_update(&backoff, 0, second)); /* one was answered */
+    assert_int_equal(backoff.until.ns, 0);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_states), cmocka_unit_test(test_leave),
-                                       cmocka_unit_test(test_deaf)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_share_state_follows_evidence),
+                                       cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
+                                       cmocka_unit_test(test_unanswered_syns_cause_backoff)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

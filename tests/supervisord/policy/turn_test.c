@@ -12,8 +12,8 @@
 struct step {
     enum vrrp_state state;
     bool is_decided;
-    enum registry_hook_state told;
-    enum registry_hook_state former;
+    enum registry_hook_state reported;
+    enum registry_hook_state previous;
     int64_t since_ns;
 };
 
@@ -28,23 +28,23 @@ static const struct step steps[] = {
     {VRRP_BACKUP, true, REGISTRY_HOOK_BACKUP, REGISTRY_HOOK_FAULT, 7},
 };
 
-static void follows_a_life(void **state)
+static void hook_state_follows_router_transitions(void **state)
 {
-    struct hook_state turn = {0};
+    struct hook_state hook_state = {0};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(steps); at++) {
-        hook_state_update_router(&turn, steps[at].state, (int64_t)at + 1, steps[at].is_decided);
-        assert_int_equal(turn.state, steps[at].told);
-        assert_int_equal(turn.previous, steps[at].former);
-        assert_int_equal(turn.since_ns, steps[at].since_ns);
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        hook_state_update_router(&hook_state, steps[i].state, (int64_t)i + 1, steps[i].is_decided);
+        assert_int_equal(hook_state.state, steps[i].reported);
+        assert_int_equal(hook_state.previous, steps[i].previous);
+        assert_int_equal(hook_state.since_ns, steps[i].since_ns);
     }
 }
 
 struct registry_step {
     enum registry_state state;
     int64_t started_ns;
-    enum registry_state told;
+    enum registry_state reported;
     int64_t since_ns;
     bool changes;
 };
@@ -61,27 +61,27 @@ static const struct registry_step registry_steps[] = {
     {REGISTRY_FAILED, 0, REGISTRY_FAILED, 0, true},
 };
 
-static void follows_a_registry(void **state)
+static void hook_state_follows_registry_transitions(void **state)
 {
-    struct hook_state turn = {0};
+    struct hook_state hook_state = {0};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(registry_steps); at++) {
-        const struct registry_step *step = &registry_steps[at];
-        const unsigned before = turn.state;
+    for (size_t i = 0; i < ARRAY_SIZE(registry_steps); i++) {
+        const struct registry_step *step = &registry_steps[i];
+        const unsigned before = hook_state.state;
 
-        hook_state_update_registry(&turn, step->state, step->started_ns);
-        assert_int_equal(turn.state, REGISTRY_HOOK_REGISTRY + step->told);
-        assert_int_equal(turn.since_ns, step->since_ns);
+        hook_state_update_registry(&hook_state, step->state, step->started_ns);
+        assert_int_equal(hook_state.state, REGISTRY_HOOK_REGISTRY + step->reported);
+        assert_int_equal(hook_state.since_ns, step->since_ns);
         if (step->changes)
-            assert_int_equal(turn.previous, before);
+            assert_int_equal(hook_state.previous, before);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(follows_a_life),
-                                       cmocka_unit_test(follows_a_registry)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(hook_state_follows_router_transitions),
+                                       cmocka_unit_test(hook_state_follows_registry_transitions)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

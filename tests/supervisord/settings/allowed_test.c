@@ -15,7 +15,7 @@
 static const struct {
     const char *rule, *policy;
     bool is_allowed;
-    const char *said;
+    const char *message;
 } rows[] = {
     {"as it is", "# name user binary\none nobody /bin/true\n", true, ""},
     {"more than is needed", "# name user binary\ntwo x /bin/y\none nobody /bin/true\n", true, ""},
@@ -26,43 +26,44 @@ static const struct {
     {"a new registry", "# name user binary\n", false, "systemctl reload reghad"},
 };
 
-static void judge(const char *path, size_t at)
+static void check_row(const char *path, size_t row_index)
 {
     struct settings_registry registry = {
         .params = {.name = "one", .argv = "/bin/true"},
         .user = "nobody",
     };
     const struct settings settings = {.registries = &registry, .registry_count = 1};
-    char *said = NULL;
-    size_t said_bytes;
-    FILE *const out = open_memstream(&said, &said_bytes);
+    char *message = NULL;
+    size_t message_bytes;
+    FILE *const out = open_memstream(&message, &message_bytes);
 
     assert_non_null(out);
     const bool is_allowed = allowlist_check(&settings, path, out);
     fclose(out);
-    if (is_allowed != rows[at].is_allowed || strstr(said, rows[at].said) == NULL)
-        fail_msg("%s: %d \"%s\"", rows[at].rule, is_allowed, said);
-    free(said);
+    if (is_allowed != rows[row_index].is_allowed ||
+        strstr(message, rows[row_index].message) == NULL)
+        fail_msg("%s: %d \"%s\"", rows[row_index].rule, is_allowed, message);
+    free(message);
 }
 
-static void rules(void **state)
+static void policy_must_match_name_user_and_binary(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         char path[] = "/tmp/regha-allowed-XXXXXX";
         const int fd = mkstemp(path);
-        const size_t length_bytes = strlen(rows[at].policy);
+        const size_t length_bytes = strlen(rows[i].policy);
 
         assert_true(fd >= 0);
-        assert_int_equal(write(fd, rows[at].policy, length_bytes), length_bytes);
+        assert_int_equal(write(fd, rows[i].policy, length_bytes), length_bytes);
         close(fd);
-        judge(path, at);
+        check_row(path, i);
         unlink(path);
     }
 }
 
 /* The launcher refuses all, before and after. */
-static void without_a_policy(void **state)
+static void missing_policy_does_not_block_reload(void **state)
 {
     const struct settings settings = {0};
 
@@ -73,8 +74,8 @@ static void without_a_policy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rules),
-        cmocka_unit_test(without_a_policy),
+        cmocka_unit_test(policy_must_match_name_user_and_binary),
+        cmocka_unit_test(missing_policy_does_not_block_reload),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
 #include "base/macro.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define FOLDER "../../golden/settings"
+#define GOLDEN_DIR "../../golden/settings"
 #define NODES                                                                                      \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; }, "                                      \
     "{ name = \"n2\"; address = \"10.0.0.12\"; } );\n"
@@ -25,7 +25,7 @@
 static FILE *warnings; /* NULL: they are discarded */
 
 /* NULL if it is refused; the caller frees it. */
-static struct settings *read_text(const char *text, struct host_fixture *fixture)
+static struct settings *parse_settings(const char *text, struct host_fixture *fixture)
 {
     const struct settings_host host = host_fixture_settings(fixture);
     char path[] = "/tmp/regha-derive-XXXXXX";
@@ -42,19 +42,19 @@ static struct settings *read_text(const char *text, struct host_fixture *fixture
 
 static const struct probe_params *find_probe(const struct settings *settings, const char *name)
 {
-    size_t at = 0;
+    size_t i = 0;
 
-    while (at < settings->probe_count && strcmp(settings->probes[at].name, name) != 0)
-        at++;
-    if (at == settings->probe_count)
+    while (i < settings->probe_count && strcmp(settings->probes[i].name, name) != 0)
+        i++;
+    if (i == settings->probe_count)
         fail_msg("there is no probe %s", name);
-    return &settings->probes[at];
+    return &settings->probes[i];
 }
 
-static void test_shortest(void **state)
+static void test_router_defaults_of_minimal_config(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -76,11 +76,11 @@ static void test_shortest(void **state)
     settings_free(settings);
 }
 
-static void test_registry_of_shortest(void **state)
+static void test_registry_defaults_of_minimal_config(void **state)
 {
     static const char argv[] = "/usr/bin/docker-registry\0serve\0{bundle}/registry.yml";
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
     const struct settings_registry *registry = &settings->registries[0];
 
     (void)state;
@@ -97,10 +97,10 @@ static void test_registry_of_shortest(void **state)
     settings_free(settings);
 }
 
-static void test_unverified_name_is_not_the_clients(void **state)
+static void test_vip_probe_ignores_unverified_server_name(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(
         NODES ROUTER
         "probes = ( { name = \"own\"; type = \"registry\"; url = \"https://localhost:5000\"; "
         "tls_verify = false; } );\n"
@@ -114,10 +114,10 @@ static void test_unverified_name_is_not_the_clients(void **state)
 }
 
 /* A command of one's own may have more to give back than a port, unless people say otherwise. */
-static void test_handover(void **state)
+static void test_custom_command_disables_handover_default(void **state)
 {
     static const struct {
-        const char *more;
+        const char *extra_keys;
         bool handover;
     } rows[] = {
         {"", true},
@@ -130,27 +130,27 @@ static void test_handover(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct host_fixture fixture = {.folder = "."};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct host_fixture fixture = {.dir = "."};
         char text[1024];
 
         snprintf(text, sizeof(text),
                  NODES ROUTER
                  "registries = ( { config = \"/etc/docker/registry/config.yml\"; %s } );",
-                 rows[at].more);
-        struct settings *settings = read_text(text, &fixture);
-        assert_int_equal(settings->registries[0].params.handover, rows[at].handover);
+                 rows[i].extra_keys);
+        struct settings *settings = parse_settings(text, &fixture);
+        assert_int_equal(settings->registries[0].params.handover, rows[i].handover);
         settings_free(settings);
     }
 }
 
-static void test_probes_of_shortest(void **state)
+static void test_probes_derived_from_minimal_config(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
     const struct probe_params *live = find_probe(settings, "minio");
     const struct probe_params *cluster = find_probe(settings, "cluster");
-    const struct probe_params *reading = find_probe(settings, "cluster-read");
+    const struct probe_params *cluster_read = find_probe(settings, "cluster-read");
     const struct probe_params *registry = find_probe(settings, "registry-read");
 
     (void)state;
@@ -165,7 +165,7 @@ static void test_probes_of_shortest(void **state)
     assert_int_equal(cluster->scope, PROBE_SCOPE_SHARED);
     assert_int_equal(cluster->interval_ns, 15 * NS_PER_S);
     assert_int_equal(cluster->timeout_ns, 12 * NS_PER_S);
-    assert_int_equal(reading->check, PROBE_CHECK_CLUSTER_READ);
+    assert_int_equal(cluster_read->check, PROBE_CHECK_CLUSTER_READ);
     assert_int_equal(registry->type, PROBE_TYPE_REGISTRY);
     assert_string_equal(registry->url, "http://127.0.0.1:5000");
     assert_string_equal(registry->depends, "bucket");
@@ -176,15 +176,15 @@ static void test_probes_of_shortest(void **state)
 }
 
 /* The daemon starts before the launcher has read the registry's file, and reads again after. */
-static void test_facts_come_later(void **state)
+static void test_probes_are_derived_once_facts_are_known(void **state)
 {
     static const char text[] =
         NODES "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); "
               "requires = ( \"port\", \"registry-read\" ); } );\n"
               "probes = ( { name = \"port\"; type = \"tcp\"; url = \"tcp://127.0.0.1:1\"; "
               "depends = \"cluster\"; } );\n" REGISTRY;
-    struct host_fixture fixture = {.folder = ".", .facts_are_unknown = true};
-    struct settings *settings = read_text(text, &fixture);
+    struct host_fixture fixture = {.dir = ".", .facts_are_unknown = true};
+    struct settings *settings = parse_settings(text, &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -198,7 +198,7 @@ static void test_facts_come_later(void **state)
     settings_free(settings);
 
     fixture.facts_are_unknown = false;
-    settings = read_text(text, &fixture);
+    settings = parse_settings(text, &fixture);
     assert_non_null(settings);
     assert_int_equal(settings->probe_count, 8);
     assert_int_equal(settings->routers[0].require_count, 2);
@@ -208,21 +208,22 @@ static void test_facts_come_later(void **state)
 }
 
 /* A name that no registry could bring is a mistake, facts or not. */
-static void test_unknown_name_before_facts(void **state)
+static void test_rejects_unknown_probe_without_facts(void **state)
 {
-    struct host_fixture fixture = {.folder = ".", .facts_are_unknown = true};
+    struct host_fixture fixture = {.dir = ".", .facts_are_unknown = true};
 
     (void)state;
-    assert_null(read_text(NODES "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); "
-                                "requires = ( \"nobody\" ); } );\n" REGISTRY,
-                          &fixture));
+    assert_null(parse_settings(NODES
+                               "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); "
+                               "requires = ( \"nobody\" ); } );\n" REGISTRY,
+                               &fixture));
 }
 
 /* The same secret on each node, another one for another key, none where the registry has its own. */
-static void test_secret(void **state)
+static void test_http_secret_is_derived_from_cluster_key(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
     /* crypto_kdf, subkey 1, context "registry", of 32 bytes 5a: must never change. */
     static const char want[] = "REGISTRY_HTTP_SECRET="
                                "bd0965544c11079cd8d670b7b1f5f53fdfc638ac5b0cfa303c11835e56a317b6";
@@ -230,9 +231,9 @@ static void test_secret(void **state)
     (void)state;
     assert_string_equal(settings->registries[0].params.environment, want);
     settings_free(settings);
-    settings = read_text(NODES ROUTER
-                         "registries = ( { config = \"/etc/docker/registry/proxy.yml\"; } );\n",
-                         &fixture);
+    settings = parse_settings(
+        NODES ROUTER "registries = ( { config = \"/etc/docker/registry/proxy.yml\"; } );\n",
+        &fixture);
     assert_int_equal(settings->registries[0].params.environment_bytes, 0);
     assert_false(settings->registries[0].secret_derived);
     settings_free(settings);
@@ -241,17 +242,17 @@ static void test_secret(void **state)
 static void test_priority_never_below_9(void **state)
 {
     char text[4096] = "nodes = (";
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
 
     (void)state;
-    for (int at = 0; at < 20; at++) {
+    for (int i = 0; i < 20; i++) {
         const size_t used = strlen(text);
         snprintf(text + used, sizeof(text) - used, "%s{ name = \"n%d\"; address = \"10.0.0.%d\"; }",
-                 at > 0 ? "," : "", at, at + 11);
+                 i > 0 ? "," : "", i, i + 11);
     }
     const size_t used = strlen(text);
     snprintf(text + used, sizeof(text) - used, ");\n" ROUTER);
-    struct settings *settings = read_text(text, &fixture);
+    struct settings *settings = parse_settings(text, &fixture);
     assert_non_null(settings);
     assert_int_equal(settings->nodes[14].priority, 10);
     assert_int_equal(settings->nodes[15].priority, VRRP_PRIORITY_MIN);
@@ -259,15 +260,15 @@ static void test_priority_never_below_9(void **state)
     settings_free(settings);
 }
 
-static void test_interface_of_node(void **state)
+static void test_router_inherits_interface_of_node(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings =
-        read_text("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; interface = \"br0\"; } );\n"
-                  "virtual_routers = ( { vrid = 1; addresses = ( \"10.0.0.100\" ); },\n"
-                  "{ vrid = 2; addresses = ( \"10.0.0.101\" ); interface = \"eth7\"; },\n"
-                  "{ vrid = 3; addresses = ( \"10.0.0.102\" ); interface = \"auto\"; } );\n",
-                  &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(
+        "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; interface = \"br0\"; } );\n"
+        "virtual_routers = ( { vrid = 1; addresses = ( \"10.0.0.100\" ); },\n"
+        "{ vrid = 2; addresses = ( \"10.0.0.101\" ); interface = \"eth7\"; },\n"
+        "{ vrid = 3; addresses = ( \"10.0.0.102\" ); interface = \"auto\"; } );\n",
+        &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -278,13 +279,13 @@ static void test_interface_of_node(void **state)
 }
 
 /* Adverts, addresses and messages of the kernel all go by the name that it shows. */
-static void test_alternative_name_of_interface(void **state)
+static void test_resolves_alternative_interface_name(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     struct settings *settings =
-        read_text(NODES "virtual_routers = ( { vrid = 51; addresses = ( \"10.1.0.100\" ); "
-                        "interface = \"enp7s0\"; } );\n",
-                  &fixture);
+        parse_settings(NODES "virtual_routers = ( { vrid = 51; addresses = ( \"10.1.0.100\" ); "
+                             "interface = \"enp7s0\"; } );\n",
+                       &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -292,10 +293,10 @@ static void test_alternative_name_of_interface(void **state)
     settings_free(settings);
 }
 
-static void test_no_node_yet(void **state)
+static void test_accepts_host_that_is_not_a_node(void **state)
 {
-    struct host_fixture fixture = {.folder = ".", .is_no_node = true};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = ".", .lacks_node_address = true};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -305,10 +306,10 @@ static void test_no_node_yet(void **state)
 }
 
 /* A probe of MinIO says nothing of the bucket, so the registry's own reads of it stay derived. */
-static void test_written_probes(void **state)
+static void test_configured_probes_replace_derived_ones(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(
         NODES ROUTER "probes = ( { name = \"mine\"; type = \"minio\"; check = \"cluster-read\"; "
                      "url = \"http://127.0.0.1:9000\"; } );\n" REGISTRY,
         &fixture);
@@ -318,7 +319,7 @@ static void test_written_probes(void **state)
     assert_int_equal(settings->probe_count, 5);
     assert_string_equal(find_probe(settings, "registry-read")->depends, "bucket");
     settings_free(settings);
-    settings = read_text(
+    settings = parse_settings(
         NODES ROUTER
         "probes = ( { name = \"mine\"; type = \"s3\"; url = \"http://127.0.0.1:9000\"; "
         "bucket = \"registry\"; read_key = \"any\"; credentials = \"store\"; } );\n" REGISTRY,
@@ -330,7 +331,7 @@ static void test_written_probes(void **state)
 }
 
 /* Each store is asked as its registry asks it. */
-static void test_stores(void **state)
+static void test_derives_probe_for_each_storage_type(void **state)
 {
     static const struct {
         const char *config, *name; /* of the probe; NULL: none, for it has no keys */
@@ -349,34 +350,34 @@ static void test_stores(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct host_fixture fixture = {.folder = "."};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct host_fixture fixture = {.dir = "."};
         char text[1024];
 
         snprintf(text, sizeof(text),
                  NODES ROUTER "registries = ( { config = \"/etc/docker/registry/%s\"; } );",
-                 rows[at].config);
-        struct settings *settings = read_text(text, &fixture);
+                 rows[i].config);
+        struct settings *settings = parse_settings(text, &fixture);
         assert_non_null(settings);
         const struct probe_params *registry = find_probe(settings, "registry-read");
-        if (!rows[at].name) {
+        if (!rows[i].name) {
             assert_string_equal(registry->depends, "cluster-read");
             settings_free(settings);
             continue;
         }
-        const struct probe_params *probe = find_probe(settings, rows[at].name);
-        assert_string_equal(probe->url, rows[at].url);
-        assert_string_equal(probe->bucket.read_key, rows[at].read_key);
-        assert_string_equal(probe->bucket.write_key, rows[at].write_key);
+        const struct probe_params *probe = find_probe(settings, rows[i].name);
+        assert_string_equal(probe->url, rows[i].url);
+        assert_string_equal(probe->bucket.read_key, rows[i].read_key);
+        assert_string_equal(probe->bucket.write_key, rows[i].write_key);
         assert_int_equal(probe->scope, PROBE_SCOPE_SHARED);
         assert_non_null(find_probe(settings, registry->depends));
         settings_free(settings);
     }
 }
 
-static void test_storage_address(void **state)
+static void test_local_minio_is_probed_at_node_address(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     const struct settings_host host = host_fixture_settings(&fixture);
     struct settings *settings = NULL;
 
@@ -394,19 +395,19 @@ static void test_storage_address(void **state)
 }
 
 /* The same where the nodes know each other by IPv6. */
-static void test_storage_address_ipv6(void **state)
+static void test_local_minio_is_probed_at_ipv6_address(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings =
-        read_text("nodes = ( { name = \"n1\"; address = \"fd00::11\"; }, "
-                  "{ name = \"n2\"; address = \"fd00::12\"; } );\n"
-                  "virtual_routers = ( { name = \"registry\"; vrid = 51; interface = \"eth0\"; "
-                  "addresses = ( \"10.0.0.100\" ); },\n"
-                  "{ name = \"storage\"; vrid = 52; interface = \"eth0\"; "
-                  "addresses = ( \"10.0.0.101\" ); } );\n"
-                  "registries = ( { config = \"/etc/docker/registry/storage.yml\"; "
-                  "follows = \"registry\"; } );\n",
-                  &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(
+        "nodes = ( { name = \"n1\"; address = \"fd00::11\"; }, "
+        "{ name = \"n2\"; address = \"fd00::12\"; } );\n"
+        "virtual_routers = ( { name = \"registry\"; vrid = 51; interface = \"eth0\"; "
+        "addresses = ( \"10.0.0.100\" ); },\n"
+        "{ name = \"storage\"; vrid = 52; interface = \"eth0\"; "
+        "addresses = ( \"10.0.0.101\" ); } );\n"
+        "registries = ( { config = \"/etc/docker/registry/storage.yml\"; "
+        "follows = \"registry\"; } );\n",
+        &fixture);
 
     (void)state;
     assert_non_null(settings);
@@ -416,8 +417,8 @@ static void test_storage_address_ipv6(void **state)
 
 static void check_watched(const char *text, size_t count, const char *first, uint16_t port)
 {
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(text, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(text, &fixture);
     char address[ADDRESS_TEXT_BYTES];
 
     assert_non_null(settings);
@@ -432,7 +433,7 @@ static void check_watched(const char *text, size_t count, const char *first, uin
 }
 
 /* Never this host; a witness stores nothing; of a store elsewhere nobody knows the peers. */
-static void test_watched_peers(void **state)
+static void test_derives_peers_that_breaker_watches(void **state)
 {
     (void)state;
     check_watched(NODES ROUTER REGISTRY, 1, "10.0.0.12", 9000);
@@ -454,14 +455,14 @@ static void test_watched_peers(void **state)
                   1, "fd00::9", 7480);
 }
 
-static int enter_folder(void **state)
+static int enter_golden_dir(void **state)
 {
     (void)state;
-    return chdir(FOLDER);
+    return chdir(GOLDEN_DIR);
 }
 
 /* By which nodes tell whether they have the same file: what is only for people does not count. */
-static void test_text_hash(void **state)
+static void test_config_hash_ignores_comments(void **state)
 {
     static const struct {
         const char *text;
@@ -470,13 +471,13 @@ static void test_text_hash(void **state)
         {"# ours\n\n" NODES ROUTER "\n " REGISTRY " // and so on\n", true},
         {NODES ROUTER REGISTRY "policy = { forget = \"5s\"; };", false},
     };
-    struct host_fixture fixture = {.folder = "."};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = "."};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct settings *other = read_text(rows[at].text, &fixture);
-        assert_int_equal(other->text_hash == settings->text_hash, rows[at].is_same);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct settings *other = parse_settings(rows[i].text, &fixture);
+        assert_int_equal(other->text_hash == settings->text_hash, rows[i].is_same);
         settings_free(other);
     }
     settings_free(settings);
@@ -484,8 +485,8 @@ static void test_text_hash(void **state)
 
 static void test_registry_ca_file(void **state)
 {
-    struct host_fixture fixture = {.folder = ".", .ca_file = "/etc/ca.pem"};
-    struct settings *settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    struct host_fixture fixture = {.dir = ".", .ca_file = "/etc/ca.pem"};
+    struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
 
     (void)state;
     assert_true(find_probe(settings, "minio")->tls_verify &&
@@ -494,7 +495,7 @@ static void test_registry_ca_file(void **state)
     settings_free(settings);
     /* If the file is unreadable, no probe may send keys to the unverified store. */
     fixture.ca_file = "/lost/ca.pem";
-    settings = read_text(NODES ROUTER REGISTRY, &fixture);
+    settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
     assert_false(find_probe(settings, "minio")->tls_verify);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strstr(settings->probes[i].url, "10.0.0.50"))
@@ -504,17 +505,17 @@ static void test_registry_ca_file(void **state)
 
 static void test_shared_config_with_another_environment(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     char text[4096] = "";
 
     (void)state;
     warnings = fmemopen(text, sizeof(text) - 1, "w");
-    settings_free(
-        read_text(NODES ROUTER
-                  "registries = ( { name = \"a\"; config = \"/etc/docker/registry/config.yml\"; },"
-                  "{ name = \"b\"; config = \"/etc/docker/registry/config.yml\";"
-                  "environment = ( \"REGISTRY_STORAGE_S3_BUCKET=other\" ); } );\n",
-                  &fixture));
+    settings_free(parse_settings(
+        NODES ROUTER
+        "registries = ( { name = \"a\"; config = \"/etc/docker/registry/config.yml\"; },"
+        "{ name = \"b\"; config = \"/etc/docker/registry/config.yml\";"
+        "environment = ( \"REGISTRY_STORAGE_S3_BUCKET=other\" ); } );\n",
+        &fixture));
     assert_int_equal(fclose(warnings), 0);
     warnings = NULL;
     assert_non_null(strstr(text, "give each registry its own file"));
@@ -523,27 +524,27 @@ static void test_shared_config_with_another_environment(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_text_hash),
-        cmocka_unit_test(test_shortest),
-        cmocka_unit_test(test_registry_of_shortest),
-        cmocka_unit_test(test_handover),
-        cmocka_unit_test(test_unverified_name_is_not_the_clients),
-        cmocka_unit_test(test_probes_of_shortest),
-        cmocka_unit_test(test_facts_come_later),
-        cmocka_unit_test(test_unknown_name_before_facts),
-        cmocka_unit_test(test_secret),
+        cmocka_unit_test(test_config_hash_ignores_comments),
+        cmocka_unit_test(test_router_defaults_of_minimal_config),
+        cmocka_unit_test(test_registry_defaults_of_minimal_config),
+        cmocka_unit_test(test_custom_command_disables_handover_default),
+        cmocka_unit_test(test_vip_probe_ignores_unverified_server_name),
+        cmocka_unit_test(test_probes_derived_from_minimal_config),
+        cmocka_unit_test(test_probes_are_derived_once_facts_are_known),
+        cmocka_unit_test(test_rejects_unknown_probe_without_facts),
+        cmocka_unit_test(test_http_secret_is_derived_from_cluster_key),
         cmocka_unit_test(test_priority_never_below_9),
-        cmocka_unit_test(test_interface_of_node),
-        cmocka_unit_test(test_alternative_name_of_interface),
-        cmocka_unit_test(test_no_node_yet),
-        cmocka_unit_test(test_written_probes),
-        cmocka_unit_test(test_stores),
+        cmocka_unit_test(test_router_inherits_interface_of_node),
+        cmocka_unit_test(test_resolves_alternative_interface_name),
+        cmocka_unit_test(test_accepts_host_that_is_not_a_node),
+        cmocka_unit_test(test_configured_probes_replace_derived_ones),
+        cmocka_unit_test(test_derives_probe_for_each_storage_type),
         cmocka_unit_test(test_shared_config_with_another_environment),
         cmocka_unit_test(test_registry_ca_file),
-        cmocka_unit_test(test_storage_address),
-        cmocka_unit_test(test_storage_address_ipv6),
-        cmocka_unit_test(test_watched_peers),
+        cmocka_unit_test(test_local_minio_is_probed_at_node_address),
+        cmocka_unit_test(test_local_minio_is_probed_at_ipv6_address),
+        cmocka_unit_test(test_derives_peers_that_breaker_watches),
     };
 
-    return cmocka_run_group_tests(tests, enter_folder, NULL);
+    return cmocka_run_group_tests(tests, enter_golden_dir, NULL);
 }

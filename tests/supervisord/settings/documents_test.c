@@ -21,10 +21,10 @@
 #include "base/file.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define ROOT        "../../.."
-#define YAML_FOLDER "tests/golden/settings"
-#define LIMIT       (1024 * 1024)
-#define BLOCK_BYTES 16384
+#define ROOT           "../../.."
+#define YAML_DIR       "tests/golden/settings"
+#define FILE_MAX_BYTES (1024 * 1024)
+#define BLOCK_BYTES    16384
 
 static void write_file(const char *path, const char *text)
 {
@@ -37,11 +37,11 @@ static void write_file(const char *path, const char *text)
 
 static void check_configuration(const char *where, const char *text)
 {
-    struct host_fixture fixture = {.folder = YAML_FOLDER};
+    struct host_fixture fixture = {.dir = YAML_DIR};
     const struct settings_host host = host_fixture_settings(&fixture);
-    char path[] = "/tmp/regha-document-XXXXXX", *said = NULL;
-    size_t said_bytes = 0;
-    FILE *out = open_memstream(&said, &said_bytes);
+    char path[] = "/tmp/regha-document-XXXXXX", *messages = NULL;
+    size_t messages_bytes = 0;
+    FILE *out = open_memstream(&messages, &messages_bytes);
     struct settings *settings = NULL;
     const int fd = mkstemp(path);
 
@@ -52,16 +52,16 @@ static void check_configuration(const char *where, const char *text)
     fclose(out);
     unlink(path);
     if (result < 0)
-        fail_msg("%s: %s", where, said);
-    free(said);
+        fail_msg("%s: %s", where, messages);
+    free(messages);
     settings_free(settings);
 }
 
 /* The next line of `at`; NULL at the end. */
-static const char *next_line(const char *at)
+static const char *next_line(const char *line)
 {
-    at = strchr(at, '\n');
-    return at && at[1] ? at + 1 : NULL;
+    line = strchr(line, '\n');
+    return line && line[1] ? line + 1 : NULL;
 }
 
 static void add_line(char block[BLOCK_BYTES], const char *line)
@@ -73,7 +73,7 @@ static void add_line(char block[BLOCK_BYTES], const char *line)
 }
 
 /* The block of a manual page from the marker at `line` on, as a reader sees it. */
-static void take_block(const char *line, char block[BLOCK_BYTES])
+static void extract_block(const char *line, char block[BLOCK_BYTES])
 {
     block[0] = '\0';
     line = next_line(line);
@@ -95,7 +95,7 @@ static size_t check_page(const char *path, const char *text)
     for (const char *line = text; line; line = next_line(line)) {
         if (strncmp(line, ".\\\" configuration\n", strlen(".\\\" configuration\n")) != 0)
             continue;
-        take_block(line, block);
+        extract_block(line, block);
         check_configuration(path, block);
         count++;
     }
@@ -122,7 +122,7 @@ static size_t check_markdown(const char *path, const char *text)
     return count;
 }
 
-static size_t check_whole(const char *path, const char *text)
+static size_t check_whole_file(const char *path, const char *text)
 {
     check_configuration(path, text);
     return 1;
@@ -134,33 +134,33 @@ static size_t check_all(const char *pattern, size_t (*check)(const char *path, c
     size_t count = 0;
 
     assert_int_equal(glob(pattern, 0, NULL, &found), 0);
-    for (size_t at = 0; at < found.gl_pathc; at++) {
+    for (size_t i = 0; i < found.gl_pathc; i++) {
         struct file file;
         struct err err;
-        assert_int_equal(file_read(found.gl_pathv[at], LIMIT, &file, &err), 0);
-        count += check(found.gl_pathv[at], file.bytes);
+        assert_int_equal(file_read(found.gl_pathv[i], FILE_MAX_BYTES, &file, &err), 0);
+        count += check(found.gl_pathv[i], file.bytes);
         file_free(&file);
     }
     globfree(&found);
     return count;
 }
 
-static void test_pages(void **state)
+static void test_configs_in_man_pages_are_valid(void **state)
 {
     (void)state;
     assert_true(check_all("man/*.[1-8]", check_page) >= 2);
 }
 
-static void test_markdown(void **state)
+static void test_configs_in_markdown_are_valid(void **state)
 {
     (void)state;
     assert_true(check_all("*.md", check_markdown) >= 1);
 }
 
-static void test_samples(void **state)
+static void test_sample_configs_are_valid(void **state)
 {
     (void)state;
-    assert_true(check_all("etc/*.conf", check_whole) >= 1);
+    assert_true(check_all("etc/*.conf", check_whole_file) >= 1);
 }
 
 /* A long line is continued in the next one, four blanks from the margin. */
@@ -173,41 +173,41 @@ static void unfold(char *text)
 }
 
 /* Above the empty line the file, below it what is said of it. */
-static void check_shown_mistakes(char *block)
+static void check_documented_errors(char *block)
 {
-    struct host_fixture fixture = {.folder = YAML_FOLDER};
+    struct host_fixture fixture = {.dir = YAML_DIR};
     const struct settings_host host = host_fixture_settings(&fixture);
-    char folder[] = "/tmp/regha-document-XXXXXX", said[4096] = "";
+    char dir[] = "/tmp/regha-document-XXXXXX", messages[4096] = "";
     char *split = strstr(block, "\n\n");
     struct settings *settings = NULL;
-    FILE *out = fmemopen(said, sizeof(said), "w");
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
 
     assert_non_null(split);
     split[1] = '\0';
     unfold(split + 2);
-    assert_non_null(mkdtemp(folder));
-    assert_int_equal(chdir(folder), 0);
+    assert_non_null(mkdtemp(dir));
+    assert_int_equal(chdir(dir), 0);
     write_file("regha.conf", block);
     assert_int_not_equal(settings_read("regha.conf", &host, out, NULL, &settings), 0);
     fclose(out);
     unlink("regha.conf");
-    rmdir(folder);
-    assert_string_equal(said, split + 2);
+    rmdir(dir);
+    assert_string_equal(messages, split + 2);
 }
 
-static void test_shown_mistakes(void **state)
+static void test_documented_errors_match_real_ones(void **state)
 {
     char block[BLOCK_BYTES];
     struct file file;
     struct err err;
 
     (void)state;
-    assert_int_equal(file_read("man/regha.conf.5", LIMIT, &file, &err), 0);
+    assert_int_equal(file_read("man/regha.conf.5", FILE_MAX_BYTES, &file, &err), 0);
     const char *marker = strstr(file.bytes, "\n.\\\" mistakes\n");
     assert_non_null(marker);
-    take_block(marker + 1, block);
+    extract_block(marker + 1, block);
     file_free(&file);
-    check_shown_mistakes(block);
+    check_documented_errors(block);
 }
 
 static int enter_root(void **state)
@@ -219,9 +219,11 @@ static int enter_root(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pages), cmocka_unit_test(test_markdown),
-        cmocka_unit_test(test_samples),
-        cmocka_unit_test(test_shown_mistakes), /* the last one: it goes elsewhere */
+        cmocka_unit_test(test_configs_in_man_pages_are_valid),
+        cmocka_unit_test(test_configs_in_markdown_are_valid),
+        cmocka_unit_test(test_sample_configs_are_valid),
+        cmocka_unit_test(
+            test_documented_errors_match_real_ones), /* the last one: it goes elsewhere */
     };
 
     return cmocka_run_group_tests(tests, enter_root, NULL);

@@ -20,7 +20,7 @@ REPLACE(freeifaddrs);
 static const struct row {
     const char *interface, *address;
     unsigned prefix_bits;
-    bool is_ours;
+    bool is_virtual;
 } rows[] = {
     {"lo", "127.0.0.1", 8, false},        {"eth0", "10.0.0.11", 24, false},
     {"eth0:1", "10.0.0.12", 32, false},   {"eth1", "10.1.0.11", 16, false},
@@ -32,28 +32,28 @@ static const struct row {
 
 static struct ifaddrs entries[ROWS];
 static struct sockaddr_storage addresses[ROWS], masks[ROWS];
-static bool has_ours;
+static bool has_virtual;
 
 int __wrap_getifaddrs(struct ifaddrs **ret_list)
 {
     struct ifaddrs *last = NULL;
 
-    for (size_t at = 0; at < ROWS; at++) {
+    for (size_t i = 0; i < ROWS; i++) {
         struct address address, mask;
 
-        if (rows[at].is_ours && !has_ours)
+        if (rows[i].is_virtual && !has_virtual)
             continue;
-        assert_int_equal(address_parse(rows[at].address, &address), 0);
+        assert_int_equal(address_parse(rows[i].address, &address), 0);
         mask = address_from_bytes(address.family, (uint8_t[ADDRESS_IPV6_BYTES]){0});
-        for (unsigned bit = 0; bit < rows[at].prefix_bits; bit++)
+        for (unsigned bit = 0; bit < rows[i].prefix_bits; bit++)
             mask.bytes[bit / 8] |= (uint8_t)(0x80 >> bit % 8);
-        (void)address_to_socket(&address, 0, 0, &addresses[at]);
-        (void)address_to_socket(&mask, 0, 0, &masks[at]);
-        entries[at] = (struct ifaddrs){.ifa_next = last,
-                                       .ifa_name = (char *)(uintptr_t)rows[at].interface,
-                                       .ifa_addr = (struct sockaddr *)&addresses[at],
-                                       .ifa_netmask = (struct sockaddr *)&masks[at]};
-        last = &entries[at];
+        (void)address_to_socket(&address, 0, 0, &addresses[i]);
+        (void)address_to_socket(&mask, 0, 0, &masks[i]);
+        entries[i] = (struct ifaddrs){.ifa_next = last,
+                                      .ifa_name = (char *)(uintptr_t)rows[i].interface,
+                                      .ifa_addr = (struct sockaddr *)&addresses[i],
+                                      .ifa_netmask = (struct sockaddr *)&masks[i]};
+        last = &entries[i];
     }
     *ret_list = last;
     return 0;
@@ -65,14 +65,14 @@ void __wrap_freeifaddrs(struct ifaddrs *list)
 }
 
 /* With the virtual addresses of two routers. */
-static struct networks *look(bool with_ours)
+static struct networks *read_networks(bool with_virtual)
 {
     struct settings_router routers[2] = {{.params.address_count = 1}, {.params.address_count = 1}};
     const struct settings settings = {.router_count = 2, .routers = routers};
     struct networks *networks;
     struct err err;
 
-    has_ours = with_ours;
+    has_virtual = with_virtual;
     assert_int_equal(address_parse("10.1.0.100/24", &routers[0].params.addresses[0]), 0);
     assert_int_equal(address_parse("10.0.0.100", &routers[1].params.addresses[0]), 0);
     assert_int_equal(networks_new(&networks, &err), 0);
@@ -80,7 +80,7 @@ static struct networks *look(bool with_ours)
     return networks;
 }
 
-static void each_address_has_its_network(void **unused)
+static void finds_interface_for_address(void **unused)
 {
     static const struct {
         const char *address, *interface; /* NULL: none holds it */
@@ -90,45 +90,46 @@ static void each_address_has_its_network(void **unused)
     };
 
     (void)unused;
-    for (int with_ours = 0; with_ours < 2; with_ours++) {
-        struct networks *networks = look(with_ours);
-        for (size_t at = 0; at < ARRAY_SIZE(wanted); at++) {
+    for (int with_virtual = 0; with_virtual < 2; with_virtual++) {
+        struct networks *networks = read_networks(with_virtual);
+        for (size_t i = 0; i < ARRAY_SIZE(wanted); i++) {
             char interface[IFNAMSIZ] = "";
             struct address address;
 
-            assert_int_equal(address_parse(wanted[at].address, &address), 0);
+            assert_int_equal(address_parse(wanted[i].address, &address), 0);
             const int found = networks_find_prefix(networks, &address, interface);
-            if (found != (wanted[at].interface ? 0 : -ENOENT) ||
-                strcmp(interface, wanted[at].interface ? wanted[at].interface : "") != 0)
-                fail_msg("%s: got \"%s\"", wanted[at].address, interface);
+            if (found != (wanted[i].interface ? 0 : -ENOENT) ||
+                strcmp(interface, wanted[i].interface ? wanted[i].interface : "") != 0)
+                fail_msg("%s: got \"%s\"", wanted[i].address, interface);
         }
         networks_free(networks);
     }
 }
 
-static void ours_are_no_change(void **unused)
+static void virtual_addresses_do_not_change_hash(void **unused)
 {
-    struct networks *without = look(false), *with = look(true);
+    struct networks *without_vips = read_networks(false), *with_vips = read_networks(true);
     char interface[IFNAMSIZ];
     struct address address;
 
     (void)unused;
-    assert_int_equal(networks_hash(without), networks_hash(with));
+    assert_int_equal(networks_hash(without_vips), networks_hash(with_vips));
     assert_int_equal(address_parse("10.0.0.100", &address), 0);
-    assert_int_equal(networks_find_address(with, &address, interface), 0); /* it is here, though */
-    assert_int_equal(networks_find_address(without, &address, interface), -ENOENT);
+    assert_int_equal(networks_find_address(with_vips, &address, interface),
+                     0); /* it is here, though */
+    assert_int_equal(networks_find_address(without_vips, &address, interface), -ENOENT);
     assert_int_equal(address_parse("10.0.0.12", &address), 0);
-    assert_int_equal(networks_find_address(with, &address, interface), 0);
+    assert_int_equal(networks_find_address(with_vips, &address, interface), 0);
     assert_string_equal(interface, "eth0");
-    networks_free(without);
-    networks_free(with);
+    networks_free(without_vips);
+    networks_free(with_vips);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_address_has_its_network),
-        cmocka_unit_test(ours_are_no_change),
+        cmocka_unit_test(finds_interface_for_address),
+        cmocka_unit_test(virtual_addresses_do_not_change_hash),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@ static const struct row {
     enum probe_type type;
     const char *url;
     const char *address;
-    const char *aimed; /* NULL: it cannot be asked there */
+    const char *expected_url; /* NULL: it cannot be asked there */
     const char *server_name;
 } rows[] = {
     {"the port stays", PROBE_TYPE_REGISTRY, "http://127.0.0.1:5000", "192.0.2.100",
@@ -38,35 +38,36 @@ static const struct row {
     {"a file is nowhere else", PROBE_TYPE_FILE, "file:///mnt", "192.0.2.100", NULL, NULL},
 };
 
-static int judge(const struct row *row)
+static int row_fails(const struct row *row)
 {
     struct probe_params params = {.type = (uint8_t)row->type,
                                   .debug_url = "http://127.0.0.1:5001",
                                   .depends = "store",
                                   .rise = 2,
                                   .fall = 3};
-    struct probe_params aimed = {.type = 0};
+    struct probe_params redirected = {.type = 0};
     struct address address;
 
     snprintf(params.url, sizeof(params.url), "%s", row->url);
     assert_int_equal(address_parse(row->address, &address), 0);
-    const bool can = probe_retarget_to(&params, &address, &aimed);
-    if (can != (row->aimed != NULL))
+    const bool is_redirected = probe_retarget_to(&params, &address, &redirected);
+    if (is_redirected != (row->expected_url != NULL))
         return 1;
-    return can && (strcmp(aimed.url, row->aimed) != 0 ||
-                   strcmp(aimed.server_name, row->server_name) != 0 || aimed.debug_url[0] ||
-                   aimed.depends[0] || aimed.rise != 1 || aimed.fall != 1 ||
-                   probe_request_validate_url(&aimed) != NULL);
+    return is_redirected &&
+           (strcmp(redirected.url, row->expected_url) != 0 ||
+            strcmp(redirected.server_name, row->server_name) != 0 || redirected.debug_url[0] ||
+            redirected.depends[0] || redirected.rise != 1 || redirected.fall != 1 ||
+            probe_request_validate_url(&redirected) != NULL);
 }
 
-static void each_rule(void **unused)
+static void redirects_probe_to_address(void **unused)
 {
     int failures = 0;
 
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        if (judge(&rows[at])) {
-            print_error("%s: %s\n", rows[at].rule, rows[at].url);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        if (row_fails(&rows[i])) {
+            print_error("%s: %s\n", rows[i].rule, rows[i].url);
             failures++;
         }
     assert_int_equal(failures, 0);
@@ -74,7 +75,7 @@ static void each_rule(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_rule)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(redirects_probe_to_address)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

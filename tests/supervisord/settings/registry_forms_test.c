@@ -19,14 +19,14 @@
 
 #define TABLE      "../../golden/registry_forms.txt"
 #define LINE_BYTES 1024
-#define FOLDER     "/files"
+#define DIR        "/files"
 
 /* The keys that a form may leave out. */
 static const struct {
     const char *key, *line;
-} rest[] = {{"version:", "version: 0.1\n"},
-            {"storage:", "storage: inmemory\n"},
-            {"http:", "http: {addr: '127.0.0.1:5000'}\n"}};
+} default_keys[] = {{"version:", "version: 0.1\n"},
+                    {"storage:", "storage: inmemory\n"},
+                    {"http:", "http: {addr: '127.0.0.1:5000'}\n"}};
 
 static bool has_key(const char *form, const char *key)
 {
@@ -34,30 +34,30 @@ static bool has_key(const char *form, const char *key)
 
     if (strncmp(form, key, length) == 0)
         return true;
-    for (const char *at = strstr(form, "\\n"); at; at = strstr(at + 2, "\\n"))
-        if (strncmp(at + 2, key, length) == 0)
+    for (const char *match = strstr(form, "\\n"); match; match = strstr(match + 2, "\\n"))
+        if (strncmp(match + 2, key, length) == 0)
             return true;
     return false;
 }
 
-static void complete(const char *form, FILE *out)
+static void write_full_config(const char *form, FILE *out)
 {
-    for (size_t at = 0; at < ARRAY_SIZE(rest); at++)
-        if (!has_key(form, rest[at].key))
-            fputs(rest[at].line, out);
+    for (size_t i = 0; i < ARRAY_SIZE(default_keys); i++)
+        if (!has_key(form, default_keys[i].key))
+            fputs(default_keys[i].line, out);
     for (; *form; form++) {
-        const bool is_folder = strncmp(form, "{}/", 3) == 0;
-        const bool is_end = strncmp(form, "\\n", 2) == 0;
-        if (is_folder)
-            fputs(FOLDER, out);
+        const bool is_dir = strncmp(form, "{}/", 3) == 0;
+        const bool is_newline = strncmp(form, "\\n", 2) == 0;
+        if (is_dir)
+            fputs(DIR, out);
         else
-            fputc(is_end ? '\n' : *form, out);
-        form += is_folder || is_end;
+            fputc(is_newline ? '\n' : *form, out);
+        form += is_dir || is_newline;
     }
 }
 
 /* "refused" or "accepted" by the version; `err` has the reason of the last one that refuses. */
-static const char *judge(const char *form, int version, struct err *err)
+static const char *verdict_for_version(const char *form, int version, struct err *err)
 {
     struct registry_facts facts = {.rejected_by = 0};
     char *text = NULL;
@@ -65,7 +65,7 @@ static const char *judge(const char *form, int version, struct err *err)
     FILE *out = open_memstream(&text, &length);
 
     assert_non_null(out);
-    complete(form, out);
+    write_full_config(form, out);
     assert_int_equal(fclose(out), 0);
     const int result = registry_yaml_read(text, length, &facts, err);
     free(text);
@@ -75,24 +75,24 @@ static const char *judge(const char *form, int version, struct err *err)
     return result < 0 || is_refused ? "refused" : "accepted";
 }
 
-static void check(const char *form, const char *const wanted[2], size_t *wrong)
+static void check_form(const char *form, const char *const wanted[2], size_t *mismatches)
 {
     for (int version = 2; version <= 3; version++) {
         struct err err = {""};
-        const char *got = judge(form, version, &err);
+        const char *got = verdict_for_version(form, version, &err);
         if (strcmp(got, wanted[version - 2]) == 0)
             continue;
         print_error("version %d: %s, must be %s: %s (%s)\n", version, got, wanted[version - 2],
                     form, err.text);
-        (*wrong)++;
+        (*mismatches)++;
     }
 }
 
-static void test_forms(void **state)
+static void test_verdicts_match_real_registries(void **state)
 {
     FILE *table = fopen(TABLE, "r");
-    char line[LINE_BYTES], second[16], third[16], ours[16];
-    size_t count = 0, wrong = 0;
+    char line[LINE_BYTES], verdict_v2[16], verdict_v3[16], verdict_ours[16];
+    size_t count = 0, mismatches = 0;
     int length;
 
     (void)state;
@@ -101,22 +101,24 @@ static void test_forms(void **state)
         line[strcspn(line, "\n")] = '\0';
         if (line[0] == '#')
             continue;
-        if (sscanf(line, "%15s %15s %15s %n", second, third, ours, &length) != 3)
+        if (sscanf(line, "%15s %15s %15s %n", verdict_v2, verdict_v3, verdict_ours, &length) != 3)
             fail_msg("no verdicts: %s", line);
-        const bool is_same = strcmp(ours, "same") == 0;
-        check(line + length, (const char *[2]){is_same ? second : ours, is_same ? third : ours},
-              &wrong);
+        const bool is_same = strcmp(verdict_ours, "same") == 0;
+        check_form(line + length,
+                   (const char *[2]){is_same ? verdict_v2 : verdict_ours,
+                                     is_same ? verdict_v3 : verdict_ours},
+                   &mismatches);
         count++;
     }
     (void)fclose(table); /* only read */
-    assert_int_equal(wrong, 0);
+    assert_int_equal(mismatches, 0);
     assert_true(count > 150);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forms),
+        cmocka_unit_test(test_verdicts_match_real_registries),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,11 +16,11 @@
 #include "supervisord/distribution/registry_key.h"
 #include "supervisord/distribution/registry_yaml.h"
 
-#define HEAD "version: 0.1\n"
-#define S3   "storage: {s3: {region: r, bucket: b, regionendpoint: \"127.0.0.1:9000\"}}\n"
-#define HTTP "http: {addr: \":5000\"}\n"
+#define VERSION_LINE "version: 0.1\n"
+#define S3_LINE      "storage: {s3: {region: r, bucket: b, regionendpoint: \"127.0.0.1:9000\"}}\n"
+#define HTTP_LINE    "http: {addr: \":5000\"}\n"
 
-static struct registry_facts read_right(const char *text)
+static struct registry_facts parse_valid(const char *text)
 {
     struct registry_facts facts;
     struct err err = {""};
@@ -30,15 +30,15 @@ static struct registry_facts read_right(const char *text)
     return facts;
 }
 
-struct wrong_row {
+struct invalid_row {
     const char *rule;
     const char *text;
-    const char *said;
+    const char *message;
 };
 
-static void test_wrong(void **state)
+static void test_reports_invalid_configs(void **state)
 {
-    static const struct wrong_row rows[] = {
+    static const struct invalid_row rows[] = {
         {"empty", "", "is empty"},
         {"a comment", "# nothing\n",
          "line 1: version: is missing, so this is no registry's configuration"},
@@ -46,114 +46,119 @@ static void test_wrong(void **state)
          "line 1: version: is missing, so this is no registry's configuration"},
         {"a list", "- a\n", "line 1: is a list, must be a registry's configuration"},
         {"a word", "registry\n", "line 1: is one value, must be a registry's configuration"},
-        {"no addr", HEAD S3, "line 1: http.addr: is missing, must be host:port as in \":5000\""},
-        {"addr without port", HEAD S3 "http:\n  addr: localhost\n",
+        {"no addr", VERSION_LINE S3_LINE,
+         "line 1: http.addr: is missing, must be host:port as in \":5000\""},
+        {"addr without port", VERSION_LINE S3_LINE "http:\n  addr: localhost\n",
          "line 4: http.addr: is \"localhost\", must be host:port as in \":5000\""},
-        {"addr with a port that has no such name", HEAD S3 "http: {addr: \":gopher\"}",
+        {"addr with a port that has no such name", VERSION_LINE S3_LINE "http: {addr: \":gopher\"}",
          "line 3: http.addr: is \":gopher\", must be host:port as in \":5000\""},
-        {"addr with a blank", HEAD S3 "http: {addr: \"my host:5000\"}",
+        {"addr with a blank", VERSION_LINE S3_LINE "http: {addr: \"my host:5000\"}",
          "line 3: http.addr: is \"my host:5000\", must be host:port as in \":5000\""},
-        {"a socket file", HEAD S3 "http: {net: unix}",
+        {"a socket file", VERSION_LINE S3_LINE "http: {net: unix}",
          "line 3: http.net: is \"unix\", must be tcp"},
-        {"no storage", HEAD HTTP, "line 1: storage: is missing, must have a driver"},
-        {"two drivers", HEAD "storage: {inmemory: , filesystem: {rootdirectory: /a}}",
+        {"no storage", VERSION_LINE HTTP_LINE, "line 1: storage: is missing, must have a driver"},
+        {"two drivers", VERSION_LINE "storage: {inmemory: , filesystem: {rootdirectory: /a}}",
          "line 2: storage: has both inmemory and filesystem, must have one"},
-        {"an alias of nothing", HEAD "b: *x\n", "line 2: *x: there is no anchor &x before it"},
-        {"an alias of itself", HEAD "b: &x [*x]\n",
+        {"an alias of nothing", VERSION_LINE "b: *x\n",
+         "line 2: *x: there is no anchor &x before it"},
+        {"an alias of itself", VERSION_LINE "b: &x [*x]\n",
          "line 2: *x: the value of its anchor contains itself"},
-        {"a merge of no mapping", HEAD "a: {<<: 5}\n",
+        {"a merge of no mapping", VERSION_LINE "a: {<<: 5}\n",
          "line 2: <<: must be a mapping or a list of mappings"},
-        {"a tab", HEAD "http:\n\taddr: :5000\n",
+        {"a tab", VERSION_LINE "http:\n\taddr: :5000\n",
          "line 3: is no YAML: found character that cannot start any token"},
-        {"a secret is not shown", HEAD "http:\n  secret: \"abc\n",
+        {"a secret is not shown", VERSION_LINE "http:\n  secret: \"abc\n",
          "line 4: is no YAML: found unexpected end of stream"},
-        {"a relative path", HEAD S3 "http: {addr: ':1', tls: {certificate: tls.pem, key: /k}}",
+        {"a relative path",
+         VERSION_LINE S3_LINE "http: {addr: ':1', tls: {certificate: tls.pem, key: /k}}",
          "line 3: http.tls.certificate: is \"tls.pem\", must be an absolute path"},
-        {"no span", HEAD "http: {draintimeout: soon}",
+        {"no span", VERSION_LINE "http: {draintimeout: soon}",
          "line 2: http.draintimeout: must be a duration as in \"30s\""},
-        {"a mapping as a name", HEAD "? {a: b}\n: c\n",
+        {"a mapping as a name", VERSION_LINE "? {a: b}\n: c\n",
          "line 2: a list or a mapping as a name is not supported"},
-        {"not UTF-8", HEAD "a: 1\nb: \xff\n",
+        {"not UTF-8", VERSION_LINE "a: 1\nb: \xff\n",
          "line 3: is no YAML: invalid leading UTF-8 octet; save the file as UTF-8"},
-        {"no such word", HEAD "log: {level: trace}",
+        {"no such word", VERSION_LINE "log: {level: trace}",
          "line 2: log.level: must be one of error warn info debug"},
         {"control characters",
-         HEAD HTTP "storage: {s3: {region: r, regionendpoint: e, bucket: \"a\\nb\"}}",
+         VERSION_LINE HTTP_LINE "storage: {s3: {region: r, regionendpoint: e, bucket: \"a\\nb\"}}",
          "line 3: storage.s3.bucket: holds a control character"},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct registry_facts facts;
         struct err err = {""};
-        const int result = registry_yaml_read(rows[at].text, strlen(rows[at].text), &facts, &err);
-        if (result != -EINVAL || strcmp(err.text, rows[at].said) != 0)
-            fail_msg("%s: got %d, %s; want %s", rows[at].rule, result, err.text, rows[at].said);
+        const int result = registry_yaml_read(rows[i].text, strlen(rows[i].text), &facts, &err);
+        if (result != -EINVAL || strcmp(err.text, rows[i].message) != 0)
+            fail_msg("%s: got %d, %s; want %s", rows[i].rule, result, err.text, rows[i].message);
     }
 }
 
-static void check_refused(const char *rule, const char *text, size_t length_bytes, const char *said)
+static void check_refused(const char *rule, const char *text, size_t length_bytes,
+                          const char *message)
 {
     struct registry_facts facts;
     struct err err = {""};
 
-    if (registry_yaml_read(text, length_bytes, &facts, &err) != -EINVAL || !strstr(err.text, said))
-        fail_msg("%s: got %s, want %s", rule, err.text, said);
+    if (registry_yaml_read(text, length_bytes, &facts, &err) != -EINVAL ||
+        !strstr(err.text, message))
+        fail_msg("%s: got %s, want %s", rule, err.text, message);
 }
 
-static void test_bounds(void **state)
+static void test_limits_size_depth_and_alias_expansion(void **state)
 {
     static const char bomb[] =
         "a: &a [1,1,1,1,1,1,1,1,1,1]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a]\n"
         "c: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b,*b]\nd: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c,*c]\n"
         "e: [*d,*d,*d,*d,*d,*d,*d,*d,*d,*d]\n";
-    const size_t room = REGISTRY_YAML_BYTES_MAX + 1;
-    char *text = malloc(room);
+    const size_t size_bytes = REGISTRY_YAML_BYTES_MAX + 1;
+    char *text = malloc(size_bytes);
 
     (void)state;
     assert_non_null(text);
-    memset(text, ' ', room);
-    check_refused("too big", text, room, "has 1048577 bytes");
+    memset(text, ' ', size_bytes);
+    check_refused("too big", text, size_bytes, "has 1048577 bytes");
     memset(text, '[', 1000);
     memcpy(text, "a: ", 3);
     check_refused("too deep", text, 1000, "nested deeper than 24");
-    for (size_t at = 1; at + 1 < room; at += 2)
-        memcpy(text + at, "1,", 2);
+    for (size_t i = 1; i + 1 < size_bytes; i += 2)
+        memcpy(text + i, "1,", 2);
     memcpy(text, "a: [1", 5);
-    check_refused("too many", text, room - 1, "has more than 20000 values");
+    check_refused("too many", text, size_bytes - 1, "has more than 20000 values");
     /* Each alias is ten of those before it: a few lines are a milliard of values. */
     check_refused("a bomb", bomb, strlen(bomb), "line 5: has more than 20000 values");
     check_refused("NUL", "version: \"a\\0b\"", 15, "holds a NUL character");
     free(text);
 }
 
-static void test_distribution_2(void **state)
+static void test_parses_distribution_2_config(void **state)
 {
-    const struct registry_facts facts =
-        read_right("version: 0.1\n"
-                   "log: {fields: {service: registry}}\n"
-                   "storage:\n"
-                   "  cache: {blobdescriptor: inmemory}\n"
-                   "  s3:\n"
-                   "    region: us-east-1\n"
-                   "    regionendpoint: https://minio.example.org:9000/\n"
-                   "    skipverify: true\n"
-                   "    bucket: registry\n"
-                   "    accesskey: A\n"
-                   "    secretkey: hidden\n"
-                   "  maintenance:\n"
-                   "    uploadpurging: {enabled: true, age: 1h, interval: 1h, dryrun: false}\n"
-                   "    readonly: {enabled: true}\n"
-                   "http:\n"
-                   "  addr: 10.0.0.100:5000\n"
-                   "  secret: hidden\n"
-                   "  draintimeout: 1m30s\n"
-                   "  tls: {certificate: /c.pem, key: /k.pem, clientcas: [/a.pem, /b.pem]}\n"
-                   "  debug: {addr: localhost:5001}\n"
-                   "auth: {htpasswd: {realm: r, path: /htpasswd}}\n"
-                   "middleware: {storage: [{name: cloudfront, options: {baseurl: 'https://c.net',\n"
-                   "             privatekey: /cf.pem, keypairid: K}}]}\n"
-                   "proxy: {remoteurl: https://registry-1.docker.io}\n");
+    const struct registry_facts facts = parse_valid(
+        "version: 0.1\n"
+        "log: {fields: {service: registry}}\n"
+        "storage:\n"
+        "  cache: {blobdescriptor: inmemory}\n"
+        "  s3:\n"
+        "    region: us-east-1\n"
+        "    regionendpoint: https://minio.example.org:9000/\n"
+        "    skipverify: true\n"
+        "    bucket: registry\n"
+        "    accesskey: A\n"
+        "    secretkey: hidden\n"
+        "  maintenance:\n"
+        "    uploadpurging: {enabled: true, age: 1h, interval: 1h, dryrun: false}\n"
+        "    readonly: {enabled: true}\n"
+        "http:\n"
+        "  addr: 10.0.0.100:5000\n"
+        "  secret: hidden\n"
+        "  draintimeout: 1m30s\n"
+        "  tls: {certificate: /c.pem, key: /k.pem, clientcas: [/a.pem, /b.pem]}\n"
+        "  debug: {addr: localhost:5001}\n"
+        "auth: {htpasswd: {realm: r, path: /htpasswd}}\n"
+        "middleware: {storage: [{name: cloudfront, options: {baseurl: 'https://c.net',\n"
+        "             privatekey: /cf.pem, keypairid: K}}]}\n"
+        "proxy: {remoteurl: https://registry-1.docker.io}\n");
     static const char files[] = "/c.pem\0/k.pem\0/a.pem\0/b.pem\0/htpasswd\0/cf.pem";
 
     (void)state;
@@ -172,9 +177,10 @@ static void test_distribution_2(void **state)
 }
 
 /* Somebody's own build may have a driver that no release has. */
-static void test_stranger(void **state)
+static void test_flags_unknown_storage_driver(void **state)
 {
-    const struct registry_facts facts = read_right(HEAD HTTP "storage: {s4: {a: b}}\n");
+    const struct registry_facts facts =
+        parse_valid(VERSION_LINE HTTP_LINE "storage: {s4: {a: b}}\n");
 
     (void)state;
     assert_int_equal(facts.rejected_by, REGISTRY_ANY);
@@ -185,12 +191,12 @@ static void test_stranger(void **state)
 }
 
 /* As a person spares himself the second copy: an alias, a merge key, and what stands beside it. */
-static void test_aliases(void **state)
+static void test_resolves_aliases_and_merge_keys(void **state)
 {
-    struct registry_facts facts =
-        read_right(HEAD "x-store: &store {region: r, bucket: b, regionendpoint: 'http://a:1'}\n"
-                        "storage: {s3: {<<: *store, bucket: c, secure: }}\n"
-                        "http: {<<: [{addr: ':1', draintimeout: 0}, {addr: ':2', secret: s}]}\n");
+    struct registry_facts facts = parse_valid(
+        VERSION_LINE "x-store: &store {region: r, bucket: b, regionendpoint: 'http://a:1'}\n"
+                     "storage: {s3: {<<: *store, bucket: c, secure: }}\n"
+                     "http: {<<: [{addr: ':1', draintimeout: 0}, {addr: ':2', secret: s}]}\n");
 
     (void)state;
     assert_string_equal(facts.s3_url, "http://a:1");
@@ -199,13 +205,13 @@ static void test_aliases(void **state)
     assert_true(facts.has_secret);
     assert_int_equal(facts.drain_ns, 0);
     /* "<<" in quotes is a name. */
-    facts = read_right(HEAD S3 "http: {'<<': {addr: ':1'}, addr: ':https'}\n");
+    facts = parse_valid(VERSION_LINE S3_LINE "http: {'<<': {addr: ':1'}, addr: ':https'}\n");
     assert_int_equal(facts.port, 443);
     assert_string_equal(facts.addr, ":443");
 }
 
 /* Who has a certificate for some names answers only who asks for one of them. */
-static void test_server_names(void **state)
+static void test_derives_tls_server_name(void **state)
 {
     static const struct {
         const char *http, *name;
@@ -223,27 +229,28 @@ static void test_server_names(void **state)
     char text[512];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        snprintf(text, sizeof(text), HEAD S3 "http: {addr: ':5000', %s}\n", rows[at].http);
-        const struct registry_facts facts = read_right(text);
-        if (strcmp(facts.server_name, rows[at].name) != 0 ||
-            facts.letsencrypt != rows[at].letsencrypt || facts.tls != facts.letsencrypt)
-            fail_msg("%s: %s", rows[at].http, facts.server_name);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        snprintf(text, sizeof(text), VERSION_LINE S3_LINE "http: {addr: ':5000', %s}\n",
+                 rows[i].http);
+        const struct registry_facts facts = parse_valid(text);
+        if (strcmp(facts.server_name, rows[i].name) != 0 ||
+            facts.letsencrypt != rows[i].letsencrypt || facts.tls != facts.letsencrypt)
+            fail_msg("%s: %s", rows[i].http, facts.server_name);
     }
 }
 
-static void test_distribution_3(void **state)
+static void test_parses_distribution_3_config(void **state)
 {
     const struct registry_facts facts =
-        read_right("version: 0.1\n"
-                   "storage:\n"
-                   "  s3: {region: us-east-1, regionendpoint: 'minio:9000', bucket: registry,\n"
-                   "       forcepathstyle: true, secure: false}\n"
-                   "  tag: {concurrencylimit: 8}\n"
-                   "http: {addr: '[::]:5000', tls: {letsencrypt: {cachefile: /x, email: a@b}}}\n"
-                   "auth: {token: {realm: 'https://a/t', issuer: i, service: s,\n"
-                   "               rootcertbundle: /root.pem, jwks: /jwks.json}}\n"
-                   "redis: {tls: {certificate: /r.pem, key: /rk.pem, rootcas: [/ra.pem]}}\n");
+        parse_valid("version: 0.1\n"
+                    "storage:\n"
+                    "  s3: {region: us-east-1, regionendpoint: 'minio:9000', bucket: registry,\n"
+                    "       forcepathstyle: true, secure: false}\n"
+                    "  tag: {concurrencylimit: 8}\n"
+                    "http: {addr: '[::]:5000', tls: {letsencrypt: {cachefile: /x, email: a@b}}}\n"
+                    "auth: {token: {realm: 'https://a/t', issuer: i, service: s,\n"
+                    "               rootcertbundle: /root.pem, jwks: /jwks.json}}\n"
+                    "redis: {tls: {certificate: /r.pem, key: /rk.pem, rootcas: [/ra.pem]}}\n");
 
     (void)state;
     assert_string_equal(facts.host, "::");
@@ -259,30 +266,32 @@ static void test_distribution_3(void **state)
     assert_int_equal(facts.files_bytes, sizeof("/root.pem\0/jwks.json\0/r.pem\0/rk.pem\0/ra.pem"));
 }
 
-static void test_forms(void **state)
+static void test_accepts_alternative_notations(void **state)
 {
-    struct registry_facts facts =
-        read_right(HEAD "storage: inmemory\n" HTTP "auth: {silly: {realm: r, service: s}}\n");
+    struct registry_facts facts = parse_valid(
+        VERSION_LINE "storage: inmemory\n" HTTP_LINE "auth: {silly: {realm: r, service: s}}\n");
 
     (void)state;
     assert_string_equal(facts.storage, "inmemory");
     assert_string_equal(
-        read_right("version: 0.1\nstorage: {cache: {}, filesystem: {}}\nhttp: {addr: ':5000'}\n")
+        parse_valid("version: 0.1\nstorage: {cache: {}, filesystem: {}}\nhttp: {addr: ':5000'}\n")
             .storage,
         "filesystem");
     assert_string_equal(facts.auth, "silly");
     assert_string_equal(facts.host, "");
-    facts = read_right(HEAD S3 HTTP "auth: {none: {}}\n");
+    facts = parse_valid(VERSION_LINE S3_LINE HTTP_LINE "auth: {none: {}}\n");
     assert_string_equal(facts.auth, "");
     /* Without a scheme it is https unless told otherwise, as the driver has it. */
     assert_string_equal(facts.s3_url, "https://127.0.0.1:9000");
-    facts = read_right(
-        HEAD "storage: {s3: {bucket: b, region: eu-west-1}}\nhttp: {addr: \":5000\", secret: ~, "
-             "tls: {certificate: , key: null}}\n");
+    facts = parse_valid(
+        VERSION_LINE
+        "storage: {s3: {bucket: b, region: eu-west-1}}\nhttp: {addr: \":5000\", secret: ~, "
+        "tls: {certificate: , key: null}}\n");
     assert_string_equal(facts.s3_url, "");
     assert_false(facts.has_secret || facts.tls);
     /* The first document is the registry's. */
-    facts = read_right(HEAD S3 HTTP "---\nversion: 0.2\nhttp: {addr: nonsense}\n");
+    facts =
+        parse_valid(VERSION_LINE S3_LINE HTTP_LINE "---\nversion: 0.2\nhttp: {addr: nonsense}\n");
     assert_int_equal(facts.port, 5000);
     /* The parser ends at the length, not at a NUL. */
     assert_int_equal(facts.files_bytes, 0);
@@ -291,10 +300,14 @@ static void test_forms(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_wrong),          cmocka_unit_test(test_bounds),
-        cmocka_unit_test(test_distribution_2), cmocka_unit_test(test_distribution_3),
-        cmocka_unit_test(test_server_names),   cmocka_unit_test(test_forms),
-        cmocka_unit_test(test_aliases),        cmocka_unit_test(test_stranger),
+        cmocka_unit_test(test_reports_invalid_configs),
+        cmocka_unit_test(test_limits_size_depth_and_alias_expansion),
+        cmocka_unit_test(test_parses_distribution_2_config),
+        cmocka_unit_test(test_parses_distribution_3_config),
+        cmocka_unit_test(test_derives_tls_server_name),
+        cmocka_unit_test(test_accepts_alternative_notations),
+        cmocka_unit_test(test_resolves_aliases_and_merge_keys),
+        cmocka_unit_test(test_flags_unknown_storage_driver),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

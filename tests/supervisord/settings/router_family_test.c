@@ -17,22 +17,22 @@
 #define NODES                                                                                      \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; link_local = \"fe80::11\"; }, "           \
     "{ name = \"n2\"; address = \"10.0.0.12\"; link_local = \"fe80::12\"; } );\n"
-#define NODES_WITHOUT                                                                              \
+#define NODES_WITHOUT_LINK_LOCAL                                                                   \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; link_local = \"fe80::11\"; }, "           \
     "{ name = \"n2\"; address = \"10.0.0.12\"; } );\n"
 #define ROUTER(rest) "virtual_routers = ( { name = \"vip\"; vrid = 51; " rest " } );\n"
-#define BOTH         "addresses = ( \"10.0.0.100\", \"fd00::100\", \"fd00::101/64\" ); "
+#define DUAL_STACK   "addresses = ( \"10.0.0.100\", \"fd00::100\", \"fd00::101/64\" ); "
 
-struct reading {
+struct parsed {
     struct host_fixture fixture;
     struct settings *settings;
-    char *mistakes, *warnings, *dump;
+    char *errors, *warnings, *dump;
 };
 
-static struct reading read_text(const char *text)
+static struct parsed parse_settings(const char *text)
 {
-    struct reading reading = {.fixture = {.folder = "."}};
-    const struct settings_host host = host_fixture_settings(&reading.fixture);
+    struct parsed parsed = {.fixture = {.dir = "."}};
+    const struct settings_host host = host_fixture_settings(&parsed.fixture);
     char path[] = "/tmp/regha-family-XXXXXX";
     const int fd = mkstemp(path);
     size_t size;
@@ -40,29 +40,29 @@ static struct reading read_text(const char *text)
     assert_true(fd >= 0);
     assert_int_equal(write(fd, text, strlen(text)), strlen(text));
     close(fd);
-    FILE *mistakes = open_memstream(&reading.mistakes, &size);
-    FILE *warnings = open_memstream(&reading.warnings, &size);
-    FILE *dump = open_memstream(&reading.dump, &size);
-    assert_true(mistakes && warnings && dump);
-    (void)settings_read(path, &host, mistakes, warnings, &reading.settings);
-    if (reading.settings)
-        settings_dump(reading.settings, dump);
-    fclose(mistakes);
+    FILE *errors = open_memstream(&parsed.errors, &size);
+    FILE *warnings = open_memstream(&parsed.warnings, &size);
+    FILE *dump = open_memstream(&parsed.dump, &size);
+    assert_true(errors && warnings && dump);
+    (void)settings_read(path, &host, errors, warnings, &parsed.settings);
+    if (parsed.settings)
+        settings_dump(parsed.settings, dump);
+    fclose(errors);
     fclose(warnings);
     fclose(dump);
     unlink(path);
-    return reading;
+    return parsed;
 }
 
-static void forget(struct reading *reading)
+static void free_parsed(struct parsed *parsed)
 {
-    settings_free(reading->settings);
-    free(reading->mistakes);
-    free(reading->warnings);
-    free(reading->dump);
+    settings_free(parsed->settings);
+    free(parsed->errors);
+    free(parsed->warnings);
+    free(parsed->dump);
 }
 
-static struct address address_of(const char *text)
+static struct address parse_address(const char *text)
 {
     struct address address;
 
@@ -72,23 +72,23 @@ static struct address address_of(const char *text)
 
 static void assert_address(const struct address *address, const char *text)
 {
-    const struct address want = address_of(text);
+    const struct address want = parse_address(text);
 
     assert_true(address_is_same(address, &want));
 }
 
 static void test_both_families_are_two_elections(void **state)
 {
-    struct reading reading =
-        read_text(NODES ROUTER(BOTH "foreign = ( \"10.0.0.1\", \"fe80::1\" );"));
+    struct parsed parsed =
+        parse_settings(NODES ROUTER(DUAL_STACK "foreign = ( \"10.0.0.1\", \"fe80::1\" );"));
     struct settings_router router;
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_string_equal(reading.warnings, "");
-    const struct settings_router *written = &reading.settings->routers[0];
-    assert_int_equal(reading.settings->router_count, 1);
-    assert_true(router_family_extract(reading.settings, written, AF_INET, &router));
+    assert_non_null(parsed.settings);
+    assert_string_equal(parsed.warnings, "");
+    const struct settings_router *configured = &parsed.settings->routers[0];
+    assert_int_equal(parsed.settings->router_count, 1);
+    assert_true(router_family_extract(parsed.settings, configured, AF_INET, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET);
     assert_int_equal(router.params.address_count, 1);
@@ -99,7 +99,7 @@ static void test_both_families_are_two_elections(void **state)
     assert_int_equal(router.params.foreign_count, 1);
     assert_address(&router.params.foreign[0], "10.0.0.1");
 
-    assert_true(router_family_extract(reading.settings, written, AF_INET6, &router));
+    assert_true(router_family_extract(parsed.settings, configured, AF_INET6, &router));
     assert_string_equal(router.params.name, "vip");
     assert_int_equal(router.params.family, AF_INET6);
     assert_int_equal(router.params.vrid, 51);
@@ -113,203 +113,203 @@ static void test_both_families_are_two_elections(void **state)
     assert_address(&router.params.peers[0], "fe80::12");
     assert_int_equal(router.params.foreign_count, 1);
     assert_address(&router.params.foreign[0], "fe80::1");
-    forget(&reading);
+    free_parsed(&parsed);
 }
 
 static void test_one_family_is_one_election(void **state)
 {
-    struct reading reading = read_text(
+    struct parsed parsed = parse_settings(
         NODES ROUTER("addresses = ( \"fe80::9\", \"fd00::100\" ); interface = \"eth0\";"));
     struct settings_router router;
 
     (void)state;
-    assert_non_null(reading.settings);
+    assert_non_null(parsed.settings);
     assert_false(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET6, &router));
     assert_int_equal(router.params.address_count, 2);
     assert_address(&router.params.addresses[0], "fe80::9");
-    forget(&reading);
+    free_parsed(&parsed);
 }
 
 /* In multicast somebody unknown would be refused, in unicast he would not be told. */
-static void test_unknown_link_local(void **state)
+static void test_missing_link_local_warns_or_fails(void **state)
 {
-    struct reading reading = read_text(NODES_WITHOUT ROUTER(BOTH));
+    struct parsed parsed = parse_settings(NODES_WITHOUT_LINK_LOCAL ROUTER(DUAL_STACK));
     struct settings_router router;
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_non_null(strstr(reading.warnings, "should come with link_local"));
+    assert_non_null(parsed.settings);
+    assert_non_null(strstr(parsed.warnings, "should come with link_local"));
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET6, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET6, &router));
     assert_int_equal(router.params.peer_count, 0);
     assert_address(&router.params.source, "fe80::11");
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_int_equal(router.params.peer_count, 1);
-    forget(&reading);
-    reading = read_text(NODES_WITHOUT ROUTER(BOTH "transport = \"unicast\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "not every node has an address of each family"));
-    forget(&reading);
+    free_parsed(&parsed);
+    parsed = parse_settings(NODES_WITHOUT_LINK_LOCAL ROUTER(DUAL_STACK "transport = \"unicast\";"));
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "not every node has an address of each family"));
+    free_parsed(&parsed);
 }
 
 /* Of the address that each node has in another network; of one more, whose it is nobody says. */
-#define NODES_OF_TWO(second)                                                                       \
+#define NODES_IN_TWO_NETWORKS(second)                                                              \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( \"10.1.0.11\" ); }, "       \
     "{ name = \"n2\"; address = \"10.0.0.12\"; " second "}, "                                      \
     "{ name = \"n3\"; address = \"10.0.0.13\"; witness = true; } );\n"
 #define WAN "addresses = ( \"10.1.0.100\" ); foreign = ( \"10.1.0.1\" ); "
 
-static void test_another_network(void **state)
+static void test_uses_node_addresses_of_router_network(void **state)
 {
-    struct reading reading =
-        read_text(NODES_OF_TWO("addresses = ( \"192.168.7.12\", \"10.1.0.12\" ); ") ROUTER(WAN));
+    struct parsed parsed = parse_settings(
+        NODES_IN_TWO_NETWORKS("addresses = ( \"192.168.7.12\", \"10.1.0.12\" ); ") ROUTER(WAN));
     struct settings_router router;
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_string_equal(reading.warnings, "");
+    assert_non_null(parsed.settings);
+    assert_string_equal(parsed.warnings, "");
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_string_equal(router.params.interface, "eth1");
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 1); /* a witness sends none */
     assert_address(&router.params.peers[0], "10.1.0.12");
     assert_false(router.params.accept_any_source);
-    forget(&reading);
+    free_parsed(&parsed);
 }
 
 /* Who is refused becomes Active beside us, so that nobody is. */
-static void test_another_network_unknown(void **state)
+static void test_accepts_any_sender_if_address_unknown(void **state)
 {
-    struct reading reading = read_text(NODES_OF_TWO("") ROUTER(WAN));
+    struct parsed parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN));
     struct settings_router router;
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_non_null(strstr(reading.warnings, "is eth1, where not every node's address is known"));
+    assert_non_null(parsed.settings);
+    assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_true(router.params.accept_any_source);
-    forget(&reading);
-    reading = read_text("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
-                        "\"10.1.0.19\" ); } );" ROUTER(WAN));
-    assert_true(reading.settings && reading.settings->awaits_address);
-    assert_non_null(strstr(reading.warnings, "addresses[0]: is not on this host (yet)"));
-    forget(&reading);
+    free_parsed(&parsed);
+    parsed = parse_settings("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
+                            "\"10.1.0.19\" ); } );" ROUTER(WAN));
+    assert_true(parsed.settings && parsed.settings->awaits_address);
+    assert_non_null(strstr(parsed.warnings, "addresses[0]: is not on this host (yet)"));
+    free_parsed(&parsed);
     /* In unicast somebody must be told: where that can be reached the kernels know. */
-    reading = read_text(NODES_OF_TWO("") ROUTER(WAN "transport = \"unicast\";"));
-    assert_non_null(reading.settings);
-    assert_non_null(strstr(reading.warnings, "is eth1, where not every node's address is known"));
+    parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN "transport = \"unicast\";"));
+    assert_non_null(parsed.settings);
+    assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_address(&router.params.source, "10.1.0.11");
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.0.0.12");
     assert_true(router.params.accept_any_source);
-    forget(&reading);
+    free_parsed(&parsed);
     /* And who is known there, there. */
-    reading =
-        read_text("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
-                  "\"10.1.0.11\" ); }, { name = \"n2\"; address = \"10.0.0.12\"; addresses = ( "
-                  "\"10.1.0.12\" ); }, { name = \"n3\"; address = \"10.0.0.13\"; } );\n" ROUTER(
-                      WAN "transport = \"unicast\";"));
-    assert_non_null(reading.settings);
+    parsed = parse_settings(
+        "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
+        "\"10.1.0.11\" ); }, { name = \"n2\"; address = \"10.0.0.12\"; addresses = ( "
+        "\"10.1.0.12\" ); }, { name = \"n3\"; address = \"10.0.0.13\"; } );\n" ROUTER(
+            WAN "transport = \"unicast\";"));
+    assert_non_null(parsed.settings);
     assert_true(
-        router_family_extract(reading.settings, &reading.settings->routers[0], AF_INET, &router));
+        router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_int_equal(router.params.peer_count, 2);
     assert_address(&router.params.peers[0], "10.1.0.12");
     assert_address(&router.params.peers[1], "10.0.0.13");
-    forget(&reading);
+    free_parsed(&parsed);
 }
 
-static void test_version_2(void **state)
+static void test_version_2_uses_whole_seconds(void **state)
 {
-    struct reading reading =
-        read_text(NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" );"));
+    struct parsed parsed =
+        parse_settings(NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" );"));
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_int_equal(reading.settings->routers[0].params.advert_interval_ns, NS_PER_S);
-    assert_int_equal(reading.settings->routers[0].params.password_bytes, 0);
-    assert_non_null(strstr(reading.dump, "advert_interval = \"1s\"; # derived from version 2"));
-    forget(&reading);
-    reading = read_text(
+    assert_non_null(parsed.settings);
+    assert_int_equal(parsed.settings->routers[0].params.advert_interval_ns, NS_PER_S);
+    assert_int_equal(parsed.settings->routers[0].params.password_bytes, 0);
+    assert_non_null(strstr(parsed.dump, "advert_interval = \"1s\"; # derived from version 2"));
+    free_parsed(&parsed);
+    parsed = parse_settings(
         NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" ); advert_interval = \"100ms\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "must be a multiple of \"1s\""));
-    forget(&reading);
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "must be a multiple of \"1s\""));
+    free_parsed(&parsed);
 }
 
 #define V2_WITH(rest) NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" ); " rest)
 
 /* Whoever reads what we print does not read it. */
-static void test_password_is_taken_and_not_shown(void **state)
+static void test_password_is_parsed_and_never_printed(void **state)
 {
-    struct reading reading = read_text(V2_WITH("legacy_password = \"s3cr\";"));
+    struct parsed parsed = parse_settings(V2_WITH("legacy_password = \"s3cr\";"));
 
     (void)state;
-    assert_non_null(reading.settings);
-    const struct vrrp_params *params = &reading.settings->routers[0].params;
+    assert_non_null(parsed.settings);
+    const struct vrrp_params *params = &parsed.settings->routers[0].params;
     assert_int_equal(params->password_bytes, 4);
     assert_memory_equal(params->password, "s3cr\0\0\0\0", 8);
-    assert_non_null(strstr(reading.dump, "# legacy_password = \"********\";"));
-    assert_non_null(strstr(reading.warnings, "protects nothing"));
-    assert_null(strstr(reading.dump, "s3cr"));
-    assert_null(strstr(reading.warnings, "s3cr"));
-    forget(&reading);
-    reading = read_text(V2_WITH("legacy_password = \"s3cr3ts3cr3t\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "legacy_password: must be a text of 1 to 8"));
-    assert_null(strstr(reading.mistakes, "s3cr"));
-    forget(&reading);
-    reading =
-        read_text(NODES ROUTER("addresses = ( \"10.0.0.100\" ); legacy_password = \"s3cr\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "version 3 of VRRP has no password"));
-    assert_null(strstr(reading.mistakes, "s3cr"));
-    forget(&reading);
+    assert_non_null(strstr(parsed.dump, "# legacy_password = \"********\";"));
+    assert_non_null(strstr(parsed.warnings, "protects nothing"));
+    assert_null(strstr(parsed.dump, "s3cr"));
+    assert_null(strstr(parsed.warnings, "s3cr"));
+    free_parsed(&parsed);
+    parsed = parse_settings(V2_WITH("legacy_password = \"s3cr3ts3cr3t\";"));
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "legacy_password: must be a text of 1 to 8"));
+    assert_null(strstr(parsed.errors, "s3cr"));
+    free_parsed(&parsed);
+    parsed =
+        parse_settings(NODES ROUTER("addresses = ( \"10.0.0.100\" ); legacy_password = \"s3cr\";"));
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "version 3 of VRRP has no password"));
+    assert_null(strstr(parsed.errors, "s3cr"));
+    free_parsed(&parsed);
 }
 
-static void test_password_of_a_file(void **state)
+static void test_reads_password_from_file(void **state)
 {
-    struct reading reading = read_text(V2_WITH("legacy_password_file = \"/etc/regha/vrrp\";"));
+    struct parsed parsed = parse_settings(V2_WITH("legacy_password_file = \"/etc/regha/vrrp\";"));
 
     (void)state;
-    assert_non_null(reading.settings);
-    assert_int_equal(reading.settings->routers[0].params.password_bytes, 8);
-    assert_memory_equal(reading.settings->routers[0].params.password, "of-file8", 8);
-    assert_null(strstr(reading.dump, "of-file8"));
-    forget(&reading);
-    reading = read_text(V2_WITH("legacy_password_file = \"/none\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "legacy_password_file: /none cannot be read"));
-    forget(&reading);
-    reading =
-        read_text(V2_WITH("legacy_password_file = \"/etc/regha/vrrp\"; legacy_password = \"a\";"));
-    assert_null(reading.settings);
-    assert_non_null(strstr(reading.mistakes, "must be left out: legacy_password is given"));
-    forget(&reading);
+    assert_non_null(parsed.settings);
+    assert_int_equal(parsed.settings->routers[0].params.password_bytes, 8);
+    assert_memory_equal(parsed.settings->routers[0].params.password, "of-file8", 8);
+    assert_null(strstr(parsed.dump, "of-file8"));
+    free_parsed(&parsed);
+    parsed = parse_settings(V2_WITH("legacy_password_file = \"/none\";"));
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "legacy_password_file: /none cannot be read"));
+    free_parsed(&parsed);
+    parsed = parse_settings(
+        V2_WITH("legacy_password_file = \"/etc/regha/vrrp\"; legacy_password = \"a\";"));
+    assert_null(parsed.settings);
+    assert_non_null(strstr(parsed.errors, "must be left out: legacy_password is given"));
+    free_parsed(&parsed);
 }
 
-static void test_ports(void **state)
+static void test_port_list_names_both_multicast_groups(void **state)
 {
-    struct reading reading = read_text(NODES ROUTER(BOTH));
+    struct parsed parsed = parse_settings(NODES ROUTER(DUAL_STACK));
     char *text;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
     (void)state;
     assert_non_null(out);
-    settings_write_ports(reading.settings, out);
+    settings_write_ports(parsed.settings, out);
     fclose(out);
     assert_non_null(strstr(text, "between the nodes and to 224.0.0.18 and to ff02::12: VRRP"));
     free(text);
-    forget(&reading);
+    free_parsed(&parsed);
 }
 
 int main(void)
@@ -317,13 +317,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_both_families_are_two_elections),
         cmocka_unit_test(test_one_family_is_one_election),
-        cmocka_unit_test(test_unknown_link_local),
-        cmocka_unit_test(test_another_network),
-        cmocka_unit_test(test_another_network_unknown),
-        cmocka_unit_test(test_version_2),
-        cmocka_unit_test(test_password_is_taken_and_not_shown),
-        cmocka_unit_test(test_password_of_a_file),
-        cmocka_unit_test(test_ports),
+        cmocka_unit_test(test_missing_link_local_warns_or_fails),
+        cmocka_unit_test(test_uses_node_addresses_of_router_network),
+        cmocka_unit_test(test_accepts_any_sender_if_address_unknown),
+        cmocka_unit_test(test_version_2_uses_whole_seconds),
+        cmocka_unit_test(test_password_is_parsed_and_never_printed),
+        cmocka_unit_test(test_reads_password_from_file),
+        cmocka_unit_test(test_port_list_names_both_multicast_groups),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,18 +25,18 @@
 #include "supervisord/settings/keys.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define FOLDER     "../../golden/settings"
-#define LIMIT      (1024 * 1024)
-#define PATH_BYTES 256
+#define GOLDEN_DIR     "../../golden/settings"
+#define FILE_MAX_BYTES (1024 * 1024)
+#define PATH_BYTES     256
 
 /* What a reading says, all of it: mistakes, or warnings and the dump. */
-static char *read_said(const char *path, struct host_fixture *fixture,
-                       struct settings **ret_settings)
+static char *read_and_capture_output(const char *path, struct host_fixture *fixture,
+                                     struct settings **ret_settings)
 {
     const struct settings_host host = host_fixture_settings(fixture);
-    char *said = NULL;
-    size_t said_bytes = 0;
-    FILE *out = open_memstream(&said, &said_bytes);
+    char *output = NULL;
+    size_t output_bytes = 0;
+    FILE *out = open_memstream(&output, &output_bytes);
     struct settings *settings = NULL;
 
     assert_non_null(out);
@@ -49,7 +49,7 @@ static char *read_said(const char *path, struct host_fixture *fixture,
         *ret_settings = settings;
     else
         settings_free(settings);
-    return said;
+    return output;
 }
 
 static void write_file(const char *path, const char *bytes, size_t length_bytes)
@@ -61,25 +61,25 @@ static void write_file(const char *path, const char *bytes, size_t length_bytes)
     assert_int_equal(fclose(out), 0);
 }
 
-static void check_golden(const char *path, const char *said)
+static void check_golden(const char *path, const char *output)
 {
     struct file file;
     struct err err;
 
     if (getenv("REGHA_WRITE_GOLDEN"))
-        write_file(path, said, strlen(said));
-    if (file_read(path, LIMIT, &file, &err) < 0)
+        write_file(path, output, strlen(output));
+    if (file_read(path, FILE_MAX_BYTES, &file, &err) < 0)
         fail_msg("%s %s", path, err.text);
-    if (strcmp(said, file.bytes) != 0)
-        fail_msg("%s: got\n%s\nwant\n%s", path, said, file.bytes);
+    if (strcmp(output, file.bytes) != 0)
+        fail_msg("%s: got\n%s\nwant\n%s", path, output, file.bytes);
     file_free(&file);
 }
 
 /* The fixture is told by the file's name what to be. */
 static struct host_fixture fixture_for(const char *path)
 {
-    return (struct host_fixture){.folder = ".",
-                                 .is_no_node = strstr(path, "elsewhere") != NULL,
+    return (struct host_fixture){.dir = ".",
+                                 .lacks_node_address = strstr(path, "elsewhere") != NULL,
                                  .facts_are_unknown = strstr(path, "early") != NULL,
                                  .release = strstr(path, "release-2")   ? 2
                                             : strstr(path, "release-3") ? 3
@@ -90,34 +90,34 @@ static struct host_fixture fixture_for(const char *path)
                                                                             : 0};
 }
 
-static size_t walk_golden(void (*visit)(const char *path))
+static size_t for_each_golden_config(void (*visit)(const char *path))
 {
     glob_t found;
 
     assert_int_equal(glob("*.conf", 0, NULL, &found), 0);
     const size_t count = found.gl_pathc;
-    for (size_t at = 0; at < count; at++)
-        visit(found.gl_pathv[at]);
+    for (size_t i = 0; i < count; i++)
+        visit(found.gl_pathv[i]);
     globfree(&found);
     return count;
 }
 
-static void visit_golden(const char *path)
+static void check_golden_config(const char *path)
 {
     struct host_fixture fixture = fixture_for(path);
     char expected[PATH_BYTES];
 
     snprintf(expected, sizeof(expected), "%.*s.expected", (int)(strlen(path) - strlen(".conf")),
              path);
-    char *said = read_said(path, &fixture, NULL);
-    check_golden(expected, said);
-    free(said);
+    char *output = read_and_capture_output(path, &fixture, NULL);
+    check_golden(expected, output);
+    free(output);
 }
 
-static void test_golden(void **state)
+static void test_output_matches_golden_files(void **state)
 {
     (void)state;
-    assert_true(walk_golden(visit_golden) >= 10);
+    assert_true(for_each_golden_config(check_golden_config) >= 10);
 }
 
 /* But for where its list lies, and that an interface which is written is no guess. */
@@ -148,21 +148,21 @@ static void check_same(const struct settings *a, const struct settings *b)
     assert_int_equal(a->probe_count, b->probe_count);
     assert_int_equal(a->registry_count, b->registry_count);
     assert_memory_equal(a->nodes, b->nodes, a->node_count * sizeof(*a->nodes));
-    for (size_t at = 0; at < a->router_count; at++)
-        check_same_router(&a->routers[at], &b->routers[at]);
+    for (size_t i = 0; i < a->router_count; i++)
+        check_same_router(&a->routers[i], &b->routers[i]);
     assert_memory_equal(a->probes, b->probes, a->probe_count * sizeof(*a->probes));
     assert_memory_equal(a->registries, b->registries, a->registry_count * sizeof(*a->registries));
 }
 
 /* What is dumped reads back to the same settings, and is dumped the same but for the origins. */
-static void visit_dump(const char *path)
+static void check_dump_round_trip(const char *path)
 {
     struct host_fixture fixture = fixture_for(path);
     char dumped[] = "/tmp/regha-settings-XXXXXX";
     struct settings *settings, *again;
-    char *said = read_said(path, &fixture, &settings);
+    char *output = read_and_capture_output(path, &fixture, &settings);
 
-    free(said);
+    free(output);
     if (!settings || fixture.facts_are_unknown) {
         settings_free(settings);
         return;
@@ -172,33 +172,33 @@ static void visit_dump(const char *path)
     FILE *out = fdopen(fd, "w");
     settings_dump(settings, out);
     assert_int_equal(fclose(out), 0);
-    said = read_said(dumped, &fixture, &again);
+    output = read_and_capture_output(dumped, &fixture, &again);
     unlink(dumped);
     if (!again)
-        fail_msg("%s: the dump does not read back:\n%s", path, said);
+        fail_msg("%s: the dump does not read back:\n%s", path, output);
     check_same(settings, again);
-    free(said);
+    free(output);
     settings_free(settings);
     settings_free(again);
 }
 
-static void test_dump_reads_back(void **state)
+static void test_dump_parses_back_to_same_settings(void **state)
 {
     (void)state;
-    walk_golden(visit_dump);
+    for_each_golden_config(check_dump_round_trip);
 }
 
-static void test_keys(void **state)
+static void test_key_descriptions_match_golden_file(void **state)
 {
-    char *said = NULL;
-    size_t said_bytes = 0;
-    FILE *out = open_memstream(&said, &said_bytes);
+    char *output = NULL;
+    size_t output_bytes = 0;
+    FILE *out = open_memstream(&output, &output_bytes);
 
     (void)state;
     settings_describe(out);
     fclose(out);
-    check_golden("keys.expected", said);
-    free(said);
+    check_golden("keys.expected", output);
+    free(output);
 }
 
 /* A default is text, too: each must be one that its key allows. */
@@ -209,104 +209,105 @@ static void check_defaults(const struct key *keys)
         struct settings_router router;
         struct settings_registry registry;
         struct probe_params probe;
-    } room;
+    } scratch;
 
     for (const struct key *key = keys; key->name; key++) {
         if (key->members)
             check_defaults(key->members);
         if (!key->default_text || key->kind == KEY_KIND_GROUP)
             continue;
-        memset(&room, 0, sizeof(room));
-        const bool stored = key->arity == KEY_ARITY_ONE ? key_store(key, key->default_text, &room)
-                                                        : key_append(key, key->default_text, &room);
+        memset(&scratch, 0, sizeof(scratch));
+        const bool stored = key->arity == KEY_ARITY_ONE
+                                ? key_store(key, key->default_text, &scratch)
+                                : key_append(key, key->default_text, &scratch);
         if (!stored)
             fail_msg("the default %s of %s is not allowed", key->default_text, key->name);
         assert_non_null(key->help);
     }
 }
 
-static void test_defaults(void **state)
+static void test_every_default_is_valid(void **state)
 {
     (void)state;
     check_defaults(settings_keys_root());
 }
 
-struct said_row {
+struct output_row {
     const char *rule;
     const char *path;
-    const char *said;
+    const char *output;
 };
 
-static void check_said(const struct said_row *row)
+static void expect_output(const struct output_row *row)
 {
-    struct host_fixture fixture = {.folder = "."};
-    char *said = read_said(row->path, &fixture, NULL);
+    struct host_fixture fixture = {.dir = "."};
+    char *output = read_and_capture_output(row->path, &fixture, NULL);
 
-    if (strcmp(said, row->said) != 0)
-        fail_msg("%s: got %s, want %s", row->rule, said, row->said);
-    free(said);
+    if (strcmp(output, row->output) != 0)
+        fail_msg("%s: got %s, want %s", row->rule, output, row->output);
+    free(output);
 }
 
-static void test_unreadable(void **state)
+static void test_reports_unreadable_path(void **state)
 {
-    static const struct said_row rows[] = {
+    static const struct output_row rows[] = {
         {"no file", "none", "none: cannot be opened: No such file or directory\n"},
         {"a folder", "/", "/: is a folder, must be a file\n"},
         {"a device", "/dev/null", "/dev/null: is a device or a socket, must be a file\n"},
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++)
-        check_said(&rows[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+        expect_output(&rows[i]);
 }
 
-static void make_path(char path[PATH_BYTES], const char *folder, const char *name)
+static void make_path(char path[PATH_BYTES], const char *dir, const char *name)
 {
-    snprintf(path, PATH_BYTES, "%s/%s", folder, name);
+    snprintf(path, PATH_BYTES, "%s/%s", dir, name);
 }
 
-static void check_made(const char *path, const char *want)
+static void expect_output_contains(const char *path, const char *want)
 {
-    struct host_fixture fixture = {.folder = "."};
-    char *said = read_said(path, &fixture, NULL);
+    struct host_fixture fixture = {.dir = "."};
+    char *output = read_and_capture_output(path, &fixture, NULL);
 
     /* The temporary folder's name is not known beforehand. */
-    if (!strstr(said, want))
-        fail_msg("%s: got %s, want %s", path, said, want);
-    free(said);
+    if (!strstr(output, want))
+        fail_msg("%s: got %s, want %s", path, output, want);
+    free(output);
 }
 
 /* Files that cannot be kept in a repository. */
-static void test_strange_files(void **state)
+static void test_rejects_special_or_oversized_files(void **state)
 {
-    char folder[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], other[PATH_BYTES];
-    char *big = calloc(1, LIMIT + 2);
+    char dir[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], other[PATH_BYTES];
+    char *big = calloc(1, FILE_MAX_BYTES + 2);
 
     (void)state;
     assert_non_null(big);
-    assert_non_null(mkdtemp(folder));
-    make_path(path, folder, "strange.conf");
+    assert_non_null(mkdtemp(dir));
+    make_path(path, dir, "strange.conf");
     assert_int_equal(mkfifo(path, 0600), 0);
-    check_made(path, "strange.conf: is a FIFO, must be a file\n");
+    expect_output_contains(path, "strange.conf: is a FIFO, must be a file\n");
     unlink(path);
     write_file(path, "", 0);
-    check_made(path, "strange.conf: is empty\n");
-    memset(big, ' ', LIMIT + 1);
-    write_file(path, big, LIMIT + 1);
-    check_made(path, "strange.conf: has 1048577 bytes, must have at most 1048576\n");
+    expect_output_contains(path, "strange.conf: is empty\n");
+    memset(big, ' ', FILE_MAX_BYTES + 1);
+    write_file(path, big, FILE_MAX_BYTES + 1);
+    expect_output_contains(path, "strange.conf: has 1048577 bytes, must have at most 1048576\n");
     write_file(path, "nodes = (\n\0);", 13);
-    check_made(path, "strange.conf:2: holds a NUL byte, must be text\n");
+    expect_output_contains(path, "strange.conf:2: holds a NUL byte, must be text\n");
     write_file(path, "\n@include \".\"\n", 14);
-    check_made(path, "/. is a folder, must be a file\n");
+    expect_output_contains(path, "/. is a folder, must be a file\n");
     write_file(path, "@include \"fifo\"\n", 16);
-    make_path(other, folder, "fifo");
+    make_path(other, dir, "fifo");
     assert_int_equal(mkfifo(other, 0600), 0);
-    check_made(path, "/fifo is a FIFO, must be a file\n");
+    expect_output_contains(path, "/fifo is a FIFO, must be a file\n");
     unlink(other);
     write_file(path, "@include \"strange.conf\"\n", 24);
-    check_made(path, "@include: nested too deep, at most 8 files\n");
+    expect_output_contains(path, "@include: nested too deep, at most 8 files\n");
     unlink(path);
-    rmdir(folder);
+    rmdir(dir);
     free(big);
 }
 
@@ -318,91 +319,92 @@ static void add_text(char *text, size_t size_bytes, const char *more)
 }
 
 /* As many includes as are allowed, one more, and more text in them than one file may have. */
-static void test_many_includes(void **state)
+static void test_limits_number_and_size_of_includes(void **state)
 {
-    char folder[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], part[PATH_BYTES];
+    char dir[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], part[PATH_BYTES];
     char text[65 * sizeof("@include \"part\"\n")] = "";
-    char *big = calloc(1, LIMIT / 2 + 2);
+    char *big = calloc(1, FILE_MAX_BYTES / 2 + 2);
 
     (void)state;
     assert_non_null(big);
-    assert_non_null(mkdtemp(folder));
-    make_path(path, folder, "many.conf");
-    make_path(part, folder, "part");
+    assert_non_null(mkdtemp(dir));
+    make_path(path, dir, "many.conf");
+    make_path(part, dir, "part");
     write_file(part, "# nothing\n", 10);
-    for (int at = 0; at < 64; at++)
+    for (int i = 0; i < 64; i++)
         add_text(text, sizeof(text), "@include \"part\"\n");
     write_file(path, text, strlen(text));
-    check_made(path, "many.conf:1: nodes: is missing");
+    expect_output_contains(path, "many.conf:1: nodes: is missing");
     add_text(text, sizeof(text), "@include \"part\"\n");
     write_file(path, text, strlen(text));
-    check_made(path, "many.conf:65: @include: too many, at most 64 in all\n");
-    memset(big, ' ', LIMIT / 2 + 1);
-    write_file(part, big, LIMIT / 2 + 1);
-    check_made(path, "many.conf:2: @include: all files together exceed 1048576 bytes\n");
+    expect_output_contains(path, "many.conf:65: @include: too many, at most 64 in all\n");
+    memset(big, ' ', FILE_MAX_BYTES / 2 + 1);
+    write_file(part, big, FILE_MAX_BYTES / 2 + 1);
+    expect_output_contains(path,
+                           "many.conf:2: @include: all files together exceed 1048576 bytes\n");
     unlink(part);
     unlink(path);
-    rmdir(folder);
+    rmdir(dir);
     free(big);
 }
 
 /* The kinds of mistakes do not end with the first hundred. */
 /* No limit that the manual does not name refuses a configuration that it allows. */
-static void test_many_probes(void **state)
+static void test_accepts_max_number_of_probes(void **state)
 {
     char path[] = "/tmp/regha-settings-XXXXXX";
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     FILE *out = fdopen(mkstemp(path), "w");
 
     (void)state;
     fputs("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; } );\n"
           "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\nprobes = ( ",
           out);
-    for (int at = 0; at < SETTINGS_PROBES_MAX; at++)
+    for (int i = 0; i < SETTINGS_PROBES_MAX; i++)
         fprintf(out,
                 "%s{ name = \"p%d\"; type = \"file\"; url = \"file:///tmp\"; interval = \"10s\"; "
                 "timeout = \"5s\"; rise = 2; fall = 3; scope = \"local\"; mount = false; "
                 "tls_verify = true; max_age = \"9h\"; }",
-                at ? ",\n" : "", at);
+                i ? ",\n" : "", i);
     fputs(" );\n", out);
     fclose(out);
-    char *said = read_said(path, &fixture, NULL);
-    assert_null(strstr(said, "too many"));
-    assert_non_null(strstr(said, "p1023"));
-    free(said);
+    char *output = read_and_capture_output(path, &fixture, NULL);
+    assert_null(strstr(output, "too many"));
+    assert_non_null(strstr(output, "p1023"));
+    free(output);
     unlink(path);
 }
 
-static void test_many_mistakes(void **state)
+static void test_truncates_long_error_list(void **state)
 {
     char path[] = "/tmp/regha-settings-XXXXXX";
     const int fd = mkstemp(path);
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     FILE *out = fdopen(fd, "w");
 
     (void)state;
-    for (int at = 0; at < 10000; at++)
-        fprintf(out, "x%d = 1;\n", at);
+    for (int i = 0; i < 10000; i++)
+        fprintf(out, "x%d = 1;\n", i);
     fclose(out);
-    char *said = read_said(path, &fixture, NULL);
-    assert_non_null(strstr(said, ":1: x0: unknown"));
-    assert_non_null(strstr(said, ":499: x498: unknown"));
+    char *output = read_and_capture_output(path, &fixture, NULL);
+    assert_non_null(strstr(output, ":1: x0: unknown"));
+    assert_non_null(strstr(output, ":499: x498: unknown"));
     /* The others, and nodes and virtual_routers missing. */
-    assert_non_null(strstr(said, "... and 9502 more\n"));
-    free(said);
+    assert_non_null(strstr(output, "... and 9502 more\n"));
+    free(output);
     out = fopen(path, "a");
     fputs("one_more = 1;\n", out);
     fclose(out);
-    check_made(path, ":10001: has too many settings in one group, at most 10000\n");
+    expect_output_contains(path, ":10001: has too many settings in one group, at most 10000\n");
     unlink(path);
 }
 
 /* The derived secret is in the environment, and nowhere people look. */
-static void test_secret(void **state)
+static void test_derived_secret_is_not_printed(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     struct settings *settings;
-    char *said = read_said("shortest.conf", &fixture, &settings);
+    char *output = read_and_capture_output("shortest.conf", &fixture, &settings);
     const struct registry_params *params = &settings->registries[0].params;
     static const char name[] = "REGISTRY_HTTP_SECRET=";
 
@@ -410,17 +412,17 @@ static void test_secret(void **state)
     assert_true(settings->registries[0].secret_derived);
     assert_memory_equal(params->environment, name, sizeof(name) - 1);
     assert_int_equal(params->environment_bytes, sizeof(name) + 64);
-    assert_null(strstr(said, params->environment + sizeof(name) - 1));
-    assert_non_null(strstr(said, "(derived from the cluster key)"));
-    free(said);
+    assert_null(strstr(output, params->environment + sizeof(name) - 1));
+    assert_non_null(strstr(output, "(derived from the cluster key)"));
+    free(output);
     settings_free(settings);
 }
 
-static void test_policy(void **state)
+static void test_writes_launcher_policy_and_port_list(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     struct settings *settings;
-    char *said = read_said("shortest.conf", &fixture, &settings);
+    char *output = read_and_capture_output("shortest.conf", &fixture, &settings);
     char text[512] = "";
     FILE *out = fmemopen(text, sizeof(text), "w");
 
@@ -433,18 +435,18 @@ static void test_policy(void **state)
     settings_write_ports(settings, out);
     fclose(out);
     check_golden("ports.expected", text);
-    free(said);
+    free(output);
     settings_free(settings);
 }
 
 /* Mistakes of a text that is in no file are told by its lines, or as a whole. */
-static void test_text(void **state)
+static void test_validates_config_string(void **state)
 {
-    struct host_fixture fixture = {.folder = "."};
+    struct host_fixture fixture = {.dir = "."};
     const struct settings_host host = host_fixture_settings(&fixture);
-    char *said = NULL;
-    size_t said_bytes = 0;
-    FILE *out = open_memstream(&said, &said_bytes);
+    char *output = NULL;
+    size_t output_bytes = 0;
+    FILE *out = open_memstream(&output, &output_bytes);
 
     (void)state;
     settings_validate_text(
@@ -455,28 +457,35 @@ static void test_text(void **state)
     settings_validate_text("nodes = ();\nmetrics = { port = 9652; };\n", &host, out);
     settings_validate_text("", &host, out);
     fclose(out);
-    assert_non_null(strstr(said, "line 1: nodes: has 0 elements"));
-    assert_non_null(strstr(said, "\nline 2: metrics.port: is 9652, must differ from cluster.port"));
-    assert_non_null(strstr(said, "\nis empty\n"));
-    free(said);
+    assert_non_null(strstr(output, "line 1: nodes: has 0 elements"));
+    assert_non_null(
+        strstr(output, "\nline 2: metrics.port: is 9652, must differ from cluster.port"));
+    assert_non_null(strstr(output, "\nis empty\n"));
+    free(output);
 }
 
-static int enter_folder(void **state)
+static int enter_golden_dir(void **state)
 {
     (void)state;
-    return chdir(FOLDER);
+    return chdir(GOLDEN_DIR);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_golden),        cmocka_unit_test(test_dump_reads_back),
-        cmocka_unit_test(test_keys),          cmocka_unit_test(test_defaults),
-        cmocka_unit_test(test_unreadable),    cmocka_unit_test(test_strange_files),
-        cmocka_unit_test(test_many_probes),   cmocka_unit_test(test_many_mistakes),
-        cmocka_unit_test(test_many_includes), cmocka_unit_test(test_text),
-        cmocka_unit_test(test_secret),        cmocka_unit_test(test_policy),
+        cmocka_unit_test(test_output_matches_golden_files),
+        cmocka_unit_test(test_dump_parses_back_to_same_settings),
+        cmocka_unit_test(test_key_descriptions_match_golden_file),
+        cmocka_unit_test(test_every_default_is_valid),
+        cmocka_unit_test(test_reports_unreadable_path),
+        cmocka_unit_test(test_rejects_special_or_oversized_files),
+        cmocka_unit_test(test_accepts_max_number_of_probes),
+        cmocka_unit_test(test_truncates_long_error_list),
+        cmocka_unit_test(test_limits_number_and_size_of_includes),
+        cmocka_unit_test(test_validates_config_string),
+        cmocka_unit_test(test_derived_secret_is_not_printed),
+        cmocka_unit_test(test_writes_launcher_policy_and_port_list),
     };
 
-    return cmocka_run_group_tests(tests, enter_folder, NULL);
+    return cmocka_run_group_tests(tests, enter_golden_dir, NULL);
 }

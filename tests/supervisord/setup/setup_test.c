@@ -13,7 +13,7 @@
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/setup/config.h"
 
-static const struct setup_answers four = {
+static const struct setup_answers sample_answers = {
     .node_count = 2,
     .nodes = {{"n1", "10.0.0.11"}, {"n2", "10.0.0.12"}},
     .address = "10.0.0.100",
@@ -26,36 +26,36 @@ static const struct setup_answers four = {
     .secret_key = "SECRET-KEY",
 };
 
-static char words[SETUP_CONFIG_BYTES];
+static char output[SETUP_CONFIG_BYTES];
 
-static const char *registry_of(const struct setup_answers *answers)
+static const char *render_registry_config(const struct setup_answers *answers)
 {
-    struct strbuf text = strbuf_from(words, sizeof(words));
+    struct strbuf text = strbuf_from(output, sizeof(output));
 
     setup_config_registry(answers, &text);
     assert_false(text.truncated);
-    return words;
+    return output;
 }
 
 /* The example and the manual show what is written. */
-static void test_example(void **state)
+static void test_docs_match_generated_config(void **state)
 {
     static const char *const pages[] = {EXAMPLE, MANUAL};
     struct err err;
 
     (void)state;
-    (void)registry_of(&four);
-    for (size_t at = 0; at < 2; at++) {
+    (void)render_registry_config(&sample_answers);
+    for (size_t i = 0; i < 2; i++) {
         struct file file;
-        assert_int_equal(file_read(pages[at], 1 << 20, &file, &err), 0);
-        assert_non_null(strstr(file.bytes, words));
+        assert_int_equal(file_read(pages[i], 1 << 20, &file, &err), 0);
+        assert_non_null(strstr(file.bytes, output));
         file_free(&file);
     }
 }
 
-static void test_registry(void **state)
+static void test_generated_registry_config_parses_back(void **state)
 {
-    struct setup_answers answers = four;
+    struct setup_answers answers = sample_answers;
     struct registry_facts facts;
     char found[SETUP_ANSWERS_SECRET_BYTES];
     struct err err;
@@ -63,24 +63,24 @@ static void test_registry(void **state)
     (void)state;
     snprintf(answers.secret_key, sizeof(answers.secret_key), "%s", "it's: #a \"key\"\\");
     snprintf(answers.endpoint, sizeof(answers.endpoint), "%s", "https://10.0.0.11:9000");
-    (void)registry_of(&answers);
-    assert_int_equal(registry_yaml_read(words, strlen(words), &facts, &err), 0);
+    (void)render_registry_config(&answers);
+    assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
     assert_string_equal(facts.s3_url, answers.endpoint);
     assert_string_equal(facts.bucket, "registry");
     assert_int_equal(facts.port, 5000);
-    assert_non_null(strstr(words, "\n    secure: true\n"));
-    setup_config_find(words, "secretkey", found, sizeof(found));
+    assert_non_null(strstr(output, "\n    secure: true\n"));
+    setup_config_find(output, "secretkey", found, sizeof(found));
     assert_string_equal(found, answers.secret_key);
-    setup_config_find(words, "region", found, sizeof(found));
+    setup_config_find(output, "region", found, sizeof(found));
     assert_string_equal(found, "us-east-1");
-    setup_config_find(words, "key", found, sizeof(found));
+    setup_config_find(output, "key", found, sizeof(found));
     assert_string_equal(found, "");
 }
 
 /* With a certificate it speaks TLS, and the next run finds it there. */
-static void test_certificate(void **state)
+static void test_certificate_enables_tls(void **state)
 {
-    struct setup_answers answers = four;
+    struct setup_answers answers = sample_answers;
     struct registry_facts facts;
     char found[64];
     struct err err;
@@ -88,17 +88,17 @@ static void test_certificate(void **state)
     (void)state;
     snprintf(answers.certificate, sizeof(answers.certificate), "%s", "/etc/it's.crt");
     snprintf(answers.private_key, sizeof(answers.private_key), "%s", "/etc/its.key");
-    assert_false(setup_answers_same_store(&answers, &four));
-    (void)registry_of(&answers);
-    assert_int_equal(registry_yaml_read(words, strlen(words), &facts, &err), 0);
+    assert_false(setup_answers_same_store(&answers, &sample_answers));
+    (void)render_registry_config(&answers);
+    assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
     assert_true(facts.tls);
-    setup_config_find(words, "certificate", found, sizeof(found));
+    setup_config_find(output, "certificate", found, sizeof(found));
     assert_string_equal(found, answers.certificate);
-    setup_config_find(words, "key", found, sizeof(found));
+    setup_config_find(output, "key", found, sizeof(found));
     assert_string_equal(found, answers.private_key);
 }
 
-static void test_find(void **state)
+static void test_finds_yaml_value_by_key(void **state)
 {
     static const char yaml[] =
         "# accesskey: no\n  accesskey: plain # why\n  secretkey: \"quoted\"\nregion:";
@@ -113,41 +113,41 @@ static void test_find(void **state)
     assert_string_equal(found, "");
 }
 
-static void test_words(void **state)
+static void test_prints_join_and_client_instructions(void **state)
 {
-    struct setup_answers answers = four;
-    struct strbuf text = strbuf_from(words, sizeof(words));
+    struct setup_answers answers = sample_answers;
+    struct strbuf text = strbuf_from(output, sizeof(output));
 
     (void)state;
     setup_config_join_instructions(&answers, 2, "/run/join", "",
                                    &text); /* this machine is no node */
-    assert_string_equal(words, "");
+    assert_string_equal(output, "");
     setup_config_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
     assert_non_null(
-        strstr(words, "\n  scp 10.0.0.11:/run/join . && sudo reghactl setup --join join\n"));
+        strstr(output, "\n  scp 10.0.0.11:/run/join . && sudo reghactl setup --join join\n"));
     setup_config_client_instructions(&answers, false, &text);
-    assert_non_null(strstr(words, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
+    assert_non_null(strstr(output, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
     snprintf(answers.address, sizeof(answers.address), "%s", "fd00::100");
-    text = strbuf_from(words, sizeof(words));
+    text = strbuf_from(output, sizeof(output));
     setup_config_client_instructions(&answers, true, &text);
-    assert_null(strstr(words, "insecure"));
-    assert_non_null(strstr(words, "docker pull [fd00::100]:5000/library/debian"));
-    text = strbuf_from(words, 8);
+    assert_null(strstr(output, "insecure"));
+    assert_non_null(strstr(output, "docker pull [fd00::100]:5000/library/debian"));
+    text = strbuf_from(output, 8);
     strbuf_add_all(&text, "seven b", "x", NULL);
     assert_true(text.truncated);
-    assert_string_equal(words, "seven b");
+    assert_string_equal(output, "seven b");
 }
 
-static void test_answers(void **state)
+static void test_completes_and_validates_answers(void **state)
 {
     struct setup_answers answers = {.port = "5001", .access_key = "ANOTHER"};
 
     (void)state;
-    setup_answers_complete(&answers, &four);
+    setup_answers_complete(&answers, &sample_answers);
     assert_string_equal(answers.port, "5001");
     assert_string_equal(answers.secret_key, ""); /* it belongs to the other access key */
-    assert_true(setup_answers_same_cluster(&answers, &four));
-    assert_false(setup_answers_same_store(&answers, &four));
+    assert_true(setup_answers_same_cluster(&answers, &sample_answers));
+    assert_false(setup_answers_same_store(&answers, &sample_answers));
     assert_null(setup_answers_validate_bucket("registry"));
     assert_non_null(setup_answers_validate_bucket("Registry"));
     assert_non_null(setup_answers_validate_bucket("ab"));
@@ -157,7 +157,7 @@ static void test_answers(void **state)
     assert_non_null(setup_answers_validate_key(""));
 }
 
-static void test_hosts(void **state)
+static void test_expands_minio_host_ranges(void **state)
 {
     char hosts[8][64];
 
@@ -183,11 +183,13 @@ static void test_hosts(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_example),     cmocka_unit_test(test_registry),
-        cmocka_unit_test(test_certificate), cmocka_unit_test(test_find),
-        cmocka_unit_test(test_words),       cmocka_unit_test(test_answers),
-        cmocka_unit_test(test_hosts)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_docs_match_generated_config),
+                                       cmocka_unit_test(test_generated_registry_config_parses_back),
+                                       cmocka_unit_test(test_certificate_enables_tls),
+                                       cmocka_unit_test(test_finds_yaml_value_by_key),
+                                       cmocka_unit_test(test_prints_join_and_client_instructions),
+                                       cmocka_unit_test(test_completes_and_validates_answers),
+                                       cmocka_unit_test(test_expands_minio_host_ranges)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@
 
 static const struct {
     const char *text;
-    bool ours;
+    bool has_regha_tables;
 } rows[] = {
     {"", false},
     {"#!/usr/sbin/nft -f\nflush ruleset\ntable inet filter {\n\tchain input {\n\t}\n}\n", false},
@@ -24,16 +24,16 @@ static const struct {
     {"table inet reghab {\n}\n# table netdev regha\n", false},
 };
 
-static void test_files(void **state)
+static void test_detects_regha_tables_in_rule_file(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         char path[] = "/tmp/regha-rules-XXXXXX";
         const int fd = mkstemp(path);
 
-        assert_true(fd >= 0 && dprintf(fd, "%s", rows[at].text) >= 0);
+        assert_true(fd >= 0 && dprintf(fd, "%s", rows[i].text) >= 0);
         close(fd);
-        assert_int_equal(saved_rules_has_tables(path), rows[at].ours);
+        assert_int_equal(saved_rules_has_tables(path), rows[i].has_regha_tables);
         unlink(path);
     }
     assert_false(saved_rules_has_tables("/nonexistent/nftables.conf"));
@@ -41,7 +41,7 @@ static void test_files(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_files)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_detects_regha_tables_in_rule_file)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static const struct row {
     struct {
         const char *name, *group;
     } routers[ROUTERS];
-    size_t leads[ROUTERS];
+    size_t leaders[ROUTERS];
 } rows[] = {
     {"each by itself", {{"a", ""}, {"b", ""}, {"c", ""}, {"d", ""}}, {0, 1, 2, 3}},
     {"two families of one", {{"a", ""}, {"b", ""}, {"b", ""}, {"c", ""}}, {0, 1, 1, 3}},
@@ -27,7 +27,7 @@ static const struct row {
     {"a group of both families", {{"a", "g"}, {"a", "g"}, {"b", "g"}, {"b", "g"}}, {0, 0, 0, 0}},
 };
 
-struct stage {
+struct fixture {
     struct world_router routers[ROUTERS];
     struct world_registry registry;
     struct world_router *router_pointers[ROUTERS];
@@ -35,53 +35,54 @@ struct stage {
     struct world world;
 };
 
-static struct stage stage;
+static struct fixture fixture;
 
-static void lay_out(const struct row *row)
+static void fixture_init(const struct row *row)
 {
-    memset(&stage, 0, sizeof(stage));
-    POINT_AT(stage.router_pointers, stage.routers);
-    stage.registry_pointers[0] = &stage.registry;
-    stage.world = (struct world){.router_count = ROUTERS,
-                                 .routers = stage.router_pointers,
-                                 .registry_count = 1,
-                                 .registries = stage.registry_pointers};
-    for (size_t at = 0; at < ROUTERS; at++) {
-        struct vrrp_params *params = &stage.routers[at].settings.params;
+    memset(&fixture, 0, sizeof(fixture));
+    FILL_POINTERS(fixture.router_pointers, fixture.routers);
+    fixture.registry_pointers[0] = &fixture.registry;
+    fixture.world = (struct world){.router_count = ROUTERS,
+                                   .routers = fixture.router_pointers,
+                                   .registry_count = 1,
+                                   .registries = fixture.registry_pointers};
+    for (size_t i = 0; i < ROUTERS; i++) {
+        struct vrrp_params *params = &fixture.routers[i].settings.params;
 
-        snprintf(params->name, sizeof(params->name), "%s", row->routers[at].name);
-        snprintf(params->group, sizeof(params->group), "%s", row->routers[at].group);
+        snprintf(params->name, sizeof(params->name), "%s", row->routers[i].name);
+        snprintf(params->group, sizeof(params->group), "%s", row->routers[i].group);
     }
-    snprintf(stage.registry.settings.follows, sizeof(stage.registry.settings.follows), "d");
-    world_leader_assign(&stage.world);
+    snprintf(fixture.registry.settings.follows, sizeof(fixture.registry.settings.follows), "d");
+    world_leader_assign(&fixture.world);
 }
 
-static void who_leads(void **unused)
+static void first_router_of_group_is_leader(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        lay_out(&rows[at]);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        fixture_init(&rows[i]);
         for (size_t router = 0; router < ROUTERS; router++)
-            if (stage.routers[router].leader != &stage.routers[rows[at].leads[router]])
-                fail_msg("%s: %zu is led by another one", rows[at].rule, router);
+            if (fixture.routers[router].leader != &fixture.routers[rows[i].leaders[router]])
+                fail_msg("%s: %zu is led by another one", rows[i].rule, router);
     }
 }
 
 /* What follows any of a group follows the one that leads it, and no other one. */
-static void who_follows(void **unused)
+static void registry_follows_group_leader(void **unused)
 {
     (void)unused;
-    lay_out(&rows[2]);
-    for (size_t at = 0; at < ROUTERS; at++)
-        assert_int_equal(world_leader_has_registry(&stage.routers[at], &stage.registry), at == 1);
-    lay_out(&rows[0]);
-    for (size_t at = 0; at < ROUTERS; at++)
-        assert_int_equal(world_leader_has_registry(&stage.routers[at], &stage.registry), at == 3);
+    fixture_init(&rows[2]);
+    for (size_t i = 0; i < ROUTERS; i++)
+        assert_int_equal(world_leader_has_registry(&fixture.routers[i], &fixture.registry), i == 1);
+    fixture_init(&rows[0]);
+    for (size_t i = 0; i < ROUTERS; i++)
+        assert_int_equal(world_leader_has_registry(&fixture.routers[i], &fixture.registry), i == 3);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(who_leads), cmocka_unit_test(who_follows)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(first_router_of_group_is_leader),
+                                       cmocka_unit_test(registry_follows_group_leader)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

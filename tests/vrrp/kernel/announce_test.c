@@ -13,16 +13,16 @@
 #include "base/macro.h"
 #include "vrrp/kernel/vmac/device.h"
 
-#define ROUTERS     120
-#define DEVICES_AT  100 /* the number of the first device of a virtual MAC address */
-#define INTERFACES  2
-#define ALL         (ROUTERS * KERNEL_ADDRESSES)
-#define AT_ONCE_MAX (KERNEL_PACE_FIRST_BURST + 1)
+#define ROUTERS            120
+#define FIRST_DEVICE_INDEX 100 /* the number of the first device of a virtual MAC address */
+#define INTERFACES         2
+#define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES)
+#define MAX_BURST          (KERNEL_PACE_FIRST_BURST + 1)
 
 static const struct monotime now = {1000 * NS_PER_S};
 
 struct row {
-    const char *rule;
+    const char *description;
     bool virtual_mac;
     uint8_t interfaces;
 };
@@ -42,7 +42,7 @@ static void put_link(struct kernel_state *state, const struct kernel_observe_lin
 static void put_device(struct kernel_state *state, const struct kernel_goal *goal, uint32_t parent)
 {
     struct kernel_observe_link device = {
-        .ifindex = DEVICES_AT + goal->vrid,
+        .ifindex = FIRST_DEVICE_INDEX + goal->vrid,
         .up = true,
         .enabled = true,
         .parent = parent,
@@ -64,34 +64,34 @@ static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t 
                                  .virtual_mac = row->virtual_mac};
     snprintf(goal->name, sizeof(goal->name), "r%u", vrid);
     snprintf(goal->interface, sizeof(goal->interface), "eth%u", 1U + vrid % row->interfaces);
-    for (uint8_t at = 0; at < KERNEL_ADDRESSES; at++)
-        goal->addresses[at] = (struct address){AF_INET, 32, {10, 0, vrid, at}};
+    for (uint8_t i = 0; i < KERNEL_ADDRESSES; i++)
+        goal->addresses[i] = (struct address){AF_INET, 32, {10, 0, vrid, i}};
 }
 
 /* All addresses are wanted, and there. */
 static void set_up(struct kernel_state *state, const struct row *row)
 {
     static struct kernel_goal goals[ROUTERS];
-    const struct kernel_goal *named[ROUTERS];
-    const struct kernel_wanted_set set = {named, ROUTERS, false};
+    const struct kernel_goal *goal_pointers[ROUTERS];
+    const struct kernel_wanted_set set = {goal_pointers, ROUTERS, false};
     struct err err;
 
-    for (uint32_t at = 1; at <= INTERFACES; at++) {
-        struct kernel_observe_link link = {.ifindex = at, .up = true, .enabled = true};
+    for (uint32_t i = 1; i <= INTERFACES; i++) {
+        struct kernel_observe_link link = {.ifindex = i, .up = true, .enabled = true};
 
-        snprintf(link.name, sizeof(link.name), "eth%u", at);
+        snprintf(link.name, sizeof(link.name), "eth%u", i);
         put_link(state, &link);
     }
-    for (uint8_t at = 0; at < ROUTERS; at++) {
-        write_goal(&goals[at], row, at + 1);
-        named[at] = &goals[at];
+    for (uint8_t i = 0; i < ROUTERS; i++) {
+        write_goal(&goals[i], row, i + 1);
+        goal_pointers[i] = &goals[i];
         if (row->virtual_mac)
-            put_device(state, &goals[at], 1U + (at + 1U) % row->interfaces);
+            put_device(state, &goals[i], 1U + (i + 1U) % row->interfaces);
     }
     assert_int_equal(kernel_wanted_apply(&state->wanted, &set, &err), 0);
     kernel_wanted_resolve(&state->wanted, &state->links);
-    for (size_t at = 0; at < ALL; at++) {
-        const struct kernel_wanted_address *want = &state->wanted.wants[at];
+    for (size_t i = 0; i < TOTAL_ADDRESSES; i++) {
+        const struct kernel_wanted_address *want = &state->wanted.wants[i];
         const struct kernel_observed_entry entry = {
             .ifindex = want->ifindex, .address = want->address, .tagged = true, .usable = true};
 
@@ -101,22 +101,22 @@ static void set_up(struct kernel_state *state, const struct row *row)
     state->reconcile.observed = &state->observed;
 }
 
-static void test_at_once(void **unused)
+static void test_burst_limit_is_per_interface(void **unused)
 {
     (void)unused;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_announce announce = {.fd = -1}; /* what cannot be sent counts as well */
         struct kernel_state state = {0};
         size_t sent = 0;
 
-        print_message("%s\n", rows[at].rule);
-        set_up(&state, &rows[at]);
+        print_message("%s\n", rows[i].description);
+        set_up(&state, &rows[i]);
         kernel_announce_wanted(&state, now);
         (void)kernel_announce_first(&announce, &state, now);
-        for (size_t of = 0; of < ALL; of++)
-            sent += state.wanted.paces[of].sent;
-        assert_in_range(sent, rows[at].interfaces * KERNEL_PACE_FIRST_BURST,
-                        rows[at].interfaces * AT_ONCE_MAX);
+        for (size_t j = 0; j < TOTAL_ADDRESSES; j++)
+            sent += state.wanted.paces[j].sent;
+        assert_in_range(sent, rows[i].interfaces * KERNEL_PACE_FIRST_BURST,
+                        rows[i].interfaces * MAX_BURST);
         kernel_wanted_fini(&state.wanted);
         kernel_link_fini(&state.links);
         free(state.observed.entries);
@@ -125,7 +125,7 @@ static void test_at_once(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_at_once)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_burst_limit_is_per_interface)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,13 +14,13 @@
 
 static struct kernel_breaker_peer peer(const char *address, uint16_t port)
 {
-    struct kernel_breaker_peer peer = {.port = port};
+    struct kernel_breaker_peer result = {.port = port};
 
-    assert_int_equal(address_parse(address, &peer.address), 0);
-    return peer;
+    assert_int_equal(address_parse(address, &result.address), 0);
+    return result;
 }
 
-static struct kernel_breaker_goal two(void)
+static struct kernel_breaker_goal make_two_peer_goal(void)
 {
     struct kernel_breaker_goal goal = {.peer_count = 2};
 
@@ -29,7 +29,7 @@ static struct kernel_breaker_goal two(void)
     return goal;
 }
 
-static void the_table_is_whole(void **state)
+static void generates_complete_table(void **state)
 {
     static const char table[] =
         "add table inet regha_breaker\n"
@@ -91,7 +91,7 @@ static void the_table_is_whole(void **state)
         "add rule inet regha_breaker untracked ip6 saddr . tcp dport @cut_6 notrack\n"
         "add element inet regha_breaker watched_4 { 192.0.2.11 . 9000 }\n"
         "add element inet regha_breaker watched_6 { 2001:db8::11 . 9001 }\n";
-    const struct kernel_breaker_goal goal = two();
+    const struct kernel_breaker_goal goal = make_two_peer_goal();
     char *text = kernel_breaker_rules_table(&goal, 990);
 
     (void)state;
@@ -100,10 +100,10 @@ static void the_table_is_whole(void **state)
     free(text);
 }
 
-static void elements_live_for_what_is_left(void **state)
+static void element_timeout_is_remaining_time(void **state)
 {
     static const struct {
-        const char *rule;
+        const char *description;
         int64_t until_ms[2];
         const char *text;
     } rows[] = {
@@ -116,28 +116,28 @@ static void elements_live_for_what_is_left(void **state)
          "add element inet regha_breaker cut_4 { 192.0.2.11 . 9000 timeout 250ms }\n"
          "add element inet regha_breaker cut_6 { 2001:db8::11 . 9001 timeout 1ms }\n"},
     };
-    static const char head[] = "flush set inet regha_breaker cut_4\n"
-                               "flush set inet regha_breaker cut_6\n";
-    const struct kernel_breaker_goal goal = two();
+    static const char flush_commands[] = "flush set inet regha_breaker cut_4\n"
+                                         "flush set inet regha_breaker cut_6\n";
+    const struct kernel_breaker_goal goal = make_two_peer_goal();
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct monotime until[2] = {{rows[at].until_ms[0] * MS}, {rows[at].until_ms[1] * MS}};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct monotime until[2] = {{rows[i].until_ms[0] * MS}, {rows[i].until_ms[1] * MS}};
         char *text = kernel_breaker_rules_elements(&goal, until, (struct monotime){5000 * MS});
 
-        print_message("%s\n", rows[at].rule);
-        assert_memory_equal(text, head, strlen(head));
-        assert_string_equal(text + strlen(head), rows[at].text);
+        print_message("%s\n", rows[i].description);
+        assert_memory_equal(text, flush_commands, strlen(flush_commands));
+        assert_string_equal(text + strlen(flush_commands), rows[i].text);
         free(text);
     }
 }
 
-static void what_may_be_cut(void **state)
+static void blocks_only_routable_unicast_peers(void **state)
 {
     static const struct {
         const char *address;
         uint16_t port;
-        bool may;
+        bool may_block;
     } rows[] = {
         {"192.0.2.11", 9000, true}, {"192.0.2.11", 0, false},          {"127.0.0.1", 9000, false},
         {"127.9.9.9", 9000, false}, {"0.0.0.0", 9000, false},          {"224.0.0.18", 9000, false},
@@ -145,16 +145,16 @@ static void what_may_be_cut(void **state)
         {"::", 9000, false},        {"fe80::1", 9000, false},          {"ff02::12", 9000, false},
         {"fd00::1", 9000, true},    {"::ffff:127.0.0.1", 9000, false},
     };
-    const struct kernel_breaker_peer none = {.port = 9000};
+    const struct kernel_breaker_peer no_address = {.port = 9000};
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct kernel_breaker_peer one = peer(rows[at].address, rows[at].port);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct kernel_breaker_peer endpoint = peer(rows[i].address, rows[i].port);
 
-        print_message("%s\n", rows[at].address);
-        assert_int_equal(kernel_breaker_rules_may_cut(&one), rows[at].may);
+        print_message("%s\n", rows[i].address);
+        assert_int_equal(kernel_breaker_rules_may_cut(&endpoint), rows[i].may_block);
     }
-    assert_false(kernel_breaker_rules_may_cut(&none));
+    assert_false(kernel_breaker_rules_may_cut(&no_address));
 }
 
 /* An address that may not be cut is in no set, whatever the goal says. */
@@ -173,15 +173,15 @@ static void loopback_is_never_written(void **state)
     free(text);
 }
 
-static void answers_are_read(void **state)
+static void finds_peer_in_nft_output(void **state)
 {
-    static const char answer[] = "\t\telements = { 192.0.2.11 . 9000 expires 9m59s,\n"
-                                 "\t\t\t     10.192.0.2 . 9000 expires 1s }\n"
-                                 "\t\telements = { 2001:db8::11 . 9001 expires 9m59s }\n";
+    static const char nft_output[] = "\t\telements = { 192.0.2.11 . 9000 expires 9m59s,\n"
+                                     "\t\t\t     10.192.0.2 . 9000 expires 1s }\n"
+                                     "\t\telements = { 2001:db8::11 . 9001 expires 9m59s }\n";
     static const struct {
         const char *address;
         uint16_t port;
-        bool is_named;
+        bool is_listed;
     } rows[] = {
         {"192.0.2.11", 9000, true},   {"192.0.2.11", 900, false},   {"192.0.2.11", 9001, false},
         {"10.192.0.2", 9000, true},   {"0.192.0.2", 9000, false},   {"192.0.2.1", 9000, false},
@@ -189,44 +189,45 @@ static void answers_are_read(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct kernel_breaker_peer one = peer(rows[at].address, rows[at].port);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct kernel_breaker_peer endpoint = peer(rows[i].address, rows[i].port);
 
-        print_message("%s %u\n", rows[at].address, rows[at].port);
-        assert_int_equal(kernel_breaker_rules_is_listed(answer, &one), rows[at].is_named);
-        assert_false(kernel_breaker_rules_is_listed("", &one));
+        print_message("%s %u\n", rows[i].address, rows[i].port);
+        assert_int_equal(kernel_breaker_rules_is_listed(nft_output, &endpoint), rows[i].is_listed);
+        assert_false(kernel_breaker_rules_is_listed("", &endpoint));
     }
 }
 
-#define HEAD                                                                                       \
+#define SET_HEADER                                                                                 \
     "table inet regha_breaker {\n"                                                                 \
     "\tset passing_4 {\n"                                                                          \
     "\t\ttype ipv4_addr . inet_service . ipv4_addr . inet_service\n"                               \
     "\t\tsize 4096\n"                                                                              \
     "\t\tflags dynamic,timeout\n"                                                                  \
     "\t\ttimeout 2m\n"
-#define ELEMENTS HEAD "\t\telements = { "
-#define END      " }\n\t}\n}\n"
-#define ONE      "10.88.0.2 . 40000 . 192.0.2.11 . 9000 expires 1m59s"
+#define ELEMENTS   SET_HEADER "\t\telements = { "
+#define END        " }\n\t}\n}\n"
+#define CONNECTION "10.88.0.2 . 40000 . 192.0.2.11 . 9000 expires 1m59s"
 
-static void connections_are_read(void **state)
+static void parses_forwarded_connections(void **state)
 {
     static const struct {
-        const char *rule, *answer, *peer;
+        const char *description, *nft_output, *peer;
         uint16_t port;
         size_t count;
     } rows[] = {
         {"nothing was asked", "", "192.0.2.11", 9000, 0},
-        {"none pass", HEAD "\t}\n}\n", "192.0.2.11", 9000, 0},
-        {"one", ELEMENTS ONE END, "192.0.2.11", 9000, 1},
-        {"another peer's", ELEMENTS ONE END, "192.0.2.1", 9000, 0},
-        {"another port's", ELEMENTS ONE END, "192.0.2.11", 900, 0},
+        {"none pass", SET_HEADER "\t}\n}\n", "192.0.2.11", 9000, 0},
+        {"one", ELEMENTS CONNECTION END, "192.0.2.11", 9000, 1},
+        {"another peer's", ELEMENTS CONNECTION END, "192.0.2.1", 9000, 0},
+        {"another port's", ELEMENTS CONNECTION END, "192.0.2.11", 900, 0},
         {"one that the peer made", ELEMENTS "10.88.0.2 . 9000 . 192.0.2.11 . 50000 expires 9s" END,
          "192.0.2.11", 9000, 1},
         {"of several",
-         ELEMENTS "10.88.0.2 . 1 . 192.0.2.12 . 9000 expires 9s,\n\t\t\t     " ONE END,
+         ELEMENTS "10.88.0.2 . 1 . 192.0.2.12 . 9000 expires 9s,\n\t\t\t     " CONNECTION END,
          "192.0.2.11", 9000, 1},
-        {"no more than asked for", ELEMENTS ONE ",\n" ONE ",\n" ONE ",\n" ONE END, "192.0.2.11",
+        {"no more than asked for",
+         ELEMENTS CONNECTION ",\n" CONNECTION ",\n" CONNECTION ",\n" CONNECTION END, "192.0.2.11",
          9000, 3},
         {"IPv6", ELEMENTS "fd00:88::2 . 40001 . 2001:db8::11 . 9001 timeout 2m expires 1s" END,
          "2001:db8::11", 9001, 1},
@@ -238,18 +239,18 @@ static void connections_are_read(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        struct kernel_breaker_peer peer = {.port = rows[at].port};
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct kernel_breaker_peer peer = {.port = rows[i].port};
         struct kernel_challenge_path paths[3];
 
-        print_message("%s\n", rows[at].rule);
-        assert_int_equal(address_parse(rows[at].peer, &peer.address), 0);
-        assert_int_equal(kernel_breaker_rules_parse_forwarded(rows[at].answer, &peer, paths, 3),
-                         rows[at].count);
+        print_message("%s\n", rows[i].description);
+        assert_int_equal(address_parse(rows[i].peer, &peer.address), 0);
+        assert_int_equal(kernel_breaker_rules_parse_forwarded(rows[i].nft_output, &peer, paths, 3),
+                         rows[i].count);
     }
 }
 
-static void all_of_a_connection_is_read(void **state)
+static void parses_both_connection_endpoints(void **state)
 {
     struct kernel_breaker_peer peer = {.port = 9000};
     struct kernel_challenge_path path;
@@ -257,7 +258,8 @@ static void all_of_a_connection_is_read(void **state)
 
     (void)state;
     assert_int_equal(address_parse("192.0.2.11", &peer.address), 0);
-    assert_int_equal(kernel_breaker_rules_parse_forwarded(ELEMENTS ONE END, &peer, &path, 1), 1);
+    assert_int_equal(kernel_breaker_rules_parse_forwarded(ELEMENTS CONNECTION END, &peer, &path, 1),
+                     1);
     assert_string_equal(address_format_host(&path.target, text), "10.88.0.2");
     assert_string_equal(address_format_host(&path.peer, text), "192.0.2.11");
     assert_int_equal(path.target_port, 40000);
@@ -267,13 +269,13 @@ static void all_of_a_connection_is_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_is_whole),
-        cmocka_unit_test(elements_live_for_what_is_left),
-        cmocka_unit_test(what_may_be_cut),
+        cmocka_unit_test(generates_complete_table),
+        cmocka_unit_test(element_timeout_is_remaining_time),
+        cmocka_unit_test(blocks_only_routable_unicast_peers),
         cmocka_unit_test(loopback_is_never_written),
-        cmocka_unit_test(answers_are_read),
-        cmocka_unit_test(connections_are_read),
-        cmocka_unit_test(all_of_a_connection_is_read),
+        cmocka_unit_test(finds_peer_in_nft_output),
+        cmocka_unit_test(parses_forwarded_connections),
+        cmocka_unit_test(parses_both_connection_endpoints),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,7 +11,7 @@
 
 #include "base/macro.h"
 
-static struct kernel_observe_link ours(void)
+static struct kernel_observe_link make_own_device(void)
 {
     struct kernel_observe_link link = {
         .ifindex = 7,
@@ -26,7 +26,7 @@ static struct kernel_observe_link ours(void)
     return link;
 }
 
-static void test_name(void **state)
+static void test_builds_device_names(void **state)
 {
     static const struct {
         uint8_t family, vrid;
@@ -41,19 +41,20 @@ static void test_name(void **state)
     char name[IFNAMSIZ];
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const bool has = kernel_device_name(rows[at].family, rows[at].vrid, rows[at].parent, name);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const bool has_name =
+            kernel_device_name(rows[i].family, rows[i].vrid, rows[i].parent, name);
 
-        assert_int_equal(has, rows[at].name != NULL);
-        if (has)
-            assert_string_equal(name, rows[at].name);
+        assert_int_equal(has_name, rows[i].name != NULL);
+        if (has_name)
+            assert_string_equal(name, rows[i].name);
     }
 }
 
 /* Name, kind and MAC address together; nobody else's device is ever removed. */
-static void test_is_ours(void **state)
+static void test_recognizes_only_own_devices(void **state)
 {
-    struct kernel_observe_link link = ours();
+    struct kernel_observe_link link = make_own_device();
 
     (void)state;
     assert_true(kernel_device_is_ours(&link));
@@ -63,20 +64,20 @@ static void test_is_ours(void **state)
     assert_true(kernel_device_is_ours(&link));
     link.mac[0] = 0x02;
     assert_false(kernel_device_is_ours(&link));
-    link = ours();
+    link = make_own_device();
     link.macvlan_mode = 0;
     assert_false(kernel_device_is_ours(&link));
-    link = ours();
+    link = make_own_device();
     link.parent = 3;
     assert_false(kernel_device_is_ours(&link));
-    link = ours();
+    link = make_own_device();
     memcpy(link.name, "vrrp.51", sizeof("vrrp.51"));
     assert_false(kernel_device_is_ours(&link));
 }
 
-static void test_lack(void **state)
+static void test_detects_misconfigured_device(void **state)
 {
-    struct kernel_observe_link link = ours();
+    struct kernel_observe_link link = make_own_device();
 
     (void)state;
     assert_int_equal(kernel_device_state(&link), KERNEL_DEVICE_READY);
@@ -92,9 +93,9 @@ static void test_lack(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_name),
-        cmocka_unit_test(test_is_ours),
-        cmocka_unit_test(test_lack),
+        cmocka_unit_test(test_builds_device_names),
+        cmocka_unit_test(test_recognizes_only_own_devices),
+        cmocka_unit_test(test_detects_misconfigured_device),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,7 @@ static const uint8_t router_na[] = {
     0x00, 0x02, 0x20, 0x02, 0x01, 0x00, 0x00, 0x5e, 0x00, 0x02, 0x16,
 };
 
-static void arp_is_as_known(void **state)
+static void arp_matches_keepalived(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x01, 0x0a};
     struct address address;
@@ -46,7 +46,7 @@ static void arp_is_as_known(void **state)
     assert_memory_equal(frame, arp, sizeof(arp));
 }
 
-static void na_is_as_known(void **state)
+static void host_na_matches_keepalived(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x02, 0x0c};
     struct address address;
@@ -58,7 +58,7 @@ static void na_is_as_known(void **state)
     assert_memory_equal(frame, na, sizeof(na));
 }
 
-static void router_na_is_as_known(void **state)
+static void router_na_matches_frr(void **state)
 {
     static const uint8_t mac[] = {0x00, 0x00, 0x5e, 0x00, 0x02, 0x16};
     struct address address;
@@ -73,9 +73,9 @@ static void router_na_is_as_known(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(arp_is_as_known),
-        cmocka_unit_test(na_is_as_known),
-        cmocka_unit_test(router_na_is_as_known),
+        cmocka_unit_test(arp_matches_keepalived),
+        cmocka_unit_test(host_na_matches_keepalived),
+        cmocka_unit_test(router_na_matches_frr),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/frame", tests, NULL, NULL);

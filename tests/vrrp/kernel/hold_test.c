@@ -11,7 +11,7 @@
 
 #include "vrrp/kernel/clients/hold.h"
 
-static void only_beginnings_to_these(void **unused)
+static void drops_only_syns_to_held_ports(void **unused)
 {
     struct kernel_hold_goal goal = {.endpoint_count = 3,
                                     .endpoints = {{.port = 5000}, {.port = 443}}};
@@ -28,43 +28,44 @@ static void only_beginnings_to_these(void **unused)
         strstr(text, "add element inet regha_hold held_6 { 2001:db8::64 . 443 timeout 1000ms }\n"));
     /* The third one has no address and no port. */
     size_t elements = 0;
-    for (const char *at = text; (at = strstr(at, "add element")); at++)
+    for (const char *cursor = text; (cursor = strstr(cursor, "add element")); cursor++)
         elements++;
     assert_int_equal(elements, 2);
     free(text);
 }
 
-static void it_travels(void **unused)
+static void goal_and_status_survive_round_trip(void **unused)
 {
     struct kernel_hold_goal goal = {
         .serial = 7, .endpoint_count = 1, .endpoints = {{.port = 5000}}};
     const struct kernel_hold_status status = {.serial = 7, .held = true, .error = 95, .unsent = 3};
-    struct kernel_hold_goal goal_back;
-    struct kernel_hold_status back;
+    struct kernel_hold_goal decoded_goal;
+    struct kernel_hold_status decoded_status;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
 
     (void)unused;
     assert_int_equal(address_parse("192.0.2.100/32", &goal.endpoints[0].address), 0);
     int length = wire_encode(&kernel_message_hold_goal, &goal, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&kernel_message_hold_goal, bytes, (size_t)length, &goal_back,
-                                 sizeof(goal_back)),
+    assert_int_equal(wire_decode(&kernel_message_hold_goal, bytes, (size_t)length, &decoded_goal,
+                                 sizeof(decoded_goal)),
                      0);
-    assert_int_equal(goal_back.endpoints[0].port, 5000);
-    assert_true(address_is_same(&goal_back.endpoints[0].address, &goal.endpoints[0].address));
+    assert_int_equal(decoded_goal.endpoints[0].port, 5000);
+    assert_true(address_is_same(&decoded_goal.endpoints[0].address, &goal.endpoints[0].address));
     length = wire_encode(&kernel_message_hold_status, &status, bytes, sizeof(bytes));
-    assert_int_equal(
-        wire_decode(&kernel_message_hold_status, bytes, (size_t)length, &back, sizeof(back)), 0);
-    assert_true(back.held);
-    assert_int_equal(back.serial, 7);
-    assert_int_equal(back.error, 95);
-    assert_int_equal(back.unsent, 3);
+    assert_int_equal(wire_decode(&kernel_message_hold_status, bytes, (size_t)length,
+                                 &decoded_status, sizeof(decoded_status)),
+                     0);
+    assert_true(decoded_status.held);
+    assert_int_equal(decoded_status.serial, 7);
+    assert_int_equal(decoded_status.error, 95);
+    assert_int_equal(decoded_status.unsent, 3);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_beginnings_to_these),
-                                       cmocka_unit_test(it_travels)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(drops_only_syns_to_held_ports),
+                                       cmocka_unit_test(goal_and_status_survive_round_trip)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

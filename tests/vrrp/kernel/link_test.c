@@ -10,10 +10,10 @@
 
 #include "base/macro.h"
 
-#define INDEX 4
+#define IFINDEX 4
 
 struct row {
-    const char *rule;
+    const char *description;
     struct kernel_observed_entry entries[3];
     const char *ipv4; /* "": none */
     const char *ipv6;
@@ -36,60 +36,60 @@ struct row {
 
 static const struct row rows[] = {
     {"the first one",
-     {{INDEX, .address = IPV4(9), .usable = true}, {INDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .usable = true}, {IFINDEX, .address = IPV4(2), .usable = true}},
      "10.0.0.9/24",
      ""},
     {"not one of ours",
-     {{INDEX, .address = IPV4(9), .usable = true, .tagged = true},
-      {INDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .usable = true, .tagged = true},
+      {IFINDEX, .address = IPV4(2), .usable = true}},
      "10.0.0.2/24",
      ""},
-    {"not one of another interface", {{INDEX + 1, .address = IPV4(9), .usable = true}}, "", ""},
+    {"not one of another interface", {{IFINDEX + 1, .address = IPV4(9), .usable = true}}, "", ""},
     {"the widest scope",
-     {{INDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK},
-      {INDEX, .address = IPV4(2), .usable = true}},
+     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK},
+      {IFINDEX, .address = IPV4(2), .usable = true}},
      "10.0.0.2/24",
      ""},
     {"link scope is better than none",
-     {{INDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_LINK}},
      "10.0.0.9/24",
      ""},
     {"not one of this host only",
-     {{INDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_HOST}},
+     {{IFINDEX, .address = IPV4(9), .usable = true, .scope = RT_SCOPE_HOST}},
      "",
      ""},
     {"IPv6: link-local",
-     {{INDEX, .address = IPV6(0xfd, 0), .usable = true},
-      {INDEX, .address = IPV6(0xfe, 0x80), .usable = true, .scope = RT_SCOPE_LINK}},
+     {{IFINDEX, .address = IPV6(0xfd, 0), .usable = true},
+      {IFINDEX, .address = IPV6(0xfe, 0x80), .usable = true, .scope = RT_SCOPE_LINK}},
      "",
      "fe80::1/64"},
-    {"IPv6: not while tentative", {{INDEX, .address = IPV6(0xfe, 0x80)}}, "", ""},
+    {"IPv6: not while tentative", {{IFINDEX, .address = IPV6(0xfe, 0x80)}}, "", ""},
 };
 
-static void own_address(void **state)
+static void selects_primary_address(void **state)
 {
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_observed_entry memory[16] = {0};
         struct kernel_observed observed = {0};
         struct kernel_links links = {0};
         const struct kernel_reconcile reconcile = {.observed = &observed, .round = 1};
         const struct kernel_observe_link eth0 = {
-            .ifindex = INDEX, .name = "eth0", .up = true, .mtu = 1500};
+            .ifindex = IFINDEX, .name = "eth0", .up = true, .mtu = 1500};
         char text[ADDRESS_TEXT_BYTES];
 
         kernel_observed_rehash(&observed, memory, 16);
-        for (size_t of = 0; of < 3; of++)
-            if (rows[at].entries[of].ifindex != 0)
-                kernel_observed_put(&observed, &rows[at].entries[of]);
+        for (size_t j = 0; j < 3; j++)
+            if (rows[i].entries[j].ifindex != 0)
+                kernel_observed_put(&observed, &rows[i].entries[j]);
         assert_int_equal(kernel_link_put(&links, &eth0, 0), 1);
         const struct kernel_link link = kernel_link_describe(&links, "eth0", &reconcile);
-        assert_int_equal(link.ifindex, INDEX);
+        assert_int_equal(link.ifindex, IFINDEX);
         assert_true(link.up);
-        if (strcmp(link.ipv4.family ? address_format(&link.ipv4, text) : "", rows[at].ipv4) != 0)
-            fail_msg("%s: IPv4 is %s", rows[at].rule, link.ipv4.family ? text : "none");
-        if (strcmp(link.ipv6.family ? address_format(&link.ipv6, text) : "", rows[at].ipv6) != 0)
-            fail_msg("%s: IPv6 is %s", rows[at].rule, link.ipv6.family ? text : "none");
+        if (strcmp(link.ipv4.family ? address_format(&link.ipv4, text) : "", rows[i].ipv4) != 0)
+            fail_msg("%s: IPv4 is %s", rows[i].description, link.ipv4.family ? text : "none");
+        if (strcmp(link.ipv6.family ? address_format(&link.ipv6, text) : "", rows[i].ipv6) != 0)
+            fail_msg("%s: IPv6 is %s", rows[i].description, link.ipv6.family ? text : "none");
         kernel_link_fini(&links);
     }
 }
@@ -108,10 +108,10 @@ static void unknown_interface_has_no_index(void **state)
 }
 
 /* Whoever listens there may have learnt something else meanwhile. */
-static void fresh_links(void **state)
+static void link_changes_restart_announcements(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0"};
+    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0"};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0); /* down */
@@ -129,28 +129,28 @@ static void fresh_links(void **state)
 }
 
 /* The kernel drops the routes of what goes down, and what happened before a full list is not known. */
-static void routes_go(void **state)
+static void forgets_routes_after_link_down(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0", .enabled = true};
+    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .enabled = true};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    kernel_link_by_index(&links, INDEX)->has_link_local_route = true;
+    kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    assert_true(kernel_link_by_index(&links, INDEX)->has_link_local_route);
+    assert_true(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
     link.enabled = false;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     link.enabled = true;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
-    assert_false(kernel_link_by_index(&links, INDEX)->has_link_local_route);
-    kernel_link_by_index(&links, INDEX)->has_link_local_route = true;
+    assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
+    kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
-    assert_false(kernel_link_by_index(&links, INDEX)->has_link_local_route);
+    assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
     kernel_link_fini(&links);
 }
 
-static void lists_replace(void **state)
+static void full_dump_removes_stale_links(void **state)
 {
     struct kernel_links links = {0};
 
@@ -170,10 +170,10 @@ static void lists_replace(void **state)
 }
 
 /* The guard's rules name whoever may answer for another one: not written anew at each event. */
-static void shape(void **state)
+static void only_topology_changes_rebuild_guard(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = INDEX, .name = "eth0", .arp = true};
+    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .arp = true};
 
     (void)state;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
@@ -181,8 +181,8 @@ static void shape(void **state)
     assert_int_equal(kernel_link_put(&links, &link, 1), 1);
     kernel_link_sweep(&links, 1);
     assert_int_equal(links.generation, 0);
-    kernel_link_mark_has_ipv4(&links, INDEX);
-    kernel_link_mark_has_ipv4(&links, INDEX);
+    kernel_link_mark_has_ipv4(&links, IFINDEX);
+    kernel_link_mark_has_ipv4(&links, IFINDEX);
     assert_int_equal(links.with_ipv4_count, 1);
     link.mtu = 9000;
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
@@ -193,7 +193,7 @@ static void shape(void **state)
     memcpy(link.name, "eth1", 4);
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
     assert_int_equal(links.generation, 2);
-    kernel_link_remove(&links, INDEX);
+    kernel_link_remove(&links, IFINDEX);
     assert_int_equal(links.generation, 3);
     kernel_link_fini(&links);
 }
@@ -201,9 +201,12 @@ static void shape(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(own_address),   cmocka_unit_test(unknown_interface_has_no_index),
-        cmocka_unit_test(fresh_links),   cmocka_unit_test(routes_go),
-        cmocka_unit_test(lists_replace), cmocka_unit_test(shape),
+        cmocka_unit_test(selects_primary_address),
+        cmocka_unit_test(unknown_interface_has_no_index),
+        cmocka_unit_test(link_changes_restart_announcements),
+        cmocka_unit_test(forgets_routes_after_link_down),
+        cmocka_unit_test(full_dump_removes_stale_links),
+        cmocka_unit_test(only_topology_changes_rebuild_guard),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/link", tests, NULL, NULL);

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-static struct address ipv4(uint8_t last)
+static struct address ipv4(uint8_t host_byte)
 {
-    return address_from_ipv4((struct in_addr){htonl(0x0a000000U + last)});
+    return address_from_ipv4((struct in_addr){htonl(0x0a000000U + host_byte)});
 }
 
 static struct kernel_goal full_goal(void)
@@ -28,34 +28,34 @@ static struct kernel_goal full_goal(void)
         .virtual_mac = true,
     };
 
-    for (uint8_t at = 0; at < KERNEL_ADDRESSES; at++)
-        goal.addresses[at] = ipv4(at);
+    for (uint8_t i = 0; i < KERNEL_ADDRESSES; i++)
+        goal.addresses[i] = ipv4(i);
     return goal;
 }
 
-static void goal_travels(void **state)
+static void goal_survives_round_trip(void **state)
 {
     const struct kernel_goal goal = full_goal();
-    struct kernel_goal back;
+    struct kernel_goal decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&kernel_message_goal, bytes, (size_t)length, &back, sizeof(back)),
-                     0);
-    assert_string_equal(back.name, goal.name);
-    assert_string_equal(back.interface, goal.interface);
-    assert_int_equal(back.vrid, goal.vrid);
-    assert_true(back.hold);
-    assert_true(back.virtual_mac);
-    assert_int_equal(back.address_count, goal.address_count);
-    assert_memory_equal(back.addresses, goal.addresses, sizeof(goal.addresses));
-    assert_int_equal(back.announce_refresh_ns, goal.announce_refresh_ns);
-    assert_int_equal(back.announce_serial, goal.announce_serial);
+    assert_int_equal(
+        wire_decode(&kernel_message_goal, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_string_equal(decoded.name, goal.name);
+    assert_string_equal(decoded.interface, goal.interface);
+    assert_int_equal(decoded.vrid, goal.vrid);
+    assert_true(decoded.hold);
+    assert_true(decoded.virtual_mac);
+    assert_int_equal(decoded.address_count, goal.address_count);
+    assert_memory_equal(decoded.addresses, goal.addresses, sizeof(goal.addresses));
+    assert_int_equal(decoded.announce_refresh_ns, goal.announce_refresh_ns);
+    assert_int_equal(decoded.announce_serial, goal.announce_serial);
 }
 
-static void status_travels(void **state)
+static void status_survives_round_trip(void **state)
 {
     struct kernel_status status = {
         .name = "registry",
@@ -67,26 +67,26 @@ static void status_travels(void **state)
         .restored = UINT64_MAX,
         .changed_ns = INT64_MAX,
     };
-    struct kernel_status back;
+    struct kernel_status decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
 
     (void)state;
-    for (uint8_t at = 0; at < status.address_count; at++)
-        status.addresses[at] = ipv4(at);
+    for (uint8_t i = 0; i < status.address_count; i++)
+        status.addresses[i] = ipv4(i);
     const int length = wire_encode(&kernel_message_status, &status, bytes, sizeof(bytes));
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&kernel_message_status, bytes, (size_t)length, &back, sizeof(back)), 0);
-    assert_int_equal(back.address_count, 3);
-    assert_true(back.present[0]);
-    assert_false(back.present[1]);
-    assert_true(back.present[2]);
-    assert_int_equal(back.error, ENODEV);
-    assert_true(back.restored == UINT64_MAX);
-    assert_true(back.changed_ns == INT64_MAX);
+        wire_decode(&kernel_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_int_equal(decoded.address_count, 3);
+    assert_true(decoded.present[0]);
+    assert_false(decoded.present[1]);
+    assert_true(decoded.present[2]);
+    assert_int_equal(decoded.error, ENODEV);
+    assert_true(decoded.restored == UINT64_MAX);
+    assert_true(decoded.changed_ns == INT64_MAX);
 }
 
-static void link_travels(void **state)
+static void link_survives_round_trip(void **state)
 {
     const struct kernel_link link = {
         .interface = "a-name-of-15-by",
@@ -96,36 +96,37 @@ static void link_travels(void **state)
         .mtu = 9000,
         .ipv4 = ipv4(1),
     };
-    struct kernel_link back;
+    struct kernel_link decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&kernel_message_link, &link, bytes, sizeof(bytes));
 
     (void)state;
     assert_true(length > 0);
-    assert_int_equal(wire_decode(&kernel_message_link, bytes, (size_t)length, &back, sizeof(back)),
-                     0);
-    assert_string_equal(back.interface, link.interface);
-    assert_true(back.up);
-    assert_memory_equal(back.mac, link.mac, sizeof(link.mac));
-    assert_true(address_is_same(&back.ipv4, &link.ipv4));
-    assert_int_equal(back.ipv6.family, 0);
+    assert_int_equal(
+        wire_decode(&kernel_message_link, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_string_equal(decoded.interface, link.interface);
+    assert_true(decoded.up);
+    assert_memory_equal(decoded.mac, link.mac, sizeof(link.mac));
+    assert_true(address_is_same(&decoded.ipv4, &link.ipv4));
+    assert_int_equal(decoded.ipv6.family, 0);
 }
 
 /* Every length but the right one is refused, and nothing beyond the bytes is read (ASan). */
-static void cut_is_refused(void **state)
+static void rejects_truncated_message(void **state)
 {
     const struct kernel_goal goal = full_goal();
-    struct kernel_goal back;
+    struct kernel_goal decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
-    for (int cut = 0; cut < length; cut++)
-        assert_int_equal(wire_decode(&kernel_message_goal, bytes, (size_t)cut, &back, sizeof(back)),
+    for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
+        assert_int_equal(wire_decode(&kernel_message_goal, bytes, (size_t)truncated_bytes, &decoded,
+                                     sizeof(decoded)),
                          -EPROTO);
 }
 
-static void limits_are_kept(void **state)
+static void rejects_out_of_range_values(void **state)
 {
     struct kernel_goal goal = full_goal();
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -142,30 +143,34 @@ static void limits_are_kept(void **state)
 }
 
 /* `addresses` and `present` share their count: a message that gives them two is nonsense. */
-static void counts_agree(void **state)
+static void rejects_mismatched_array_counts(void **state)
 {
-    const size_t second_count = WIRE_HEADER_BYTES + 2 + 1 + 2 + 1 + 3 + 1 + 3 * 18;
-    struct kernel_status status = {.name = "r", .interface = "i", .address_count = 3}, back;
+    const size_t second_count_offset = WIRE_HEADER_BYTES + 2 + 1 + 2 + 1 + 3 + 1 + 3 * 18;
+    struct kernel_status status = {.name = "r", .interface = "i", .address_count = 3}, decoded;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     int length = wire_encode(&kernel_message_status, &status, bytes, sizeof(bytes));
 
     (void)state;
-    assert_int_equal(bytes[second_count], 3);
-    memmove(bytes + second_count + 1, bytes + second_count + 2,
-            (size_t)length - second_count - 2); /* one truth less */
+    assert_int_equal(bytes[second_count_offset], 3);
+    memmove(bytes + second_count_offset + 1, bytes + second_count_offset + 2,
+            (size_t)length - second_count_offset - 2); /* one truth less */
     length--;
-    bytes[second_count] = 2;
+    bytes[second_count_offset] = 2;
     bytes[2]--;
     assert_int_equal(
-        wire_decode(&kernel_message_status, bytes, (size_t)length, &back, sizeof(back)), -EPROTO);
+        wire_decode(&kernel_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)),
+        -EPROTO);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goal_travels),    cmocka_unit_test(status_travels),
-        cmocka_unit_test(link_travels),    cmocka_unit_test(cut_is_refused),
-        cmocka_unit_test(limits_are_kept), cmocka_unit_test(counts_agree),
+        cmocka_unit_test(goal_survives_round_trip),
+        cmocka_unit_test(status_survives_round_trip),
+        cmocka_unit_test(link_survives_round_trip),
+        cmocka_unit_test(rejects_truncated_message),
+        cmocka_unit_test(rejects_out_of_range_values),
+        cmocka_unit_test(rejects_mismatched_array_counts),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/message", tests, NULL, NULL);

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 /* Numbers of a word, as this machine has them; the rest in network order. */
-static void test_ipv4(void **state)
+static void test_ipv4_batch_matches_nft(void **state)
 {
     static const char *const sets[] = {"cut_4"};
     static const uint8_t expected[] = {
@@ -38,13 +38,13 @@ static void test_ipv4(void **state)
     assert_non_null(bytes);
     assert_int_equal(length, 20 + 40 + 76 + 20);
     /* The port of the sender is the kernel's matter. */
-    for (size_t at = 0; at < length; at += ((struct nlmsghdr *)(void *)(bytes + at))->nlmsg_len)
-        ((struct nlmsghdr *)(void *)(bytes + at))->nlmsg_pid = 0;
+    for (size_t i = 0; i < length; i += ((struct nlmsghdr *)(void *)(bytes + i))->nlmsg_len)
+        ((struct nlmsghdr *)(void *)(bytes + i))->nlmsg_pid = 0;
     assert_memory_equal(bytes, expected, sizeof(expected));
     free(bytes);
 }
 
-static void test_ipv6_key(void **state)
+static void test_encodes_ipv6_key(void **state)
 {
     static const uint8_t expected[] = {0x20, 1, 13, 0xb8, 0, 0, 0, 0,   0, 0,
                                        0,    0, 0,  0,    0, 9, 1, 187, 0, 0};
@@ -61,8 +61,8 @@ static void test_ipv6_key(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_ipv4),
-        cmocka_unit_test(test_ipv6_key),
+        cmocka_unit_test(test_ipv4_batch_matches_nft),
+        cmocka_unit_test(test_encodes_ipv6_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,16 +15,16 @@
 #include "base/log.h"
 #include "vrrp/kernel/netlink/nft.h"
 
-#define HOUR_NS (60 * 60 * NS_PER_S)
-#define REFUSED "add rule netdev regha_test none accept"
+#define HOUR_NS      (60 * 60 * NS_PER_S)
+#define INVALID_RULE "add rule netdev regha_test none accept"
 
-static void ignore(void *owner, struct monotime now)
+static void ignore_table_loss(void *owner, struct monotime now)
 {
     (void)owner;
     (void)now;
 }
 
-static int count_lines(FILE *log)
+static int count_error_lines(FILE *log)
 {
     char line[512];
     int count = 0;
@@ -35,12 +35,12 @@ static int count_lines(FILE *log)
     return count;
 }
 
-static void a_refusal_is_said_once(void **state)
+static void logs_repeated_error_once(void **state)
 {
     const struct kernel_nft_params params = {.family = NFPROTO_NETDEV,
                                              .table = "regha_test",
                                              .rejection_message = "it is refused",
-                                             .lost = ignore};
+                                             .lost = ignore_table_loss};
     struct monotime now = monotime_now();
     struct loop *loop;
     struct kernel_nft *nft;
@@ -50,23 +50,23 @@ static void a_refusal_is_said_once(void **state)
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) < 0)
         skip(); /* a container that may not */
     FILE *log = tmpfile();
-    const int kept = dup(STDERR_FILENO);
+    const int saved_stderr = dup(STDERR_FILENO);
     assert_non_null(log);
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(kernel_nft_open(loop, &params, &nft, &err), 0);
     dup2(fileno(log), STDERR_FILENO);
     log_open("test", LOG_LEVEL_INFO);
     for (int hour = 0; hour < 4; hour++, now = monotime_add(now, HOUR_NS))
-        assert_int_not_equal(kernel_nft_run(nft, REFUSED, now), 0);
-    const int before = count_lines(log);
+        assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
+    const int before = count_error_lines(log);
     kernel_nft_mark_accepted(nft);
-    assert_int_not_equal(kernel_nft_run(nft, REFUSED, now), 0);
-    const int after = count_lines(log);
-    dup2(kept, STDERR_FILENO);
+    assert_int_not_equal(kernel_nft_run(nft, INVALID_RULE, now), 0);
+    const int after = count_error_lines(log);
+    dup2(saved_stderr, STDERR_FILENO);
     log_open("test", LOG_LEVEL_INFO);
     assert_int_equal(before, 1);
     assert_int_equal(after, 2);
-    close(kept);
+    close(saved_stderr);
     fclose(log);
     kernel_nft_close(nft);
     loop_free(loop);
@@ -74,7 +74,7 @@ static void a_refusal_is_said_once(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_refusal_is_said_once)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(logs_repeated_error_once)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,7 +11,7 @@
 #define HOSTS 40
 #define LINKS 3
 
-static struct kernel_observed_entry entry(uint32_t index, uint8_t host, uint8_t prefix_bits)
+static struct kernel_observed_entry make_entry(uint32_t index, uint8_t host, uint8_t prefix_bits)
 {
     return (struct kernel_observed_entry){
         .ifindex = index,
@@ -23,9 +23,9 @@ static void put_find_remove(void **state)
 {
     struct kernel_observed_entry memory[SIZE] = {0};
     struct kernel_observed observed = {0};
-    const struct kernel_observed_entry one = entry(1, 1, 24);
-    const struct kernel_observed_entry other = entry(1, 1, 32);
-    const struct kernel_observed_entry elsewhere = entry(2, 1, 32);
+    const struct kernel_observed_entry one = make_entry(1, 1, 24);
+    const struct kernel_observed_entry other = make_entry(1, 1, 32);
+    const struct kernel_observed_entry elsewhere = make_entry(2, 1, 32);
 
     (void)state;
     assert_null(kernel_observed_find(&observed, 1, &one.address));
@@ -48,12 +48,12 @@ static void put_find_remove(void **state)
     assert_non_null(kernel_observed_find(&observed, 2, &elsewhere.address));
 }
 
-static void order_survives_replacing(void **state)
+static void replacing_keeps_insertion_order(void **state)
 {
     struct kernel_observed_entry memory[SIZE] = {0};
     struct kernel_observed observed = {0};
-    struct kernel_observed_entry first = entry(1, 1, 32);
-    const struct kernel_observed_entry second = entry(1, 2, 32);
+    struct kernel_observed_entry first = make_entry(1, 1, 32);
+    const struct kernel_observed_entry second = make_entry(1, 2, 32);
 
     (void)state;
     kernel_observed_rehash(&observed, memory, SIZE);
@@ -67,7 +67,7 @@ static void order_survives_replacing(void **state)
                 kernel_observed_find(&observed, 1, &second.address)->order);
 }
 
-static void full_is_refused_and_grows(void **state)
+static void full_table_rejects_until_grown(void **state)
 {
     static struct kernel_observed_entry small[8], large[16];
     struct kernel_observed observed = {0};
@@ -75,41 +75,41 @@ static void full_is_refused_and_grows(void **state)
     (void)state;
     kernel_observed_rehash(&observed, small, 8);
     for (uint8_t host = 0; host < 6; host++) {
-        const struct kernel_observed_entry more = entry(1, host, 32);
-        assert_non_null(kernel_observed_put(&observed, &more));
+        const struct kernel_observed_entry next_entry = make_entry(1, host, 32);
+        assert_non_null(kernel_observed_put(&observed, &next_entry));
     }
-    const struct kernel_observed_entry last = entry(1, 6, 32);
+    const struct kernel_observed_entry last = make_entry(1, 6, 32);
     assert_true(kernel_observed_is_full(&observed));
     assert_null(kernel_observed_put(&observed, &last));
     kernel_observed_rehash(&observed, large, 16);
     assert_int_equal(observed.count, 6);
     assert_non_null(kernel_observed_put(&observed, &last));
     for (uint8_t host = 0; host < 7; host++) {
-        const struct kernel_observed_entry wanted = entry(1, host, 32);
+        const struct kernel_observed_entry wanted = make_entry(1, host, 32);
         assert_non_null(kernel_observed_find(&observed, 1, &wanted.address));
     }
 }
 
-static void compare(struct kernel_observed *observed, bool there[LINKS][HOSTS])
+static void assert_matches_model(struct kernel_observed *observed, bool is_present[LINKS][HOSTS])
 {
     size_t count = 0;
 
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
-            const struct kernel_observed_entry wanted = entry(link + 1, host, 32);
+            const struct kernel_observed_entry wanted = make_entry(link + 1, host, 32);
             assert_int_equal(kernel_observed_find(observed, link + 1, &wanted.address) != NULL,
-                             there[link][host]);
-            count += there[link][host];
+                             is_present[link][host]);
+            count += is_present[link][host];
         }
     assert_int_equal(observed->count, count);
 }
 
 /* Chains wrap around the end of the table, and gaps close; a fixed sequence of pseudo-randoms. */
-static void many_changes(void **state)
+static void matches_model_under_random_changes(void **state)
 {
     static struct kernel_observed_entry memory[256];
     struct kernel_observed observed = {0};
-    bool there[LINKS][HOSTS] = {0};
+    bool is_present[LINKS][HOSTS] = {0};
     uint32_t random = 1;
 
     (void)state;
@@ -118,40 +118,40 @@ static void many_changes(void **state)
         random = random * 1664525U + 1013904223U;
         const uint32_t link = random >> 16 & 0xff;
         const uint8_t host = (uint8_t)(random >> 24) % HOSTS;
-        struct kernel_observed_entry some = entry(link % LINKS + 1, host, 32);
+        struct kernel_observed_entry random_entry = make_entry(link % LINKS + 1, host, 32);
 
-        some.dump_generation = random >> 13 & 1;
-        there[link % LINKS][host] = random >> 9 & 1;
-        if (there[link % LINKS][host])
-            kernel_observed_put(&observed, &some);
+        random_entry.dump_generation = random >> 13 & 1;
+        is_present[link % LINKS][host] = random >> 9 & 1;
+        if (is_present[link % LINKS][host])
+            kernel_observed_put(&observed, &random_entry);
         else
-            kernel_observed_remove(&observed, some.ifindex, &some.address);
+            kernel_observed_remove(&observed, random_entry.ifindex, &random_entry.address);
         if (step % 500 == 0)
-            compare(&observed, there);
+            assert_matches_model(&observed, is_present);
     }
-    compare(&observed, there);
+    assert_matches_model(&observed, is_present);
     kernel_observed_remove_link(&observed, 2);
     for (uint8_t host = 0; host < HOSTS; host++)
-        there[1][host] = false;
-    compare(&observed, there);
+        is_present[1][host] = false;
+    assert_matches_model(&observed, is_present);
     for (uint32_t link = 0; link < LINKS; link++)
         for (uint8_t host = 0; host < HOSTS; host++) {
-            const struct kernel_observed_entry some = entry(link + 1, host, 32);
+            const struct kernel_observed_entry random_entry = make_entry(link + 1, host, 32);
             const struct kernel_observed_entry *found =
-                kernel_observed_find(&observed, some.ifindex, &some.address);
-            there[link][host] = found != NULL && found->dump_generation == 1;
+                kernel_observed_find(&observed, random_entry.ifindex, &random_entry.address);
+            is_present[link][host] = found != NULL && found->dump_generation == 1;
         }
     kernel_observed_sweep(&observed, 1);
-    compare(&observed, there);
+    assert_matches_model(&observed, is_present);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(put_find_remove),
-        cmocka_unit_test(order_survives_replacing),
-        cmocka_unit_test(full_is_refused_and_grows),
-        cmocka_unit_test(many_changes),
+        cmocka_unit_test(replacing_keeps_insertion_order),
+        cmocka_unit_test(full_table_rejects_until_grown),
+        cmocka_unit_test(matches_model_under_random_changes),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/observed", tests, NULL, NULL);

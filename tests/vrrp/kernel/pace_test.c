@@ -9,63 +9,63 @@
 
 #include "base/macro.h"
 
-#define MS       NS_PER_MS
-#define SENT_MAX 64
-#define BEGIN    ((struct monotime){1000 * NS_PER_S})
+#define MS         NS_PER_MS
+#define SENT_MAX   64
+#define START_TIME ((struct monotime){1000 * NS_PER_S})
 
 /* When one address is announced during `span_ns`, in ms after its start. */
-static size_t run(struct kernel_pace *pace, int64_t span_ns, int64_t sent_ms[SENT_MAX])
+static size_t simulate(struct kernel_pace *pace, int64_t duration_ns, int64_t sent_ms[SENT_MAX])
 {
     struct kernel_pace_limits limits = {0};
-    const struct monotime end = monotime_add(BEGIN, span_ns);
-    struct monotime now = BEGIN;
+    const struct monotime end = monotime_add(START_TIME, duration_ns);
+    struct monotime now = START_TIME;
     size_t count = 0;
 
     for (; now.ns <= end.ns && count < SENT_MAX; now = kernel_pace_next(pace, &limits))
         if (kernel_pace_try_send(pace, &limits, now))
-            sent_ms[count++] = monotime_since(BEGIN, now) / MS;
+            sent_ms[count++] = monotime_since(START_TIME, now) / MS;
     return count;
 }
 
-static void one_address(void **state)
+static void follows_announcement_schedule(void **state)
 {
-    const int64_t want_ms[] = {0, 20, 40, 1000, 1020, 1040, 5000, 5020, 5040, 65040, 125040};
+    const int64_t expected_ms[] = {0, 20, 40, 1000, 1020, 1040, 5000, 5020, 5040, 65040, 125040};
     int64_t sent_ms[SENT_MAX];
     struct kernel_pace pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 3, 60 * NS_PER_S, BEGIN);
-    assert_int_equal(run(&pace, 150 * NS_PER_S, sent_ms), ARRAY_SIZE(want_ms));
-    assert_memory_equal(sent_ms, want_ms, sizeof(want_ms));
+    kernel_pace_start(&pace, 3, 60 * NS_PER_S, START_TIME);
+    assert_int_equal(simulate(&pace, 150 * NS_PER_S, sent_ms), ARRAY_SIZE(expected_ms));
+    assert_memory_equal(sent_ms, expected_ms, sizeof(expected_ms));
 }
 
-static void without_refresh_it_ends(void **state)
+static void stops_without_refresh_interval(void **state)
 {
-    const int64_t want_ms[] = {0, 1000, 5000};
+    const int64_t expected_ms[] = {0, 1000, 5000};
     int64_t sent_ms[SENT_MAX];
     struct kernel_pace pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 0, 0, BEGIN); /* no repeat is still one announcement */
-    assert_int_equal(run(&pace, 3600 * NS_PER_S, sent_ms), ARRAY_SIZE(want_ms));
-    assert_memory_equal(sent_ms, want_ms, sizeof(want_ms));
+    kernel_pace_start(&pace, 0, 0, START_TIME); /* no repeat is still one announcement */
+    assert_int_equal(simulate(&pace, 3600 * NS_PER_S, sent_ms), ARRAY_SIZE(expected_ms));
+    assert_memory_equal(sent_ms, expected_ms, sizeof(expected_ms));
 }
 
-static void stopped_is_silent(void **state)
+static void sends_nothing_after_stop(void **state)
 {
     struct kernel_pace_limits limits = {0};
     struct kernel_pace pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 5, NS_PER_S, BEGIN);
-    assert_true(kernel_pace_try_send(&pace, &limits, BEGIN));
+    kernel_pace_start(&pace, 5, NS_PER_S, START_TIME);
+    assert_true(kernel_pace_try_send(&pace, &limits, START_TIME));
     kernel_pace_stop(&pace);
-    assert_false(kernel_pace_try_send(&pace, &limits, monotime_add(BEGIN, 10 * NS_PER_S)));
+    assert_false(kernel_pace_try_send(&pace, &limits, monotime_add(START_TIME, 10 * NS_PER_S)));
     assert_true(kernel_pace_next(&pace, &limits).ns == MONOTIME_NEVER.ns);
 }
 
 /* 255 virtual routers: every first announcement at once, whatever the repeats of others used. */
-static void firsts_do_not_wait_for_repeats(void **state)
+static void first_announcements_bypass_repeat_limit(void **state)
 {
     static struct kernel_pace firsts[255];
     struct kernel_pace_limits limits = {0};
@@ -73,39 +73,39 @@ static void firsts_do_not_wait_for_repeats(void **state)
     size_t repeats = 0;
 
     (void)state;
-    kernel_pace_start(&busy, 5, 1, BEGIN);
-    assert_true(kernel_pace_try_send(&busy, &limits, BEGIN));
-    busy.due = BEGIN;
-    for (; kernel_pace_try_send(&busy, &limits, BEGIN); repeats++)
-        busy.due = BEGIN;
+    kernel_pace_start(&busy, 5, 1, START_TIME);
+    assert_true(kernel_pace_try_send(&busy, &limits, START_TIME));
+    busy.due = START_TIME;
+    for (; kernel_pace_try_send(&busy, &limits, START_TIME); repeats++)
+        busy.due = START_TIME;
     assert_int_equal(repeats, KERNEL_PACE_REPEAT_BURST);
-    for (size_t at = 0; at < ARRAY_SIZE(firsts); at++) {
-        kernel_pace_start(&firsts[at], 5, 0, BEGIN);
-        assert_true(kernel_pace_is_first(&firsts[at]));
-        assert_true(kernel_pace_try_send(&firsts[at], &limits, BEGIN));
-        assert_false(kernel_pace_is_first(&firsts[at]));
+    for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
+        kernel_pace_start(&firsts[i], 5, 0, START_TIME);
+        assert_true(kernel_pace_is_first(&firsts[i]));
+        assert_true(kernel_pace_try_send(&firsts[i], &limits, START_TIME));
+        assert_false(kernel_pace_is_first(&firsts[i]));
     }
 }
 
 /* 255 x 20 addresses: no millisecond has more frames than the rates and bursts allow. */
 static void rate_is_bounded(void **state)
 {
-    static struct kernel_pace all[5100];
+    static struct kernel_pace schedules[5100];
     struct kernel_pace_limits limits = {0};
     int64_t sent = 0, last_first_ms = 0, last_ms = 0;
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(all); at++)
-        kernel_pace_start(&all[at], 5, 0, BEGIN);
+    for (size_t i = 0; i < ARRAY_SIZE(schedules); i++)
+        kernel_pace_start(&schedules[i], 5, 0, START_TIME);
     for (int64_t ms = 0; ms < 30000; ms++) {
-        const struct monotime now = monotime_add(BEGIN, ms * MS);
+        const struct monotime now = monotime_add(START_TIME, ms * MS);
         const int64_t allowed = KERNEL_PACE_FIRST_BURST + KERNEL_PACE_REPEAT_BURST +
                                 ms * (KERNEL_PACE_FIRST_RATE + KERNEL_PACE_REPEAT_RATE) / 1000;
 
-        for (size_t at = 0; at < ARRAY_SIZE(all); at++) {
-            const bool first = kernel_pace_is_first(&all[at]);
+        for (size_t i = 0; i < ARRAY_SIZE(schedules); i++) {
+            const bool first = kernel_pace_is_first(&schedules[i]);
 
-            if (!kernel_pace_try_send(&all[at], &limits, now))
+            if (!kernel_pace_try_send(&schedules[i], &limits, now))
                 continue;
             sent++;
             last_ms = ms;
@@ -122,8 +122,10 @@ static void rate_is_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_address),       cmocka_unit_test(without_refresh_it_ends),
-        cmocka_unit_test(stopped_is_silent), cmocka_unit_test(firsts_do_not_wait_for_repeats),
+        cmocka_unit_test(follows_announcement_schedule),
+        cmocka_unit_test(stops_without_refresh_interval),
+        cmocka_unit_test(sends_nothing_after_stop),
+        cmocka_unit_test(first_announcements_bypass_repeat_limit),
         cmocka_unit_test(rate_is_bounded),
     };
 

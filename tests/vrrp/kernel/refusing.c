@@ -25,19 +25,19 @@
 
 #include "base/os/system.h"
 
-#define NEW_CHAIN ((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_NEWCHAIN)
-#define EGRESS    1
-#define NO_HOOK   7
+#define NEW_CHAIN    ((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_NEWCHAIN)
+#define EGRESS       1
+#define INVALID_HOOK 7
 
-static bool is_refused(const char *what)
+static bool is_refused(const char *feature)
 {
     const char *refused = getenv("REGHA_REFUSE");
 
-    return refused != NULL && strcmp(refused, what) == 0;
+    return refused != NULL && strcmp(refused, feature) == 0;
 }
 
 /* The next function of this name, which is the C library's. */
-static void *next(const char *name)
+static void *find_real_function(const char *name)
 {
     void *found = dlsym(RTLD_NEXT, name);
 
@@ -47,19 +47,19 @@ static void *next(const char *name)
 }
 
 /* A hook that no kernel has: the answer is the one for a hook that this kernel does not have. */
-static void change_hook(struct nlmsghdr *message)
+static void break_egress_hook(struct nlmsghdr *message)
 {
-    const int head = sizeof(struct nfgenmsg);
-    const struct nfgenmsg *about = NLMSG_DATA(message);
+    const int header_bytes = sizeof(struct nfgenmsg);
+    const struct nfgenmsg *nfgen = NLMSG_DATA(message);
 
-    if (message->nlmsg_type != NEW_CHAIN || about->nfgen_family != NFPROTO_NETDEV)
+    if (message->nlmsg_type != NEW_CHAIN || nfgen->nfgen_family != NFPROTO_NETDEV)
         return;
-    struct nlattr *hook = nlmsg_find_attr(message, head, NFTA_CHAIN_HOOK);
+    struct nlattr *hook = nlmsg_find_attr(message, header_bytes, NFTA_CHAIN_HOOK);
     struct nlattr *number =
         hook == NULL ? NULL : nla_find(nla_data(hook), nla_len(hook), NFTA_HOOK_HOOKNUM);
 
     if (number != NULL && nla_get_u32(number) == htonl(EGRESS))
-        memcpy(nla_data(number), &(uint32_t){htonl(NO_HOOK)}, sizeof(uint32_t));
+        memcpy(nla_data(number), &(uint32_t){htonl(INVALID_HOOK)}, sizeof(uint32_t));
 }
 
 /* libnftables sends a transaction by it, with whole messages in each part. */
@@ -67,7 +67,7 @@ ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
 {
     ssize_t (*real)(int, const struct msghdr *, int);
 
-    *(void **)&real = next("sendmsg");
+    *(void **)&real = find_real_function("sendmsg");
     for (size_t part = 0; is_refused("dup") && part < header->msg_iovlen; part++) {
         char *name =
             memmem(header->msg_iov[part].iov_base, header->msg_iov[part].iov_len, "dup", 4);
@@ -80,13 +80,13 @@ ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
 
         for (size_t left = header->msg_iov[part].iov_len; NLMSG_OK(message, left);
              message = NLMSG_NEXT(message, left))
-            change_hook(message);
+            break_egress_hook(message);
     }
     return real(fd, header, flags);
 }
 
 /* Requests of other protocols have the same numbers. */
-static bool is_about_sockets(int fd)
+static bool is_refused_sock_diag(int fd)
 {
     int protocol;
     socklen_t bytes = sizeof(protocol);
@@ -105,8 +105,8 @@ ssize_t send(int fd, const void *bytes, size_t length, int flags)
         struct inet_diag_req_v2 body;
     } request;
 
-    *(void **)&real = next("send");
-    if (length != sizeof(request) || !is_about_sockets(fd))
+    *(void **)&real = find_real_function("send");
+    if (length != sizeof(request) || !is_refused_sock_diag(fd))
         return real(fd, bytes, length, flags);
     memcpy(&request, bytes, sizeof(request));
     if (request.header.nlmsg_type == SOCK_DESTROY)
@@ -119,11 +119,11 @@ ssize_t recvfrom(int fd, void *bytes, size_t size, int flags, __SOCKADDR_ARG fro
 {
     ssize_t (*real)(int, void *, size_t, int, struct sockaddr *, socklen_t *);
 
-    *(void **)&real = next("recvfrom");
+    *(void **)&real = find_real_function("recvfrom");
     const ssize_t length = real(fd, bytes, size, flags, from.__sockaddr__, from_bytes);
     struct nlmsghdr *message = bytes;
 
-    if (length >= (ssize_t)NLMSG_LENGTH(sizeof(struct nlmsgerr)) && is_about_sockets(fd) &&
+    if (length >= (ssize_t)NLMSG_LENGTH(sizeof(struct nlmsgerr)) && is_refused_sock_diag(fd) &&
         message->nlmsg_type == NLMSG_ERROR) {
         struct nlmsgerr *answer = NLMSG_DATA(message);
 
@@ -137,7 +137,7 @@ int pidfd_open(pid_t pid, unsigned flags)
 {
     int (*real)(pid_t, unsigned);
 
-    *(void **)&real = next("pidfd_open");
+    *(void **)&real = find_real_function("pidfd_open");
     if (!is_refused("pidfd"))
         return real(pid, flags);
     errno = ENOSYS;

@@ -14,7 +14,7 @@
 
 #define MS NS_PER_MS
 
-struct stage {
+struct fixture {
     struct kernel_wanted wanted;
     struct kernel_links links;
 };
@@ -31,45 +31,46 @@ static struct kernel_goal goal(const char *name, const char *interface, const ch
     return goal;
 }
 
-static void set(struct stage *stage, const struct kernel_goal *one, const struct kernel_goal *other)
+static void fixture_init(struct fixture *fixture, const struct kernel_goal *first_goal,
+                         const struct kernel_goal *other)
 {
-    const struct kernel_goal *goals[] = {one, other};
+    const struct kernel_goal *goals[] = {first_goal, other};
     const struct kernel_wanted_set wanted = {goals, other != NULL ? 2 : 1, false};
     const struct kernel_observe_link links[] = {{.ifindex = 4, .name = "eth0"},
                                                 {.ifindex = 5, .name = "eth\"1"}};
     struct err err;
 
-    *stage = (struct stage){0};
-    assert_int_equal(kernel_wanted_apply(&stage->wanted, &wanted, &err), 0);
-    for (size_t at = 0; at < 2; at++)
-        assert_int_equal(kernel_link_put(&stage->links, &links[at], 0), 0);
+    *fixture = (struct fixture){0};
+    assert_int_equal(kernel_wanted_apply(&fixture->wanted, &wanted, &err), 0);
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(kernel_link_put(&fixture->links, &links[i], 0), 0);
 }
 
-static void clear(struct stage *stage)
+static void fixture_fini(struct fixture *fixture)
 {
-    kernel_wanted_fini(&stage->wanted);
-    kernel_link_fini(&stage->links);
+    kernel_wanted_fini(&fixture->wanted);
+    kernel_link_fini(&fixture->links);
 }
 
-static size_t occurrences(const char *text, const char *part)
+static size_t count_occurrences(const char *text, const char *needle)
 {
     size_t count = 0;
 
-    for (; (text = strstr(text, part)) != NULL; text++)
+    for (; (text = strstr(text, needle)) != NULL; text++)
         count++;
     return count;
 }
 
-static int64_t left_ms(void *owner, const struct kernel_goal *goal, uint32_t index)
+static int64_t get_remaining_ms(void *owner, const struct kernel_goal *goal, uint32_t index)
 {
-    const int64_t *left = owner;
+    const int64_t *remaining_ms = owner;
 
     assert_int_equal(goal->vrid, 51);
     assert_int_equal(index, 4);
-    return *left;
+    return *remaining_ms;
 }
 
-static void one_router(void **state)
+static void generates_table_for_one_router(void **state)
 {
     static const char table[] =
         "add table netdev regha\n"
@@ -114,42 +115,44 @@ static void one_router(void **state)
         "add rule netdev regha unmarked_4 meta oif 4 @th,8,8 51 @th,16,8 != 0 update @unmarked { "
         "meta oif timeout 10s } goto advert_4_51_4\n"
         "add element netdev regha guarded_4 { 4 . 10.0.0.100 : goto check_4_51_4 }\n";
-    const struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 303 * MS);
-    int64_t left = 120;
-    const struct kernel_guard_rules_grace_source lives = {&left, left_ms};
-    struct stage stage;
+    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 303 * MS);
+    int64_t remaining_ms = 120;
+    const struct kernel_guard_rules_grace_source lifetimes = {&remaining_ms, get_remaining_ms};
+    struct fixture fixture;
 
     (void)state;
-    set(&stage, &one, NULL);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
+    fixture_init(&fixture, &first_goal, NULL);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
     assert_string_equal(text, table);
     free(text);
-    text = kernel_guard_rules_grace(&stage.wanted, &stage.links, &lives);
+    text = kernel_guard_rules_grace(&fixture.wanted, &fixture.links, &lifetimes);
     assert_string_equal(text,
                         "add element netdev regha alive_4_51 { 4 timeout 300ms expires 120ms }\n");
     free(text);
-    left = 0; /* whoever is silent stays so */
-    text = kernel_guard_rules_grace(&stage.wanted, &stage.links, &lives);
+    remaining_ms = 0; /* whoever is silent stays so */
+    text = kernel_guard_rules_grace(&fixture.wanted, &fixture.links, &lifetimes);
     assert_string_equal(text, "");
     free(text);
-    text = kernel_guard_rules_refresh(&stage.wanted, &stage.links);
+    text = kernel_guard_rules_refresh(&fixture.wanted, &fixture.links);
     assert_string_equal(text, "flush set netdev regha guarding\n"
                               "add element netdev regha guarding { 4 timeout 14s }\n");
     free(text);
     struct kernel_nft_element element;
     const uint32_t index = 4;
-    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, &element), 1);
+    assert_int_equal(kernel_guard_rules_refresh_elements(&fixture.wanted, &fixture.links, &element),
+                     1);
     assert_string_equal(element.set, "guarding");
     assert_int_equal(element.timeout_ms, 14000);
     assert_int_equal(element.key_bytes, sizeof(index));
     assert_memory_equal(element.key, &index, sizeof(index));
-    stage.wanted.want_count = 5100;
-    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, &element), 1);
+    fixture.wanted.want_count = 5100;
+    assert_int_equal(kernel_guard_rules_refresh_elements(&fixture.wanted, &fixture.links, &element),
+                     1);
     assert_int_equal(element.timeout_ms, 70000); /* their lifetime is 45 s */
-    clear(&stage);
+    fixture_fini(&fixture);
 }
 
-static void nothing_to_guard_is_no_table(void **state)
+static void omits_table_if_nothing_to_guard(void **state)
 {
     static const struct {
         const char *interface;
@@ -159,50 +162,50 @@ static void nothing_to_guard_is_no_table(void **state)
         {"eth9", 300 * MS},   /* no such interface */
         {"eth\"1", 300 * MS}, /* a name that would end its quotation */
     };
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct kernel_goal one =
-            goal("a", rows[at].interface, "10.0.0.100", rows[at].guard_ns);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct kernel_goal first_goal =
+            goal("a", rows[i].interface, "10.0.0.100", rows[i].guard_ns);
 
-        set(&stage, &one, NULL);
-        char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
+        fixture_init(&fixture, &first_goal, NULL);
+        char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
         assert_string_equal(text, "");
-        assert_false(kernel_guard_rules_covers(&stage.links, &one));
+        assert_false(kernel_guard_rules_covers(&fixture.links, &first_goal));
         free(text);
-        clear(&stage);
+        fixture_fini(&fixture);
     }
 }
 
 /* Two goals with one address: it is written once, or nft refuses all of it. */
 static void shared_address_is_written_once(void **state)
 {
-    const struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
     struct kernel_goal other = goal("b", "eth0", "10.0.0.100", 300 * MS);
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
     other.vrid = 52;
-    set(&stage, &one, &other);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
-    assert_int_equal(occurrences(text, "10.0.0.100 : goto check_4_51_4"), 1);
-    assert_int_equal(occurrences(text, "10.0.0.100"), 1);
-    assert_int_equal(occurrences(text, "hook egress"), 1);
+    fixture_init(&fixture, &first_goal, &other);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
+    assert_int_equal(count_occurrences(text, "10.0.0.100 : goto check_4_51_4"), 1);
+    assert_int_equal(count_occurrences(text, "10.0.0.100"), 1);
+    assert_int_equal(count_occurrences(text, "hook egress"), 1);
     free(text);
-    clear(&stage);
+    fixture_fini(&fixture);
 }
 
 /* Two families of one VRID are two virtual routers. */
-static void families_are_apart(void **state)
+static void guards_each_family_separately(void **state)
 {
-    const struct kernel_goal four = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    const struct kernel_goal six = goal("a", "eth0", "fd00::100", 50 * MS);
-    struct stage stage;
+    const struct kernel_goal ipv4_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_goal ipv6_goal = goal("a", "eth0", "fd00::100", 50 * MS);
+    struct fixture fixture;
 
     (void)state;
-    set(&stage, &four, &six);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
+    fixture_init(&fixture, &ipv4_goal, &ipv6_goal);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000033 : goto advert_4_51_4 }"));
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "guarded_6 { 4 . fd00::100 : goto check_6_51_4 }"));
@@ -210,21 +213,21 @@ static void families_are_apart(void **state)
         strstr(text, "@th,64,128 0xfd000000000000000000000000000100 goto check_6_51_4"));
     assert_non_null(strstr(text, "timeout 48ms"));
     free(text);
-    clear(&stage);
+    fixture_fini(&fixture);
 }
 
 /* One VRID on two interfaces, and a link-local address, which is another one on each. */
-static void interfaces_are_apart(void **state)
+static void guards_each_interface_separately(void **state)
 {
-    const struct kernel_goal front = goal("a", "eth0", "fe80::100", 300 * MS);
-    const struct kernel_goal back = goal("b", "eth2", "fe80::100", 900 * MS);
+    const struct kernel_goal eth0_goal = goal("a", "eth0", "fe80::100", 300 * MS);
+    const struct kernel_goal eth2_goal = goal("b", "eth2", "fe80::100", 900 * MS);
     const struct kernel_observe_link link = {.ifindex = 6, .name = "eth2"};
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    set(&stage, &front, &back);
-    assert_int_equal(kernel_link_put(&stage.links, &link, 0), 0);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
+    fixture_init(&fixture, &eth0_goal, &eth2_goal);
+    assert_int_equal(kernel_link_put(&fixture.links, &link, 0), 0);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "adverts { 6 . 0x72000133 : goto advert_6_51_6 }"));
     assert_non_null(
@@ -233,96 +236,98 @@ static void interfaces_are_apart(void **state)
         strstr(text, "advert_6_51_6 @th,16,8 != 0 update @alive_6_51 { meta oif timeout 900ms"));
     assert_non_null(strstr(text, "guarded_6 { 4 . fe80::100 : goto check_6_51_4 }"));
     assert_non_null(strstr(text, "guarded_6 { 6 . fe80::100 : goto check_6_51_6 }"));
-    assert_int_equal(occurrences(text, "meta oif 6 icmpv6 type nd-neighbor-advert"), 1);
+    assert_int_equal(count_occurrences(text, "meta oif 6 icmpv6 type nd-neighbor-advert"), 1);
     free(text);
-    clear(&stage);
+    fixture_fini(&fixture);
 }
 
 /* Who may be asked for the address by another interface says nothing there but what passes here. */
-static void others_are_asked(void **state)
+static void filters_arp_on_other_interfaces(void **state)
 {
-    const struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
     const struct kernel_observe_link links[] = {{.ifindex = 6, .name = "eth2", .arp = true},
                                                 {.ifindex = 7, .name = "veth1", .arp = true},
                                                 {.ifindex = 8, .name = "port1"}};
     struct kernel_nft_element elements[5];
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    set(&stage, &one, NULL);
-    for (size_t at = 0; at < 3; at++)
-        assert_int_equal(kernel_link_put(&stage.links, &links[at], 0), 0);
-    kernel_link_mark_has_ipv4(&stage.links, 6);
-    kernel_link_mark_has_ipv4(&stage.links, 8);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
-    assert_int_equal(occurrences(text, "hook egress"), 2);
+    fixture_init(&fixture, &first_goal, NULL);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(kernel_link_put(&fixture.links, &links[i], 0), 0);
+    kernel_link_mark_has_ipv4(&fixture.links, 6);
+    kernel_link_mark_has_ipv4(&fixture.links, 8);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
+    assert_int_equal(count_occurrences(text, "hook egress"), 2);
     assert_non_null(strstr(text, "out_6 meta protocol arp meta oif @guarding goto local_arp\n"));
-    assert_int_equal(occurrences(text, " out_6 "), 2);
-    assert_int_equal(occurrences(text, "add rule netdev regha local_arp"), 1);
+    assert_int_equal(count_occurrences(text, " out_6 "), 2);
+    assert_int_equal(count_occurrences(text, "add rule netdev regha local_arp"), 1);
     free(text);
-    assert_int_equal(kernel_guard_rules_refresh_elements(&stage.wanted, &stage.links, elements), 2);
-    clear(&stage);
+    assert_int_equal(kernel_guard_rules_refresh_elements(&fixture.wanted, &fixture.links, elements),
+                     2);
+    fixture_fini(&fixture);
 }
 
 /* A device of its own hears nothing while its router is silent; what it sends passes the interface. */
-static void device_is_deaf(void **state)
+static void filters_ingress_of_macvlan_device(void **state)
 {
-    struct kernel_goal one = goal("a", "eth0", "fd00::100", 300 * MS);
+    struct kernel_goal first_goal = goal("a", "eth0", "fd00::100", 300 * MS);
     struct kernel_observe_link link = {
         .ifindex = 6, .parent = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
-    struct stage stage;
+    struct fixture fixture;
 
     (void)state;
-    one.virtual_mac = true;
-    set(&stage, &one, NULL);
-    char *text = kernel_guard_rules_table(&stage.wanted, &stage.links);
-    assert_int_equal(occurrences(text, "hook ingress"), 0); /* it is not there yet */
+    first_goal.virtual_mac = true;
+    fixture_init(&fixture, &first_goal, NULL);
+    char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
+    assert_int_equal(count_occurrences(text, "hook ingress"), 0); /* it is not there yet */
     free(text);
     assert_true(kernel_device_name(AF_INET6, 51, 4, link.name));
     kernel_message_virtual_mac(AF_INET6, 51, link.mac);
-    assert_int_equal(kernel_link_put(&stage.links, &link, 0), 0);
-    text = kernel_guard_rules_table(&stage.wanted, &stage.links);
-    assert_int_equal(occurrences(text, "in_6 { type filter hook ingress device \"rg6-51-4\""), 1);
+    assert_int_equal(kernel_link_put(&fixture.links, &link, 0), 0);
+    text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
+    assert_int_equal(count_occurrences(text, "in_6 { type filter hook ingress device \"rg6-51-4\""),
+                     1);
     assert_non_null(strstr(text, "in_6 meta iif and 0 or 4 @guarding goto check_6_51_4\n"));
     free(text);
-    clear(&stage);
+    fixture_fini(&fixture);
 }
 
 /* Who holds what changes each time a router moves; the table does not. */
-static void table_does_not_depend_on_who_holds(void **state)
+static void table_is_independent_of_active_state(void **state)
 {
-    struct kernel_goal one = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    int64_t left = 120;
-    const struct kernel_guard_rules_grace_source lives = {&left, left_ms};
-    struct stage held, idle;
+    struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
+    int64_t remaining_ms = 120;
+    const struct kernel_guard_rules_grace_source lifetimes = {&remaining_ms, get_remaining_ms};
+    struct fixture held, idle;
 
     (void)state;
-    set(&held, &one, NULL);
-    one.hold = false;
-    set(&idle, &one, NULL);
+    fixture_init(&held, &first_goal, NULL);
+    first_goal.hold = false;
+    fixture_init(&idle, &first_goal, NULL);
     char *text = kernel_guard_rules_table(&held.wanted, &held.links);
     char *other = kernel_guard_rules_table(&idle.wanted, &idle.links);
     assert_string_equal(text, other);
     free(text);
     free(other);
-    text = kernel_guard_rules_grace(&idle.wanted, &idle.links, &lives);
+    text = kernel_guard_rules_grace(&idle.wanted, &idle.links, &lifetimes);
     assert_string_equal(text, "");
     free(text);
-    clear(&held);
-    clear(&idle);
+    fixture_fini(&held);
+    fixture_fini(&idle);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_router),
-        cmocka_unit_test(nothing_to_guard_is_no_table),
+        cmocka_unit_test(generates_table_for_one_router),
+        cmocka_unit_test(omits_table_if_nothing_to_guard),
         cmocka_unit_test(shared_address_is_written_once),
-        cmocka_unit_test(families_are_apart),
-        cmocka_unit_test(interfaces_are_apart),
-        cmocka_unit_test(others_are_asked),
-        cmocka_unit_test(device_is_deaf),
-        cmocka_unit_test(table_does_not_depend_on_who_holds),
+        cmocka_unit_test(guards_each_family_separately),
+        cmocka_unit_test(guards_each_interface_separately),
+        cmocka_unit_test(filters_arp_on_other_interfaces),
+        cmocka_unit_test(filters_ingress_of_macvlan_device),
+        cmocka_unit_test(table_is_independent_of_active_state),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/rules", tests, NULL, NULL);

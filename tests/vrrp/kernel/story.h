@@ -13,50 +13,52 @@
 
 #include "base/macro.h"
 
-#define LINK        7
-#define OTHER       8
-#define NOW         ((struct monotime){1000 * NS_PER_S})
-#define CHANGES_MAX 16
+#define IFINDEX       7
+#define OTHER_IFINDEX 8
+#define NOW           ((struct monotime){1000 * NS_PER_S})
+#define CHANGES_MAX   16
 
-#define NOTHING KERNEL_CHANGE_REMOVE + 1
+#define NO_CHANGE KERNEL_CHANGE_REMOVE + 1
 
-enum there {
+enum presence {
     ABSENT,
     TAGGED,
-    FOREIGN,          /* the same address without our tag */
-    TAGGED_WIDE,      /* ours with another prefix length */
-    FOREIGN_WIDE,     /* somebody's with another prefix length */
-    TAGGED_ELSEWHERE, /* on another interface */
+    FOREIGN,              /* the same address without our tag */
+    TAGGED_OTHER_PREFIX,  /* ours with another prefix length */
+    FOREIGN_OTHER_PREFIX, /* somebody's with another prefix length */
+    TAGGED_ELSEWHERE,     /* on another interface */
 };
 
-static struct kernel_observed_entry memory[64];
+static struct kernel_observed_entry observed_storage[64];
 
 static const struct address vip = {.family = AF_INET, .prefix_bits = 32, .bytes = {10, 0, 0, 100}};
 
-static inline void put(struct kernel_observed *observed, enum there there, struct monotime seen)
+static inline void observe_address(struct kernel_observed *observed, enum presence presence,
+                                   struct monotime seen)
 {
     struct kernel_observed_entry entry = {
-        .ifindex = there == TAGGED_ELSEWHERE ? OTHER : LINK,
+        .ifindex = presence == TAGGED_ELSEWHERE ? OTHER_IFINDEX : IFINDEX,
         .address = vip,
-        .tagged = there == TAGGED || there == TAGGED_WIDE || there == TAGGED_ELSEWHERE,
+        .tagged =
+            presence == TAGGED || presence == TAGGED_OTHER_PREFIX || presence == TAGGED_ELSEWHERE,
         .last_event = seen,
         .valid_s = KERNEL_RECONCILE_VALID_S,
     };
 
-    if (there == TAGGED_WIDE || there == FOREIGN_WIDE)
+    if (presence == TAGGED_OTHER_PREFIX || presence == FOREIGN_OTHER_PREFIX)
         entry.address.prefix_bits = 24;
-    if (there != ABSENT)
+    if (presence != ABSENT)
         assert_non_null(kernel_observed_put(observed, &entry));
 }
 
-static inline void clear(struct kernel_observed *observed)
+static inline void clear_observed(struct kernel_observed *observed)
 {
-    memset(memory, 0, sizeof(memory));
+    memset(observed_storage, 0, sizeof(observed_storage));
     *observed = (struct kernel_observed){0};
-    kernel_observed_rehash(observed, memory, ARRAY_SIZE(memory));
+    kernel_observed_rehash(observed, observed_storage, ARRAY_SIZE(observed_storage));
 }
 
-struct story {
+struct scenario {
     struct kernel_observed observed;
     struct kernel_wanted_address want;
     struct kernel_reconcile reconcile;
@@ -64,29 +66,31 @@ struct story {
     struct monotime next;
 };
 
-static inline void begin(struct story *story, bool hold)
+static inline void scenario_init(struct scenario *scenario, bool hold)
 {
-    *story = (struct story){.want = {.ifindex = LINK, .address = vip, .hold = hold}};
-    clear(&story->observed);
-    story->reconcile = (struct kernel_reconcile){
-        .wants = &story->want,
+    *scenario = (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .hold = hold}};
+    clear_observed(&scenario->observed);
+    scenario->reconcile = (struct kernel_reconcile){
+        .wants = &scenario->want,
         .want_count = 1,
-        .observed = &story->observed,
+        .observed = &scenario->observed,
         .goals_known = true,
         .orphaned_at = MONOTIME_NEVER,
     };
 }
 
-static inline unsigned step(struct story *story, struct monotime now)
+static inline unsigned next_change(struct scenario *scenario, struct monotime now)
 {
-    return kernel_reconcile_diff(&story->reconcile, now, &story->change, 1, &story->next) > 0
-               ? story->change.kind
-               : NOTHING;
+    return kernel_reconcile_diff(&scenario->reconcile, now, &scenario->change, 1, &scenario->next) >
+                   0
+               ? scenario->change.kind
+               : NO_CHANGE;
 }
 
-static inline enum kernel_outcome result(struct story *story, int error, struct monotime now)
+static inline enum kernel_outcome report_result(struct scenario *scenario, int error,
+                                                struct monotime now)
 {
-    return kernel_reconcile_result(&story->reconcile, &story->change, error, now);
+    return kernel_reconcile_result(&scenario->reconcile, &scenario->change, error, now);
 }
 
 #endif

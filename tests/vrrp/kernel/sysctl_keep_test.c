@@ -10,13 +10,13 @@
 
 #include "base/macro.h"
 
-#define BOOT "0f0f0f0f-1111-2222-3333-444444444444"
+#define BOOT_ID "0f0f0f0f-1111-2222-3333-444444444444"
 
-static void test_recipe_and_undo(void **state)
+static void test_tightens_and_restores_arp_sysctls(void **state)
 {
     static const struct {
-        const char *rule;
-        uint32_t before[2], recipe[2], is[2], undone[2]; /* arp_ignore, arp_announce */
+        const char *description;
+        uint32_t before[2], required[2], current[2], restored[2]; /* arp_ignore, arp_announce */
     } rows[] = {
         {"defaults", {0, 0}, {1, 2}, {1, 2}, {0, 0}},
         {"scope host is not strict enough", {3, 1}, {1, 2}, {1, 2}, {3, 1}},
@@ -28,19 +28,21 @@ static void test_recipe_and_undo(void **state)
     };
 
     (void)state;
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        const struct kernel_observe_sysctls before = {rows[at].before[0], rows[at].before[1], 0};
-        const struct kernel_observe_sysctls is = {rows[at].is[0], rows[at].is[1], 0};
-        const struct kernel_observe_sysctls recipe = kernel_sysctl_keep_required(&before);
-        const struct kernel_observe_sysctls undone = kernel_sysctl_keep_undo(&before, &is);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct kernel_observe_sysctls before = {rows[i].before[0], rows[i].before[1], 0};
+        const struct kernel_observe_sysctls current = {rows[i].current[0], rows[i].current[1], 0};
+        const struct kernel_observe_sysctls required = kernel_sysctl_keep_required(&before);
+        const struct kernel_observe_sysctls restored = kernel_sysctl_keep_undo(&before, &current);
 
-        if (recipe.arp_ignore != rows[at].recipe[0] || recipe.arp_announce != rows[at].recipe[1] ||
-            undone.arp_ignore != rows[at].undone[0] || undone.arp_announce != rows[at].undone[1])
-            fail_msg("%s", rows[at].rule);
+        if (required.arp_ignore != rows[i].required[0] ||
+            required.arp_announce != rows[i].required[1] ||
+            restored.arp_ignore != rows[i].restored[0] ||
+            restored.arp_announce != rows[i].restored[1])
+            fail_msg("%s", rows[i].description);
     }
 }
 
-static struct kernel_observe_link interface(uint32_t index, const char *name)
+static struct kernel_observe_link make_link(uint32_t index, const char *name)
 {
     struct kernel_observe_link link = {.ifindex = index, .sysctls = {.arp_announce = index % 3}};
 
@@ -48,67 +50,67 @@ static struct kernel_observe_link interface(uint32_t index, const char *name)
     return link;
 }
 
-static void test_write_and_read(void **state)
+static void test_saved_sysctls_survive_round_trip(void **state)
 {
-    struct kernel_sysctl_keep *keep = calloc(2, sizeof(*keep)), *back = &keep[1];
+    struct kernel_sysctl_keep *saved = calloc(2, sizeof(*saved)), *loaded = &saved[1];
     char *text = malloc(KERNEL_SYSCTL_KEEP_BYTES);
     struct kernel_observe_link link;
 
     (void)state;
-    assert_non_null(keep);
+    assert_non_null(saved);
     assert_non_null(text);
     for (uint32_t index = 1; index <= KERNEL_SYSCTL_KEEP_ENTRIES; index++) {
-        link = interface(UINT32_MAX - index, "abcdefghijklmno");
-        assert_true(kernel_sysctl_keep_save(keep, &link));
+        link = make_link(UINT32_MAX - index, "abcdefghijklmno");
+        assert_true(kernel_sysctl_keep_save(saved, &link));
     }
-    link = interface(1, "eth0");
-    assert_false(kernel_sysctl_keep_save(keep, &link));
-    link = interface(UINT32_MAX - 1, "renamed");
-    assert_true(kernel_sysctl_keep_save(keep, &link)); /* what was noted first stays */
-    assert_string_equal(kernel_sysctl_keep_find(keep, UINT32_MAX - 1)->name, "abcdefghijklmno");
-    assert_true(kernel_sysctl_keep_write(keep, BOOT, text) < KERNEL_SYSCTL_KEEP_BYTES);
-    assert_true(kernel_sysctl_keep_read(back, BOOT, text));
-    assert_memory_equal(keep, back, sizeof(*keep));
-    assert_false(kernel_sysctl_keep_read(back, "another boot", text));
-    assert_int_equal(back->count, 0);
+    link = make_link(1, "eth0");
+    assert_false(kernel_sysctl_keep_save(saved, &link));
+    link = make_link(UINT32_MAX - 1, "renamed");
+    assert_true(kernel_sysctl_keep_save(saved, &link)); /* what was noted first stays */
+    assert_string_equal(kernel_sysctl_keep_find(saved, UINT32_MAX - 1)->name, "abcdefghijklmno");
+    assert_true(kernel_sysctl_keep_write(saved, BOOT_ID, text) < KERNEL_SYSCTL_KEEP_BYTES);
+    assert_true(kernel_sysctl_keep_read(loaded, BOOT_ID, text));
+    assert_memory_equal(saved, loaded, sizeof(*saved));
+    assert_false(kernel_sysctl_keep_read(loaded, "another boot", text));
+    assert_int_equal(loaded->count, 0);
     free(text);
-    free(keep);
+    free(saved);
 }
 
-static void test_broken(void **state)
+static void test_rejects_malformed_file(void **state)
 {
     static const char *const rows[] = {
         "",
         "boot",
-        "boot " BOOT,
-        "boot " BOOT "\n2 0 0",
-        "boot " BOOT "\n2 0 0 eth0",
-        "boot " BOOT "\n2 0 eth0\n",
-        "boot " BOOT "\n0 0 0 eth0\n",
-        "boot " BOOT "\n2 0 0 abcdefghijklmnop\n",
-        "boot " BOOT "\n2 0 0 eth0\n\n",
+        "boot " BOOT_ID,
+        "boot " BOOT_ID "\n2 0 0",
+        "boot " BOOT_ID "\n2 0 0 eth0",
+        "boot " BOOT_ID "\n2 0 eth0\n",
+        "boot " BOOT_ID "\n0 0 0 eth0\n",
+        "boot " BOOT_ID "\n2 0 0 abcdefghijklmnop\n",
+        "boot " BOOT_ID "\n2 0 0 eth0\n\n",
     };
-    struct kernel_sysctl_keep *keep = calloc(1, sizeof(*keep));
+    struct kernel_sysctl_keep *saved = calloc(1, sizeof(*saved));
 
     (void)state;
-    assert_non_null(keep);
-    for (size_t at = 0; at < ARRAY_SIZE(rows); at++) {
-        if (kernel_sysctl_keep_read(keep, BOOT, rows[at]))
-            fail_msg("row %zu is taken", at);
-        assert_int_equal(keep->count, 0);
+    assert_non_null(saved);
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        if (kernel_sysctl_keep_read(saved, BOOT_ID, rows[i]))
+            fail_msg("row %zu is taken", i);
+        assert_int_equal(saved->count, 0);
     }
-    assert_true(kernel_sysctl_keep_read(keep, BOOT, "boot " BOOT "\n2 0 1 eth0\n"));
-    assert_int_equal(kernel_sysctl_keep_find(keep, 2)->before.arp_announce, 1);
-    assert_null(kernel_sysctl_keep_find(keep, 3));
-    free(keep);
+    assert_true(kernel_sysctl_keep_read(saved, BOOT_ID, "boot " BOOT_ID "\n2 0 1 eth0\n"));
+    assert_int_equal(kernel_sysctl_keep_find(saved, 2)->before.arp_announce, 1);
+    assert_null(kernel_sysctl_keep_find(saved, 3));
+    free(saved);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_recipe_and_undo),
-        cmocka_unit_test(test_write_and_read),
-        cmocka_unit_test(test_broken),
+        cmocka_unit_test(test_tightens_and_restores_arp_sysctls),
+        cmocka_unit_test(test_saved_sysctls_survive_round_trip),
+        cmocka_unit_test(test_rejects_malformed_file),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

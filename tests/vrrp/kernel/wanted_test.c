@@ -14,54 +14,54 @@ static struct kernel_goal goal(const char *name, const char *interface, uint8_t 
 
     memcpy(goal.name, name, strlen(name));
     memcpy(goal.interface, interface, strlen(interface));
-    for (uint8_t at = 0; at < addresses; at++)
-        goal.addresses[at] = (struct address){AF_INET, 32, {10, (uint8_t)name[0], 0, at}};
+    for (uint8_t i = 0; i < addresses; i++)
+        goal.addresses[i] = (struct address){AF_INET, 32, {10, (uint8_t)name[0], 0, i}};
     return goal;
 }
 
-static void apply(struct kernel_wanted *wanted, const struct kernel_goal *one,
-                  const struct kernel_goal *other, bool partial)
+static void apply_goals(struct kernel_wanted *wanted, const struct kernel_goal *first,
+                        const struct kernel_goal *second, bool partial)
 {
-    const struct kernel_goal *goals[] = {one, other};
-    const struct kernel_wanted_set set = {goals, other != NULL ? 2 : one != NULL, partial};
+    const struct kernel_goal *goals[] = {first, second};
+    const struct kernel_wanted_set set = {goals, second != NULL ? 2 : first != NULL, partial};
     struct err err;
 
     assert_int_equal(kernel_wanted_apply(wanted, &set, &err), 0);
 }
 
-static void full_set_replaces(void **state)
+static void full_set_replaces_all_goals(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth1", 3);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, &b, false);
+    apply_goals(&wanted, &a, &b, false);
     assert_int_equal(wanted.goal_count, 2);
     assert_int_equal(wanted.want_count, 5);
     assert_int_equal(wanted.interface_count, 2);
     assert_int_equal(wanted.goals[1].first_want, 2);
     assert_int_equal(wanted.goal_of[4], 1);
-    apply(&wanted, &b, NULL, false);
+    apply_goals(&wanted, &b, NULL, false);
     assert_int_equal(wanted.goal_count, 1);
     assert_int_equal(wanted.want_count, 3);
     assert_int_equal(wanted.interface_count, 1);
     assert_string_equal(wanted.goals[0].goal.name, "b");
-    apply(&wanted, NULL, NULL, false);
+    apply_goals(&wanted, NULL, NULL, false);
     assert_int_equal(wanted.goal_count, 0);
     assert_int_equal(wanted.want_count, 0);
     kernel_wanted_fini(&wanted);
 }
 
-static void partial_set_replaces_what_it_names(void **state)
+static void partial_set_replaces_only_listed_goals(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 3), c = goal("c", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, &b, false);
+    apply_goals(&wanted, &a, &b, false);
     a.hold = false;
-    apply(&wanted, &a, &c, true);
+    apply_goals(&wanted, &a, &c, true);
     assert_int_equal(wanted.goal_count, 3);
     assert_int_equal(wanted.want_count, 6);
     assert_string_equal(wanted.goals[0].goal.name, "a");
@@ -72,14 +72,14 @@ static void partial_set_replaces_what_it_names(void **state)
     kernel_wanted_fini(&wanted);
 }
 
-static void history_is_kept(void **state)
+static void unchanged_addresses_keep_their_state(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, NULL, false);
+    apply_goals(&wanted, &a, NULL, false);
     wanted.goals[0].restored = 7;
     wanted.wants[1].was_present = true;
     wanted.wants[1].ifindex = 4;
@@ -87,7 +87,7 @@ static void history_is_kept(void **state)
     a.address_count = 1;
     a.addresses[0] = a.addresses[1]; /* the first is gone, the second stays */
     a.announce_serial++;
-    apply(&wanted, &b, &a, false);
+    apply_goals(&wanted, &b, &a, false);
     assert_int_equal(wanted.goals[1].restored, 7);
     assert_true(wanted.goals[1].announce_again);
     assert_true(wanted.wants[1].was_present);
@@ -98,29 +98,29 @@ static void history_is_kept(void **state)
     kernel_wanted_fini(&wanted);
 }
 
-static void another_interface_is_another_address(void **state)
+static void interface_change_resets_address_state(void **state)
 {
-    const struct kernel_goal here = goal("a", "eth0", 1), there = goal("a", "eth1", 1);
+    const struct kernel_goal on_eth0 = goal("a", "eth0", 1), on_eth1 = goal("a", "eth1", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &here, NULL, false);
+    apply_goals(&wanted, &on_eth0, NULL, false);
     wanted.wants[0].was_present = true;
     wanted.paces[0].active = true;
-    apply(&wanted, &there, NULL, false);
+    apply_goals(&wanted, &on_eth1, NULL, false);
     assert_false(wanted.wants[0].was_present);
     assert_false(wanted.paces[0].active);
     kernel_wanted_fini(&wanted);
 }
 
 /* Answers of the kernel and timers speak of a want by its place. */
-static void who_moves_stays_in_place(void **state)
+static void failover_updates_entries_in_place(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, &b, false);
+    apply_goals(&wanted, &a, &b, false);
     const struct kernel_wanted_address *wants = wanted.wants;
     wanted.wants[2].was_present = true;
     wanted.wants[2].ifindex = 4;
@@ -128,7 +128,7 @@ static void who_moves_stays_in_place(void **state)
     b.hold = false;
     b.announce_serial++;
     b.announce_repeat = 3;
-    apply(&wanted, &b, NULL, true);
+    apply_goals(&wanted, &b, NULL, true);
     assert_ptr_equal(wanted.wants, wants);
     assert_int_equal(wanted.goals[1].goal.announce_repeat, 3);
     assert_true(wanted.goals[1].announce_again);
@@ -138,47 +138,47 @@ static void who_moves_stays_in_place(void **state)
     assert_true(wanted.wants[2].was_present && wanted.paces[2].active);
     assert_int_equal(wanted.wants[2].ifindex, 4);
     a.hold = false;
-    apply(&wanted, &a, &b, true);
+    apply_goals(&wanted, &a, &b, true);
     assert_false(wanted.goals[1].announce_again); /* asked for once */
     assert_false(wanted.wants[1].hold);
     kernel_wanted_fini(&wanted);
 }
 
 /* The guard is made anew only when more changed than who holds what. */
-static void shape_is_more_than_hold(void **state)
+static void hold_change_does_not_rebuild_guard(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, &b, false);
+    apply_goals(&wanted, &a, &b, false);
     const uint32_t shape = wanted.generation;
     a.hold = false;
     a.announce_serial++;
-    apply(&wanted, &a, NULL, true);
+    apply_goals(&wanted, &a, NULL, true);
     assert_int_equal(wanted.generation, shape);
     a.guard_ns = 1;
-    apply(&wanted, &a, NULL, true);
+    apply_goals(&wanted, &a, NULL, true);
     assert_int_not_equal(wanted.generation, shape);
     const uint32_t with_b = wanted.generation;
-    apply(&wanted, &a, NULL, false);
+    apply_goals(&wanted, &a, NULL, false);
     assert_int_not_equal(wanted.generation, with_b);
     kernel_wanted_fini(&wanted);
 }
 
 /* One family of a router does not stand for the other. */
-static void families_are_apart(void **state)
+static void families_are_separate_goals(void **state)
 {
-    const struct kernel_goal four = goal("a", "eth0", 1);
-    struct kernel_goal six = goal("a", "eth0", 1);
+    const struct kernel_goal ipv4_goal = goal("a", "eth0", 1);
+    struct kernel_goal ipv6_goal = goal("a", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    six.family = AF_INET6;
-    six.addresses[0].family = AF_INET6;
-    six.addresses[0].prefix_bits = 128;
-    apply(&wanted, &four, &six, false);
+    ipv6_goal.family = AF_INET6;
+    ipv6_goal.addresses[0].family = AF_INET6;
+    ipv6_goal.addresses[0].prefix_bits = 128;
+    apply_goals(&wanted, &ipv4_goal, &ipv6_goal, false);
     assert_int_equal(wanted.goal_count, 2);
     kernel_wanted_fini(&wanted);
 }
@@ -191,7 +191,7 @@ static void interfaces_are_resolved(void **state)
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, NULL, false);
+    apply_goals(&wanted, &a, NULL, false);
     kernel_wanted_resolve(&wanted, &links);
     assert_int_equal(wanted.wants[0].ifindex, 0);
     assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
@@ -213,10 +213,10 @@ static void interfaces_are_resolved(void **state)
     kernel_wanted_fini(&wanted);
 }
 
-static void refuse(struct kernel_wanted *wanted, const struct kernel_goal *one,
-                   const struct kernel_goal *other)
+static void assert_rejected(struct kernel_wanted *wanted, const struct kernel_goal *first,
+                            const struct kernel_goal *second)
 {
-    const struct kernel_goal *goals[] = {one, other};
+    const struct kernel_goal *goals[] = {first, second};
     const struct kernel_wanted_set set = {goals, 2, false};
     struct err err = {""};
 
@@ -225,42 +225,42 @@ static void refuse(struct kernel_wanted *wanted, const struct kernel_goal *one,
     assert_int_equal(wanted->goal_count, 1);
 }
 
-static void nonsense_changes_nothing(void **state)
+static void invalid_set_changes_nothing(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 1);
     struct kernel_goal bad = goal("b", "eth0", 1);
     struct kernel_wanted wanted = {0};
 
     (void)state;
-    apply(&wanted, &a, NULL, false);
-    refuse(&wanted, &a, &a);
+    apply_goals(&wanted, &a, NULL, false);
+    assert_rejected(&wanted, &a, &a);
     bad.family = AF_UNIX;
-    refuse(&wanted, &a, &bad);
+    assert_rejected(&wanted, &a, &bad);
     bad = goal("b", "", 1);
-    refuse(&wanted, &a, &bad);
+    assert_rejected(&wanted, &a, &bad);
     bad = goal("b", "eth0", 1);
     bad.addresses[0].family = AF_INET6;
-    refuse(&wanted, &a, &bad);
+    assert_rejected(&wanted, &a, &bad);
     bad = goal("b", "eth0", 1);
     bad.addresses[0].prefix_bits = 33;
-    refuse(&wanted, &a, &bad);
+    assert_rejected(&wanted, &a, &bad);
     bad.addresses[0].prefix_bits = 0;
-    refuse(&wanted, &a, &bad);
+    assert_rejected(&wanted, &a, &bad);
     kernel_wanted_fini(&wanted);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(full_set_replaces),
-        cmocka_unit_test(partial_set_replaces_what_it_names),
-        cmocka_unit_test(history_is_kept),
-        cmocka_unit_test(another_interface_is_another_address),
-        cmocka_unit_test(who_moves_stays_in_place),
-        cmocka_unit_test(shape_is_more_than_hold),
-        cmocka_unit_test(families_are_apart),
+        cmocka_unit_test(full_set_replaces_all_goals),
+        cmocka_unit_test(partial_set_replaces_only_listed_goals),
+        cmocka_unit_test(unchanged_addresses_keep_their_state),
+        cmocka_unit_test(interface_change_resets_address_state),
+        cmocka_unit_test(failover_updates_entries_in_place),
+        cmocka_unit_test(hold_change_does_not_rebuild_guard),
+        cmocka_unit_test(families_are_separate_goals),
         cmocka_unit_test(interfaces_are_resolved),
-        cmocka_unit_test(nonsense_changes_nothing),
+        cmocka_unit_test(invalid_set_changes_nothing),
     };
 
     return cmocka_run_group_tests_name("vrrp/kernel/wanted", tests, NULL, NULL);
