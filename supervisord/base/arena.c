@@ -18,7 +18,7 @@ struct block {
 };
 
 struct arena {
-    struct block *blocks; /* the newest first; only it has room */
+    struct block *blocks; /* Newest first; only the newest block is allocated from. */
 };
 
 struct arena *arena_new(void)

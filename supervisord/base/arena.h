@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * arena - memory that is handed out piece by piece and dies whole.
+ * arena - an allocator whose allocations are all freed at once.
  *
- * For what is built at start and reload and then only read: a configuration. Pieces are zero and
- * never move.
+ * It is used for data that is built at startup or reload and then only read, such as the
+ * configuration. Allocations are zeroed and never move.
  */
 #ifndef BASE_ARENA_H
 #define BASE_ARENA_H
@@ -12,13 +12,16 @@
 
 struct arena;
 
-struct arena *arena_new(void);        /* NULL: no memory */
-void arena_free(struct arena *arena); /* with all its pieces; NULL is fine */
+struct arena *arena_new(void);        /* Returns NULL if out of memory. */
+void arena_free(struct arena *arena); /* Also frees all allocations. Accepts NULL. */
 
-/* `count` zeroed structs of `size_bytes`, aligned for any type; NULL: no memory. */
+/*
+ * Allocates `count` zeroed objects of `size_bytes`, aligned for any type. Returns NULL if out of
+ * memory.
+ */
 void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes);
 
-/* A copy of `text`; NULL: no memory. */
+/* Returns a copy of `text`, or NULL if out of memory. */
 char *arena_strdup(struct arena *arena, const char *text);
 
 #endif

@@ -7,8 +7,8 @@
 #include "base/integer.h"
 
 /*
- * "RGHA", the version, the number of items in 16 bits; then each item: its kind, 16 bits of the
- * length of its name, 32 bits of that of its data, name and NUL, data and NUL. Little endian.
+ * Format, little endian: "RGHA", the version and a 16-bit item count. Each item has its kind, a
+ * 16-bit name length, a 32-bit data length, the name with a NUL and the data with a NUL.
  */
 #define VERSION           1
 #define HEADER_BYTES      7
@@ -30,7 +30,7 @@ bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
     return true;
 }
 
-/* Items of one class are beside each other. */
+/* Items of the same class are sorted together. */
 static int sort_class(enum bundle_kind kind)
 {
     return bundle_is_file(kind) ? BUNDLE_FILE : (int)kind;
@@ -43,7 +43,7 @@ static int compare_items(const struct bundle_item *a, const struct bundle_item *
     return a_class != b_class ? a_class - b_class : strcmp(a->name, b->name);
 }
 
-/* Stable, and there are few: nameless arguments keep their order. */
+/* Insertion sort: there are few items, and it is stable, so unnamed arguments keep their order. */
 void bundle_sort(struct bundle *bundle)
 {
     for (size_t i = 1; i < bundle->count; i++) {
@@ -157,7 +157,7 @@ int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_b
     return (int64_t)length_bytes;
 }
 
-/* Returns how many bytes it took; 0: it is none. */
+/* Returns the number of bytes consumed, or 0 if the item is malformed. */
 static size_t decode_item(const uint8_t *bytes, size_t left_bytes, struct bundle_item *ret_item)
 {
     if (left_bytes < ITEM_HEADER_BYTES + 2)

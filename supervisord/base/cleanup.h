@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* cleanup - locals that release themselves on every return (gcc and clang). */
+/* cleanup - local variables that are released automatically on return (gcc and clang). */
 #ifndef BASE_CLEANUP_H
 #define BASE_CLEANUP_H
 
@@ -13,7 +13,7 @@ static inline void cleanup_close(const int *fd)
         close(*fd);
 }
 
-/* Hand the descriptor over: the local no longer closes it. */
+/* Transfers ownership of the descriptor, so that the local variable no longer closes it. */
 static inline int cleanup_take_fd(int *fd)
 {
     int taken = *fd;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * digest - SHA-256 of bytes, as text.
+ * digest - SHA-256 as a hexadecimal string.
  */
 #ifndef BASE_DIGEST_H
 #define BASE_DIGEST_H
@@ -12,7 +12,7 @@
 
 void digest_of(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 
-/* 64 lower case hexadecimal digits: fit for the name of a file. */
+/* Whether `text` is exactly 64 lower-case hexadecimal digits, and thus safe as a file name. */
 bool digest_is_valid(const char *text);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include "base/macro.h"
 
-/* Largest first; the last one divides every span. */
+/* Largest first; the last unit divides every duration. */
 static const struct unit {
     const char *name;
     int64_t ns;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * duration - spans as people write them: a whole number and a unit, "10ms", "1s", "2m".
+ * duration - parses and formats durations such as "10ms", "1s" and "2m": an integer and a unit.
  *
- * Pure. A bare number is refused: it does not say what it counts.
+ * Pure. A number without a unit is rejected as ambiguous.
  */
 #ifndef BASE_DURATION_H
 #define BASE_DURATION_H
@@ -14,10 +14,13 @@ struct duration {
     const char *unit;
 };
 
-/* Returns 0, -EINVAL if `text` is no duration, or -ERANGE if it does not fit. */
+/* Returns 0, -EINVAL if `text` is not a duration, or -ERANGE on overflow. */
 int duration_parse(const char *text, int64_t *ret_ns);
 
-/* `span_ns` in the largest unit that leaves no remainder; print it as count, unit. */
+/*
+ * Expresses `duration_ns` in the largest unit that leaves no remainder; print the count followed by
+ * the unit.
+ */
 struct duration duration_of(int64_t duration_ns);
 
 #endif

@@ -6,7 +6,8 @@
 #include "base/macro.h"
 
 /*
- * costs[j]: from the first i characters of `from` to the first j of `to`; one row serves every i.
+ * costs[j] is the distance between the first i characters of `from` and the first j of `to`; one
+ * row is reused for every i.
  */
 size_t edit_distance(const char *from, const char *to)
 {

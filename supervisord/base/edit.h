@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * edit - how far apart two words are, to name the word that was most likely meant.
+ * edit - the edit distance between two words, used to suggest the intended spelling.
  *
  * Pure. Source: V. I. Levenshtein, 1966.
  */
@@ -12,14 +12,14 @@
 #define EDIT_WORD_BYTES 64
 
 /*
- * The fewest characters to insert, remove or replace to make `to` of `from`. Only the first
- * EDIT_WORD_BYTES of a word count.
+ * Returns the minimum number of insertions, deletions and substitutions that turn `from` into `to`.
+ * Only the first EDIT_WORD_BYTES of each word count.
  */
 size_t edit_distance(const char *from, const char *to);
 
 /*
- * To find the one that `wanted` may have meant: `best` so far, or `name` if that is nearer. NULL: neither
- * is within three characters.
+ * Returns whichever of `best` (the best match so far, or NULL) and `name` is closer to `wanted`, or
+ * NULL if neither is within three edits.
  */
 const char *edit_nearer(const char *wanted, const char *best, const char *name);
 

@@ -7,7 +7,7 @@
 
 __extension__ typedef unsigned __int128 uint128;
 
-/* The IETF draft "The FNV Non-Cryptographic Hash Algorithm", constants of 128 bits. */
+/* The 128-bit constants from the IETF draft "The FNV Non-Cryptographic Hash Algorithm". */
 #define FNV_OFFSET (((uint128)0x6c62272e07bb0142 << 64) | 0x62b821756295c58d)
 #define FNV_PRIME  (((uint128)1 << 88) | 0x13b)
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * event_id - the journal's MESSAGE_ID of a kind of event.
+ * event_id - derives the journal's MESSAGE_ID from a log message.
  *
- * Pure. Each kind is logged by a sentence of its own, and what varies is in fields: so the sentence
- * names the kind, and its 128-bit FNV-1a hash is the number. etc/journal/regha.catalog explains the
- * ones an operator should act on; a test recomputes them.
+ * Pure. Each kind of event has its own fixed message, and all variable data goes into fields. The
+ * ID is the 128-bit FNV-1a hash of the message. etc/journal/regha.catalog explains the events that
+ * an operator should act on, and a test recomputes their IDs.
  *
- * Programs select events by this number, so it outlives the sentence: one that is worded anew says
- * LOG_ID("the first wording") behind its text, and the number stays that of the first wording.
+ * Programs select events by ID, so the ID must survive rewording: a reworded message is followed by
+ * LOG_ID("the original wording"), and keeps the ID of that wording.
  */
 #ifndef BASE_EVENT_ID_H
 #define BASE_EVENT_ID_H
@@ -16,7 +16,7 @@
 
 #define EVENT_ID_BYTES 33 /* 32 hexadecimal digits and NUL */
 
-/* The bytes of `sentence` that people read: all before its LOG_ID(). */
+/* Returns the length of the displayed part of `message`, which precedes its LOG_ID(). */
 int event_id_text_bytes(const char *message);
 
 const char *event_id_format(const char *message, char text[EVENT_ID_BYTES]);

@@ -6,7 +6,7 @@
 
 #define PREFIX       "REGHA_"
 #define PREFIX_BYTES (sizeof(PREFIX) - 1)
-#define NAME_MAX     (64 - PREFIX_BYTES) /* the journal drops longer names */
+#define NAME_MAX     (64 - PREFIX_BYTES) /* The journal drops longer names. */
 
 static bool is_name_byte(char byte)
 {
@@ -28,7 +28,7 @@ static size_t name_length(const char *name)
     return length;
 }
 
-/* Up to `end`; an escaped one does not count. */
+/* Returns the length up to the first unescaped `end`. */
 static size_t value_length(const char *value, char end)
 {
     size_t length = 0;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * field - the "name=value name="two words"" pairs of a log line as the journal's fields.
+ * field - converts the name=value pairs of a log line to journal fields.
  *
- * Pure. Source: systemd.journal-fields(7) for names; values keep the escapes of log_quote(), so
- * that no value holds a line break.
+ * Pure. Names follow systemd.journal-fields(7). Values keep the escapes of log_quote(), so that
+ * none contains a line break.
  */
 #ifndef BASE_FIELD_H
 #define BASE_FIELD_H
@@ -13,8 +13,8 @@
 #define FIELD_BYTES 512
 
 /*
- * Take the next pair off `*pairs` as "REGHA_NAME=value\n", cut where it is too long. Returns false
- * at the end, or where no pair follows; `text` is then untouched.
+ * Consumes the next pair from `*pairs` and writes it as "REGHA_NAME=value\n", truncated if
+ * necessary. Returns false, with `text` unchanged, if no pair follows.
  */
 bool field_next(const char **pairs, char text[FIELD_BYTES]);
 

@@ -21,7 +21,10 @@ static int reject_file_type(mode_t mode, struct err *err)
     return err_set(err, EINVAL, "is a device or a socket, must be a file");
 }
 
-/* Up to `room_bytes`; a file that grows meanwhile is noticed by one byte too many. */
+/*
+ * Reads up to `capacity_bytes`. The caller requests one extra byte to detect a file that is
+ * growing.
+ */
 static ssize_t read_all(int fd, char *bytes, size_t capacity_bytes)
 {
     size_t used_bytes = 0;

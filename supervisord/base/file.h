@@ -13,14 +13,15 @@
 #include "base/err.h"
 
 struct file {
-    char *bytes; /* ended by a NUL that does not count */
+    char *bytes; /* Followed by a NUL that `length_bytes` does not count. */
     size_t length_bytes;
     struct stat stat;
 };
 
 /*
- * Read all of `path`. Returns 0, or a negative errno and why in words, without the path: "is a
- * folder", "cannot be opened: No such file or directory". -EFBIG: more than `most_bytes`.
+ * Reads all of `path`. Returns 0, or a negative errno and a message that omits the path, such as
+ * "cannot be opened: No such file or directory". Returns -EFBIG if the file is larger than
+ * `max_bytes`.
  */
 int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct err *err);
 void file_free(struct file *file);

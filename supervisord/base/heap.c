@@ -14,7 +14,7 @@ static bool is_earlier(const struct heap_entry *a, const struct heap_entry *b)
     return a->deadline.ns < b->deadline.ns;
 }
 
-/* From the free `slot` up, for as long as those above are later. Returns which is free then. */
+/* Moves the free `slot` up while its parent is later than `entry`. Returns the new free slot. */
 static size_t sift_up(struct heap *heap, const struct heap_entry *entry, size_t slot)
 {
     while (slot > 0 && is_earlier(entry, &heap->entries[(slot - 1) / 2])) {
@@ -24,7 +24,7 @@ static size_t sift_up(struct heap *heap, const struct heap_entry *entry, size_t 
     return slot;
 }
 
-/* The same down, for as long as one of those below is earlier. */
+/* Moves the free `slot` down while a child is earlier than `entry`. Returns the new free slot. */
 static size_t sift_down(struct heap *heap, const struct heap_entry *entry, size_t slot)
 {
     for (size_t child = 2 * slot + 1; child < heap->count; child = 2 * slot + 1) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * heap - the order of deadlines: a binary heap of timers.
+ * heap - a binary heap of timers, ordered by deadline.
  *
- * Pure. The array belongs to the caller. A timer knows its slot, so that moving or taking out any
- * of n costs log n steps. The array knows the deadlines: timers lie in memory that is cold by the
- * time an advert comes, and most of those that a step compares with are not touched by it.
+ * Pure. The caller owns the array. Each timer stores its slot, so moving or removing one takes
+ * O(log n). The array also stores the deadlines, because the timers are usually out of the CPU
+ * cache when an advert arrives, and most comparisons then need not touch them.
  */
 #ifndef BASE_HEAP_H
 #define BASE_HEAP_H
@@ -13,19 +13,19 @@
 
 #include "base/monotime.h"
 
-/* A deadline. Setting it again moves it; running it clears it first. */
+/* A one-shot timer. Setting it again moves it; it is disarmed before its handler runs. */
 struct loop_timer {
     const char *name;
     void (*handle)(struct loop_timer *timer, struct monotime now);
     void *owner;
-    struct monotime deadline; /* MONOTIME_NEVER: not set */
-    size_t slot;              /* the loop's */
+    struct monotime deadline; /* MONOTIME_NEVER while disarmed. */
+    size_t slot;              /* Private to the loop. */
 };
 
 #define HEAP_NO_SLOT ((size_t)-1)
 
 struct heap_entry {
-    struct monotime deadline; /* the timer's, as of when it was put here */
+    struct monotime deadline; /* Copy of the timer's deadline. */
     struct loop_timer *timer;
 };
 
@@ -36,14 +36,15 @@ struct heap {
 };
 
 /*
- * To where its deadline belongs, from wherever it was; there must be room for one that was nowhere.
+ * Inserts the timer, or moves it to match its deadline. The heap must have capacity for a new
+ * timer.
  */
 void heap_put(struct heap *heap, struct loop_timer *timer);
 
 /* The timer must be in this heap. */
 void heap_remove(struct heap *heap, struct loop_timer *timer);
 
-/* The earliest, or NULL. */
+/* Returns the earliest timer, or NULL. */
 struct loop_timer *heap_first(const struct heap *heap);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * histogram - counts of spans in fixed buckets, as Prometheus wants them.
+ * histogram - counts durations in fixed buckets, for Prometheus.
  *
  * Pure. All histograms have the same bounds.
  */
@@ -12,19 +12,21 @@
 #define HISTOGRAM_BUCKETS 14
 
 struct histogram {
-    uint64_t counts[HISTOGRAM_BUCKETS + 1]; /* not cumulative; the last one: above every bound */
+    /* Not cumulative; the last bucket counts values above every bound. */
+    uint64_t counts[HISTOGRAM_BUCKETS + 1];
     uint64_t count;
     int64_t sum_ns;
 };
 
-/*
- * Upper bounds of the buckets, 50 us to 10 s in steps of about 2.5; the same for every histogram.
- */
+/* Upper bounds of the buckets, from 50 us to 10 s in steps of about 2.5. */
 extern const int64_t histogram_bounds_ns[HISTOGRAM_BUCKETS];
 
 void histogram_add(struct histogram *histogram, int64_t duration_ns);
 
-/* The bound below which `percent` of the counts lie; 0 if empty, INT64_MAX above the last bound. */
+/*
+ * Returns the bound below which `percent` of the values lie; 0 if the histogram is empty, INT64_MAX
+ * if it is above the last bound.
+ */
 int64_t histogram_quantile_ns(const struct histogram *histogram, int percent);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * integer - unsigned integers of 1 to 8 bytes: in a field of that width, and as little endian
- * bytes.
+ * integer - reads and writes unsigned integers of 1 to 8 bytes, as native fields or as
+ * little-endian bytes.
  */
 #ifndef BASE_INTEGER_H
 #define BASE_INTEGER_H
@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Where the last `size_bytes` bytes of significance are in a uint64_t of this machine. */
+/* Returns the offset of the `size_bytes` least significant bytes within a native uint64_t. */
 static inline size_t integer_offset(size_t size_bytes)
 {
     return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? sizeof(uint64_t) - size_bytes : 0;

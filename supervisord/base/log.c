@@ -20,23 +20,23 @@
 #include "base/field.h"
 
 /*
- * The journal's native protocol is spoken here and not through sd_journal_sendv(3), for that one
- * waits while the journal's queue is full: a stopped journald would stop the adverts.
+ * The journal's native protocol is implemented here because sd_journal_sendv(3) blocks while the
+ * journal's queue is full, so a stopped journald would stop the adverts.
  */
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
 #define FIELDS_MAX    24
-#define LINE_BYTES    PIPE_BUF /* written whole or not at all */
+#define LINE_BYTES    PIPE_BUF /* Writes up to this size are atomic. */
 #define MESSAGE_BYTES 1024
 
 enum sink {
-    SINK_LINES_SOCKET, /* sent without waiting */
-    SINK_LINES_OWN,    /* our own non-blocking description of stderr's pipe or terminal */
-    SINK_LINES_SHARED, /* stderr as it is, asked before each line whether it would block */
+    SINK_LINES_SOCKET, /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
+    SINK_LINES_OWN,    /* stderr's pipe or terminal, reopened in non-blocking mode. */
+    SINK_LINES_SHARED, /* stderr as inherited; polled before each line. */
     SINK_JOURNAL,
 };
 
-/* One process has one stderr: the only state in base that no caller owns. */
+/* A process has one stderr, so this is the only global state in base. */
 static struct {
     const char *program;
     char node[LOG_NODE_BYTES];
@@ -44,16 +44,18 @@ static struct {
     enum sink sink;
     int fd;
     uint64_t dropped;
-    uint64_t reported; /* of the dropped ones */
+    uint64_t reported; /* Dropped lines that have already been reported. */
 } log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_LINES_SHARED, .fd = STDERR_FILENO};
 
-/* One line on its way, cut where it is too long. */
+/* A line being built; it is truncated if too long. */
 struct line {
     char text[MESSAGE_BYTES + LINE_BYTES];
     size_t length_bytes;
 };
 
-/* $JOURNAL_STREAM names the stream that was given to us; stderr may have been redirected since. */
+/*
+ * $JOURNAL_STREAM identifies the stream that we were given; stderr may have been redirected since.
+ */
 static bool is_journal(const struct stat *stderr_stat)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -69,7 +71,9 @@ static int open_journal(void)
     return socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
-/* O_NONBLOCK belongs to the open file, which others share: it takes one of our own. */
+/*
+ * O_NONBLOCK belongs to the open file description, which other processes share, so we open our own.
+ */
 static int reopen_stderr(void)
 {
     return open("/proc/self/fd/2", O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
@@ -101,7 +105,7 @@ void log_open(const char *program, enum log_level max_level)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
 
-    /* Without a reader a write to the log would end this process. */
+    /* Otherwise a write to a log without a reader would kill this process. */
     sigaction(SIGPIPE, &ignore, NULL);
     if (log_state.fd != STDERR_FILENO)
         close(log_state.fd);
@@ -132,7 +136,7 @@ static const char *const level_names[LOG_LEVEL_DEBUG + 1] = {
     [LOG_LEVEL_DEBUG] = "debug",
 };
 
-/* Append; what does not fit is left out, but never the end of the line. */
+/* Appends to the line, truncating what does not fit. */
 __attribute__((format(printf, 2, 3))) static void append(struct line *line, const char *format, ...)
 {
     const size_t left_bytes = sizeof(line->text) - line->length_bytes;
@@ -141,12 +145,12 @@ __attribute__((format(printf, 2, 3))) static void append(struct line *line, cons
     va_start(args, format);
     int wanted = vsnprintf(line->text + line->length_bytes, left_bytes, format, args);
     va_end(args);
+    /* Do not count the NUL. */
     if (wanted > 0)
-        line->length_bytes +=
-            (size_t)wanted < left_bytes ? (size_t)wanted : left_bytes - 1; /* without its NUL */
+        line->length_bytes += (size_t)wanted < left_bytes ? (size_t)wanted : left_bytes - 1;
 }
 
-/* A line break in a field would let a peer write log lines of its own. */
+/* A line break in a field would let a peer inject log lines. */
 static void replace_control_chars(char *text)
 {
     for (; *text != '\0'; text++)
@@ -173,7 +177,7 @@ static bool send_journal(enum log_level level, const char *message, const char *
     append(&head, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
            (int)level, program_name(), event_id_format(message, id), event_id_text_bytes(message),
            message, *pairs == '\0' ? "" : " ", pairs);
-    head.text[head.length_bytes - 1] = '\n'; /* also of one that was cut */
+    head.text[head.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
     parts[0] = (struct iovec){head.text, head.length_bytes};
     while (count < FIELDS_MAX && field_next(&pairs, fields[count])) {
         parts[count + 1] = text_vector(fields[count]);
@@ -204,12 +208,12 @@ static bool write_line(enum log_level level, const char *message, const char *pa
            event_id_text_bytes(message), message, *pairs == '\0' ? "" : " ", pairs);
     if (line.length_bytes > LINE_BYTES)
         line.length_bytes = LINE_BYTES;
-    line.text[line.length_bytes - 1] = '\n'; /* also of one that was cut */
+    line.text[line.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
 
     const enum sink sink = log_state.sink;
     if (sink == SINK_LINES_SOCKET)
         return send(log_state.fd, line.text, line.length_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
-    /* A pipe that is ready takes PIPE_BUF bytes at once: pipe(7). */
+    /* A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7). */
     const int fd = sink == SINK_JOURNAL ? STDERR_FILENO : log_state.fd;
     if (sink != SINK_LINES_OWN && !is_writable(fd))
         return false;
@@ -220,7 +224,7 @@ static bool emit(enum log_level level, const char *message, const char *pairs)
 {
     if (log_state.sink == SINK_JOURNAL && send_journal(level, message, pairs))
         return true;
-    /* A full queue is no reason to try the stream, which ends in the same daemon. */
+    /* If the queue is full, do not fall back to the stream, which leads to the same daemon. */
     if (log_state.sink == SINK_JOURNAL && errno == EAGAIN)
         return false;
     return write_line(level, message, pairs);
@@ -259,7 +263,7 @@ void log_write(enum log_level level, const char *message, const char *fields, ..
     errno = saved_errno;
 }
 
-/* `byte` as a person may see it and no terminal or parser obeys it. */
+/* Escapes `byte` so that it is readable and cannot control a terminal or parser. */
 static size_t escape(unsigned char byte, char escaped[5])
 {
     if (byte == '"' || byte == '\\')

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * log - one event, one line: a sentence, then fields.
+ * log - structured logging: one line per event, a fixed message followed by fields.
  *
- * To the journal with its fields where stderr is a journal stream, else as plain lines on stderr.
- * It never blocks: what does not fit is dropped and counted. Files that only decide never log, nor
- * does the rest of base.
+ * Output goes to the journal, with its fields, if stderr is a journal stream, and otherwise to
+ * stderr as plain lines. Logging never blocks: lines that do not fit are dropped and counted.
+ * Decision-only modules never log, and neither does the rest of base.
  */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
@@ -24,24 +24,24 @@ enum log_level {
 };
 
 /*
- * `program` is named in each line; it lives as long as the process. Call it first of all, still as
- * root. Ignores SIGPIPE; loop_signals_reset() gives it back to children.
+ * Call this first, while still root. `program` appears in each line and must stay valid for the
+ * life of the process. Ignores SIGPIPE; loop_signals_reset() restores it for children.
  */
 void log_open(const char *program, enum log_level max_level);
 void log_set_level(enum log_level max_level);
 
-/* In the journal each line then has REGHA_NODE; "": none. Cut to LOG_NODE_BYTES. */
+/* Adds REGHA_NODE, truncated to LOG_NODE_BYTES, to each journal entry; "" omits it. */
 #define LOG_NODE_BYTES 32
 void log_set_node(const char *name);
 
-/* "err", "warning", "info" or "debug". Returns 0, or -EINVAL. */
+/* Parses "err", "warning", "info" or "debug". Returns 0 or -EINVAL. */
 int log_level_parse(const char *text, enum log_level *ret_level);
 
 /*
- * `fields` is a format for "name=value name=\"two words\"" pairs, or "". In the journal each
- * becomes REGHA_NAME, and `sentence`, the name of this kind of event, its MESSAGE_ID: so nothing
- * that varies belongs into it; one that is worded anew keeps its number by LOG_ID() of event_id.h.
- * Use log_quote() for text of peers.
+ * `fields` is a format for "name=value name=\"two words\"" pairs, or "". In the journal each pair
+ * becomes a field REGHA_NAME. `message` identifies the kind of event and determines its MESSAGE_ID,
+ * so it must be constant; a reworded message keeps its ID with LOG_ID() (event_id.h). Use
+ * log_quote() for untrusted text.
  */
 __attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const char *message,
                                                      const char *fields, ...);
@@ -51,19 +51,25 @@ __attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const
 #define log_info(message, ...)    log_write(LOG_LEVEL_INFO, message, __VA_ARGS__)
 #define log_debug(message, ...)   log_write(LOG_LEVEL_DEBUG, message, __VA_ARGS__)
 
-/* `text` with control bytes, quotes and non-ASCII escaped, cut to the buffer. Returns `quoted`. */
+/*
+ * Copies `text` with control bytes, quotes and non-ASCII bytes escaped, truncated to the buffer.
+ * Returns `quoted`.
+ */
 const char *log_quote(const char *text, char *quoted, size_t size_bytes);
 
-/* Lines that were dropped because stderr was full. */
+/* Returns the number of lines dropped because stderr was full. */
 uint64_t log_dropped(void);
 
-/* At most one line per `every_ns` and limit. */
+/* Rate limiter that allows one line per `interval_ns`. */
 struct log_limit {
     struct monotime next;
     uint64_t suppressed;
 };
 
-/* Whether to log now; `ret_suppressed` then says how many were left out since the last line. */
+/*
+ * Whether to log now. If so, `*ret_suppressed` is the number of lines suppressed since the last
+ * one.
+ */
 bool log_limit_pass(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                     uint64_t *ret_suppressed);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * libev only watches descriptors here. Its timers run before the descriptors, by a clock that it
- * reads itself; its signals need a pipe, which signalfd(2) does not.
+ * libev is used only to watch descriptors. Its timers run before the descriptors and read their own
+ * clock, and its signal handling needs a pipe, unlike signalfd(2).
  */
 #include "base/loop.h"
 
@@ -19,7 +19,7 @@
 #include "base/heap.h"
 
 struct loop_watch {
-    ev_io watcher; /* first: libev hands it back */
+    ev_io watcher; /* Must be first, because libev's pointer is cast back to this struct. */
     struct loop *loop;
     struct loop_io *io;
 };
@@ -34,8 +34,10 @@ struct loop {
     int timer_fd;
     struct loop_io timer_io;
     struct monotime armed;
-    struct monotime due; /* deadlines up to here had passed when the descriptors were asked */
-    struct monotime pass_cutoff; /* while deadlines run: those up to here do */
+    /* Deadlines up to this time had expired when the descriptors were polled. */
+    struct monotime due;
+    /* While timers run: those with deadlines up to this time are run. */
+    struct monotime pass_cutoff;
     int status;
     struct histogram lag;
     struct loop_stalls stalls;
@@ -74,7 +76,7 @@ static void count_stall(struct loop *loop, const char *name, struct monotime sta
     }
 }
 
-/* A deadline that has passed meanwhile counts as due now: it runs after the next look. */
+/* A deadline that has already passed is armed for now, so it fires after the next poll. */
 static void arm_timerfd(struct loop *loop)
 {
     const struct loop_timer *first = heap_first(&loop->deadlines);
@@ -84,11 +86,14 @@ static void arm_timerfd(struct loop *loop)
 
     if (monotime_reached(deadline, now))
         deadline = now;
-    /* Deadlines are put off far more often than they run: waking early once is cheaper. */
+    /*
+     * Deadlines are postponed far more often than they expire, so one early wake-up is cheaper than
+     * rearming.
+     */
     if (loop->armed.ns <= deadline.ns)
         return;
     if (first) {
-        /* Zero would disarm it. */
+        /* Zero would disarm the timerfd. */
         const int64_t ns = deadline.ns > 0 ? deadline.ns : 1;
         when.it_value.tv_sec = ns / NS_PER_S;
         when.it_value.tv_nsec = ns % NS_PER_S;
@@ -100,10 +105,10 @@ static void arm_timerfd(struct loop *loop)
 }
 
 /*
- * A deadline is believed only if the timer's descriptor fired along with the others: what had come
- * before it has then been read. The clock alone does not tell, for a process may be stopped between
- * looking and here, and a wait that a SIGCONT ends has looked at nothing. Handlers that set
- * deadlines into the past cannot keep the pass from its end.
+ * A timer runs only if the timerfd fired in the same poll as the other descriptors, which
+ * guarantees that earlier input has been read. The clock alone cannot guarantee that: the process
+ * may be stopped between the poll and this point, and a wait interrupted by SIGCONT has polled
+ * nothing. Handlers that set deadlines in the past cannot prolong the pass.
  */
 static void run_deadlines(struct loop *loop)
 {
@@ -125,7 +130,7 @@ static void run_deadlines(struct loop *loop)
     loop->pass_cutoff = NO_PASS;
 }
 
-/* Before the loop waits again: every descriptor of the pass has been handled by now. */
+/* Runs before the loop blocks again, after all of the pass's descriptors were handled. */
 static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
 {
     struct loop *loop = prepare->data;
@@ -142,7 +147,7 @@ static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
         ev_break(ev, EVBREAK_ALL);
 }
 
-/* Its only work is to end the wait; the deadlines run at the end of the pass. */
+/* Only ends the wait; the timers run at the end of the pass. */
 static void handle_timer_fd(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct loop *loop = io->owner;
@@ -232,13 +237,13 @@ int loop_run(struct loop *loop)
     ev_run(loop->ev, 0);
 
     const int status = loop->status;
-    loop->status = -1; /* for another run */
+    loop->status = -1; /* Allow another run. */
     return status;
 }
 
 void loop_stop(struct loop *loop, int status)
 {
-    loop->status = status; /* the end of the pass sees it */
+    loop->status = status; /* Checked at the end of the pass. */
 }
 
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
@@ -359,7 +364,7 @@ void loop_signals_reset(void)
     const struct sigaction default_action = {.sa_handler = SIG_DFL};
     sigset_t none;
 
-    /* Those that cannot be set fail, and need not be. */
+    /* Signals that cannot be set fail, which is harmless. */
     for (int signo = 1; signo < SIGRTMAX; signo++)
         (void)sigaction(signo, &default_action, NULL);
     sigemptyset(&none);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * monotime - instants on CLOCK_MONOTONIC.
+ * monotime - points in time on CLOCK_MONOTONIC.
  *
- * An instant is a struct, so the compiler refuses to mix it with a span or with
- * wall-clock time. Spans are int64_t and carry their unit in the name (_ns).
+ * A point in time is a struct, so the compiler rejects mixing it with a duration or with wall-clock
+ * time. Durations are int64_t and have their unit in their name (_ns).
  */
 #ifndef BASE_MONOTIME_H
 #define BASE_MONOTIME_H
@@ -24,10 +24,10 @@ struct monotime {
 
 #define MONOTIME_NEVER ((struct monotime){INT64_MAX})
 
-/* The clock itself; only a callback of the loop and a program's start call it. */
+/* Reads the clock. Only event loop callbacks and program startup call it. */
 struct monotime monotime_now(void);
 
-/* A sum beyond the end of time is MONOTIME_NEVER. */
+/* Saturates to MONOTIME_NEVER on overflow. */
 static inline struct monotime monotime_add(struct monotime start, int64_t duration_ns)
 {
     int64_t ns;

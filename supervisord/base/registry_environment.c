@@ -86,7 +86,9 @@ registry_environment_disable_cache(struct registry_environment *environment)
     return registry_environment_add(environment, "REGISTRY_STORAGE_CACHE={}");
 }
 
-/* Ends the line that begins at `line`; false: a byte that no text has. */
+/*
+ * NUL-terminates the line that starts at `line`. Returns false if it contains a control character.
+ */
 static bool terminate_line(char *line, char *end, char **ret_next)
 {
     char *cursor = line;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_environment - the variables of a registry: from its goal, from a file, and from its start.
+ * Builds a registry's environment from its goal, an environment file and the start mode.
  *
- * Pure. No name is one of the dynamic loader's (LD_PRELOAD): by them a goal could put code of its
- * own into the program that the local policy allows. The launcher's own environment is not passed
- * on: an inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
+ * Pure. Dynamic loader variables such as LD_PRELOAD are rejected, because a goal could use them to
+ * inject code into an allowlisted program. The launcher's own environment is not inherited: an
+ * inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
  */
 #ifndef BASE_REGISTRY_ENVIRONMENT_H
 #define BASE_REGISTRY_ENVIRONMENT_H
@@ -12,26 +12,29 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Texts of one list; more are refused. */
+/* Maximum number of strings in one list of a goal. */
 #define REGISTRY_GOAL_STRINGS_MAX 128
 
 #define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
 
-/* NAME=value with a name of letters, digits and '_' that is not the dynamic loader's. */
+/*
+ * Returns true if `text` is NAME=value, and NAME consists of letters, digits and '_' and does not
+ * start with "LD_".
+ */
 bool registry_environment_is_valid(const char *text);
 
-/* The texts of one environment, no name twice; they lie elsewhere. */
+/* A list of NAME=value strings with unique names. It does not own the strings. */
 struct registry_environment {
-    const char *variables[REGISTRY_GOAL_STRINGS_MAX + 1]; /* behind the last one NULL */
+    const char *variables[REGISTRY_GOAL_STRINGS_MAX + 1]; /* NULL-terminated. */
     size_t count;
 };
 
 enum registry_environment_result {
     REGISTRY_ENVIRONMENT_OK,
-    REGISTRY_ENVIRONMENT_BAD_LINE, /* no NAME=value, or control bytes in it */
+    REGISTRY_ENVIRONMENT_BAD_LINE, /* Not NAME=value, or contains control characters. */
     REGISTRY_ENVIRONMENT_DUPLICATE,
     REGISTRY_ENVIRONMENT_TOO_MANY,
-    REGISTRY_ENVIRONMENT_RESERVED, /* a name that only a start gives */
+    REGISTRY_ENVIRONMENT_RESERVED, /* The name is reserved for the launcher's start modes. */
 };
 
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
@@ -41,7 +44,7 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
 enum registry_environment_result
 registry_environment_disable_cache(struct registry_environment *environment);
 
-/* Whether there is a variable whose name begins so. */
+/* Returns true if the name of any variable starts with `prefix`. */
 bool registry_environment_has_prefix(const struct registry_environment *environment,
                                      const char *prefix);
 
@@ -56,23 +59,23 @@ registry_environment_add_file(struct registry_environment *environment, char *by
                               size_t length_bytes, size_t *ret_line);
 
 /*
- * A start adds these, as its goal says; they are no part of the registry's identity. The one form
- * that both docker-registry 2.8 and Distribution 3 understand, whether the configuration has the
- * section or not: 2.8.2 panics at REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING_ENABLED without one
- * and ignores it with one.
+ * Added at start if the goal requests them; they do not affect the bundle digest. This is the only
+ * form that both docker-registry 2.8 and Distribution 3 accept with or without a maintenance
+ * section in the configuration: 2.8.2 panics on REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING_ENABLED
+ * without the section, and ignores it with the section.
  */
 #define REGISTRY_ENVIRONMENT_READONLY "REGISTRY_STORAGE_MAINTENANCE_READONLY={\"enabled\":true}"
 #define REGISTRY_ENVIRONMENT_NO_PURGING                                                            \
     "REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING={\"enabled\":false}"
 /*
- * Distribution 3 sends traces to a collector on its own machine unless told otherwise, and logs an
- * error each few seconds where there is none. A start adds this if nothing is said of it.
+ * By default Distribution 3 sends traces to a collector on localhost, and logs an error every few
+ * seconds if there is none. Tracing is therefore disabled unless an OTEL_ variable is set.
  */
 #define REGISTRY_ENVIRONMENT_OTEL_PREFIX "OTEL_"
 #define REGISTRY_ENVIRONMENT_NO_TRACES   REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
 /* Tells regha-gc the path of the registry's program, from which it learns the version. */
 #define REGISTRY_ENVIRONMENT_PROGRAM "REGHA_REGISTRY_PROGRAM"
-/* Names that begin so are reserved for read-only and purging. */
+/* Names with this prefix are reserved for the read-only and no-purging modes. */
 #define REGISTRY_ENVIRONMENT_RESERVED_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
 
 #endif

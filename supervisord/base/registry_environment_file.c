@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-/* As the registry's user; no other user may read it, for it holds secrets. */
+/* Rejects a file that other users can access, because it contains secrets. */
 static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
                                 struct err *err)
 {
@@ -44,7 +44,7 @@ const char *registry_environment_file_strerror(enum registry_environment_result 
     return messages[result];
 }
 
-/* A mistake is named by its line, and its text is not shown: it may be a secret. */
+/* Errors report only the line number, because the content may be a secret. */
 static int add_file(const char *path, char bytes[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],
                     struct registry_environment *environment, struct err *err)
 {

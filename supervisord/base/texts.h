@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * texts - a list of texts in one buffer: one after the other, each ended by its NUL.
+ * texts - a list of NUL-terminated strings stored back to back in one buffer.
  */
 #ifndef BASE_TEXTS_H
 #define BASE_TEXTS_H
@@ -17,7 +17,7 @@ static inline bool texts_contain(const char *texts, size_t texts_bytes, const ch
     return false;
 }
 
-/* Put `text` behind the others, unless it is there; false: it has no room. */
+/* Appends `text` unless it is already in the list. Returns false if it does not fit. */
 static inline bool texts_add(char *texts, uint16_t *texts_bytes, size_t capacity_bytes,
                              const char *text)
 {

@@ -20,20 +20,21 @@
 #include "base/loop.h"
 
 /*
- * one SOCK_SEQPACKET socket of a channel, with a queue for what the kernel won't take.
+ * One SOCK_SEQPACKET socket of a channel, with a queue for messages that do not fit in the kernel's
+ * buffer.
  *
- * Sending never blocks and never calls back: a peer that is gone or reads too slowly is reported
- * through `broken` from the loop, later. Used by channel only.
+ * Sending never blocks and never invokes a callback. A peer that is gone or reads too slowly is
+ * reported later, from the event loop, through `broken`. Used only by channel.
  */
 
-/* The most that waits for a slow reader: a snapshot of 255 virtual routers several times over. */
+/* Queue limit for a slow reader: several snapshots of 255 virtual routers. */
 #define CONNECTION_QUEUE_BYTES (4 * 1024 * 1024)
 
 struct queued_message;
 
 struct connection {
     struct loop *loop;
-    struct loop_io io; /* fd is -1 while closed */
+    struct loop_io io; /* fd is -1 while closed. */
     struct loop_timer break_timer;
     struct queued_message *first;
     struct queued_message **last;
@@ -41,13 +42,16 @@ struct connection {
     bool is_broken;
     bool *closed_in_callback;
     void *owner;
-    /* `fd` came along, or is -1; it is closed afterwards unless the callback takes it. */
+    /*
+     * `*fd` is a descriptor passed with the message, or -1. It is closed afterwards unless the
+     * callback takes it.
+     */
     void (*received)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
                      struct monotime now);
-    void (*broken)(void *owner, struct monotime now); /* close it there */
+    void (*broken)(void *owner, struct monotime now); /* The callback must close the connection. */
 };
 
-/* So many messages of one peer before the others have their turn. */
+/* Messages read from one peer before the others are served. */
 #define MESSAGES_PER_WAKEUP 64
 
 struct queued_message {
@@ -74,13 +78,13 @@ static int connection_address(struct sockaddr_un *ret_address, const char *path)
     return 0;
 }
 
-/* A socket for it, or -1 and errno. */
+/* Creates a suitable socket. Returns it, or -1 with errno set. */
 static int connection_socket(void)
 {
     return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
-/* The user of the process at the other end. Returns 0 or a negative errno. */
+/* Gets the user of the process at the other end. Returns 0 or a negative errno. */
 static int connection_peer_user(int fd, uid_t *ret_user)
 {
     struct ucred credentials;
@@ -98,7 +102,10 @@ static ssize_t send_now(int socket, const uint8_t *bytes, size_t length_bytes, i
     union fd_control control;
     struct msghdr message = {.msg_iov = &iov, .msg_iovlen = 1};
 
-    /* sendmsg(2) does not write there, its type serves recvmsg(2) too. */
+    /*
+     * Casts away const: sendmsg(2) does not write to the buffer, but shares struct iovec with
+     * recvmsg(2).
+     */
     memcpy(&iov.iov_base, &bytes, sizeof(iov.iov_base));
     if (fd >= 0) {
         memset(&control, 0, sizeof(control));
@@ -120,7 +127,10 @@ static void free_queued_message(struct queued_message *message)
     free(message);
 }
 
-/* Forget the queue and close. Does nothing if closed. May be called from its own callbacks. */
+/*
+ * Discards the queue and closes the socket, if it is open. May be called from the connection's own
+ * callbacks.
+ */
 static void connection_close(struct connection *connection)
 {
     if (connection->io.fd < 0)
@@ -138,13 +148,16 @@ static void connection_close(struct connection *connection)
         *connection->closed_in_callback = true;
 }
 
-/* Report it broken from the loop. */
+/* Marks the connection as broken; `broken` is called later from the event loop. */
 static void connection_break(struct connection *connection)
 {
     if (connection->is_broken || connection->io.fd < 0)
         return;
     connection->is_broken = true;
-    /* Level-triggered: what is unread would wake the loop until the deadline runs. */
+    /*
+     * Stop watching: the loop is level-triggered, so unread data would keep waking it until the
+     * timer runs.
+     */
     (void)loop_io_start(connection->loop, &connection->io, 0);
     (void)loop_timer_set(connection->loop, &connection->break_timer, monotime_now());
 }
@@ -174,7 +187,10 @@ static int enqueue(struct connection *connection, const uint8_t *bytes, size_t l
     return loop_io_start(connection->loop, &connection->io, LOOP_READ | LOOP_WRITE);
 }
 
-/* `fd` (or -1) stays the caller's. Returns 0 or a negative errno; then `broken` follows. */
+/*
+ * The caller keeps ownership of `fd` (or passes -1). Returns 0, or a negative errno, after which
+ * `broken` is called.
+ */
 static int connection_send(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
                            int fd)
 {
@@ -211,7 +227,7 @@ static void flush_queue(struct connection *connection)
         connection_break(connection);
 }
 
-/* The one descriptor that may come along; -1 if none did. */
+/* Returns the descriptor passed with the message, or -1. */
 static int extract_fd(struct msghdr *message)
 {
     struct cmsghdr *header = CMSG_FIRSTHDR(message);
@@ -223,7 +239,7 @@ static int extract_fd(struct msghdr *message)
     return fd;
 }
 
-/* Returns whether there may be more. */
+/* Returns whether more messages may be queued. */
 static bool receive_one(struct connection *connection, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -278,7 +294,7 @@ static void handle_break(struct loop_timer *timer, struct monotime now)
     connection->broken(connection->owner, now);
 }
 
-/* Takes `fd`, also on failure. Owner and callbacks are set by the caller before. */
+/* Takes ownership of `fd`, even on failure. The caller sets the owner and the callbacks first. */
 static int connection_open(struct connection *connection, struct loop *loop, int fd)
 {
     connection->loop = loop;
@@ -299,12 +315,12 @@ static int connection_open(struct connection *connection, struct loop *loop, int
 /* Clients and servers of a channel. */
 
 #define BACKLOG 16
-/* Enough for 255 virtual routers of both families; a client that sends more is cut. */
+/* Enough for 255 virtual routers of both families; a client that sends more is disconnected. */
 #define GOALS_MAX          1024
 #define RECONNECT_FIRST_NS (20 * NS_PER_MS)
-#define RECONNECT_MAX_NS   (1 * NS_PER_S) /* about */
+#define RECONNECT_MAX_NS   (1 * NS_PER_S) /* The backoff may overshoot this slightly. */
 #define ACCEPT_PAUSE_NS    (100 * NS_PER_MS)
-/* The largest struct a message may become. */
+/* Size limit for a decoded message. */
 #define VALUE_BYTES_MAX 8192
 
 struct channel_end {
@@ -320,7 +336,7 @@ static const struct wire_field end_fields[] = {
     WIRE_END,
 };
 
-/* Types below 16 are the channel's own. */
+/* Types below 16 are reserved for the channel. */
 static const struct wire_layout goal_end = {1, 1, sizeof(struct channel_end), end_fields,
                                             "goal end"};
 static const struct wire_layout snapshot_end = {2, 1, sizeof(struct channel_end), end_fields,
@@ -330,7 +346,7 @@ struct channel_peer {
     struct channel_server *server;
     struct connection connection;
     uid_t user;
-    uint32_t generation; /* of the last set of goals */
+    uint32_t generation; /* Generation of the last goal set. */
     struct channel_message goals[GOALS_MAX];
     size_t goal_count;
     struct channel_peer *next;
@@ -341,7 +357,7 @@ struct channel_server {
     struct loop *loop;
     struct loop_io listen;
     struct loop_timer
-        accept_timer; /* accepts no connection while descriptors or memory are short */
+        accept_timer; /* Suspends accept() while descriptors or memory are exhausted. */
     struct channel_peer *peers;
     struct sockaddr_un address;
 };
@@ -355,7 +371,7 @@ struct channel_client {
     bool ready;
     struct monotime ready_since;
     uint32_t generation;
-    uint16_t goal_count; /* sent since the last end */
+    uint16_t goal_count; /* Goals sent since the last commit. */
     struct sockaddr_un address;
 };
 
@@ -389,7 +405,8 @@ static void forget_goals(struct channel_peer *peer)
 {
     for (size_t i = 0; i < peer->goal_count; i++) {
         void *value;
-        memcpy(&value, &peer->goals[i].value, sizeof(value)); /* it is ours, and const to others */
+        /* Casts away const: we own the value, and it is const only for callbacks. */
+        memcpy(&value, &peer->goals[i].value, sizeof(value));
         free(value);
         if (peer->goals[i].fd >= 0)
             close(peer->goals[i].fd);
@@ -476,7 +493,7 @@ static bool may_connect(const struct channel_server *server, uid_t user)
     return false;
 }
 
-/* A user that connects again has a new process: the old one is gone, or soon will be. */
+/* A user that connects again has a new process, so the old one has exited or soon will. */
 static void close_previous_connections(struct channel_server *server, uid_t user,
                                        struct monotime now)
 {
@@ -526,7 +543,7 @@ static void handle_listen(struct loop_io *io, unsigned events, struct monotime n
         accept_peer(server, fd, now);
     if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS)
         return;
-    /* A connection that waits to be accepted would wake the loop again at once, and for ever. */
+    /* A pending connection would wake the loop again immediately, in a busy loop. */
     (void)loop_io_start(server->loop, io, 0);
     (void)loop_timer_set(server->loop, &server->accept_timer, monotime_add(now, ACCEPT_PAUSE_NS));
 }
@@ -539,7 +556,7 @@ static void resume_accepting(struct loop_timer *timer, struct monotime now)
     (void)loop_io_start(server->loop, &server->listen, LOOP_READ);
 }
 
-/* Remove the socket of a server that has ended; refuse to take the place of one that runs. */
+/* Removes the socket of a server that has exited. Fails if a server is still running. */
 static int remove_stale_socket(const struct sockaddr_un *address, struct err *err)
 {
     CLEANUP(cleanup_close) int fd = connection_socket();
@@ -610,7 +627,7 @@ void channel_server_close(struct channel_server *server)
     loop_timer_cancel(server->loop, &server->accept_timer);
     loop_io_stop(server->loop, &server->listen);
     close(server->listen.fd);
-    (void)unlink(server->address.sun_path); /* a leftover does no harm */
+    (void)unlink(server->address.sun_path); /* A leftover socket is harmless. */
     while (server->peers)
         peer_free(server->peers, monotime_now());
     free(server);
@@ -639,8 +656,9 @@ int channel_send(struct channel_peer *peer, const struct wire_layout *layout, co
 void channel_broadcast(struct channel_server *server, const struct wire_layout *layout,
                        const void *value)
 {
+    /* On failure the peer is disconnected and reconnects. */
     for (struct channel_peer *peer = server->peers; peer; peer = peer->next)
-        (void)channel_send(peer, layout, value, -1); /* it will be cut, and come again */
+        (void)channel_send(peer, layout, value, -1);
 }
 
 /* The client. */
@@ -648,8 +666,9 @@ void channel_broadcast(struct channel_server *server, const struct wire_layout *
 static void schedule_reconnect(struct channel_client *client, struct monotime now)
 {
     (void)loop_timer_set(client->loop, &client->reconnect, monotime_add(now, client->wait_ns));
+    /* Back off slowly, because a server that died restarts soon. */
     if (client->wait_ns < RECONNECT_MAX_NS)
-        client->wait_ns += client->wait_ns / 8; /* slowly: a server that died is back soon */
+        client->wait_ns += client->wait_ns / 8;
 }
 
 static void handle_client_broken(void *owner, struct monotime now)
@@ -659,7 +678,7 @@ static void handle_client_broken(void *owner, struct monotime now)
 
     connection_close(&client->connection);
     client->ready = false;
-    /* A server of another version cuts each connection: then the waits go on growing. */
+    /* A server of another version drops every connection, so the backoff must keep growing. */
     if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_NS)
         client->wait_ns = RECONNECT_FIRST_NS;
     schedule_reconnect(client, now);

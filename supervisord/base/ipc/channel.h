@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * channel - goals and states between the processes of one host, over SOCK_SEQPACKET.
+ * ipc/channel - exchanges goals and states between the processes of one host, over SOCK_SEQPACKET.
  *
- * The process that carries something out is the server, the one that wants it the client: reghad is
- * a client of regha-vrrp, regha-net and regha-launcher, regha-vrrp one of regha-net.
+ * A goal is a desired state. The process that implements goals is the server, and the process that
+ * sends them is the client: reghad is a client of regha-vrrp, regha-net and regha-launcher, and
+ * regha-vrrp is a client of regha-net.
  *
- * A channel_server belongs to the process that opens it, and makes a channel_peer for each
- * connection. To a new one it first sends its whole state: connected() writes it with
- * channel_send(), and the channel ends it with the message "snapshot end". Later states go to all
- * peers with channel_broadcast(). A channel_client connects by itself, again and again. When the
- * snapshot has come, ready() is called, and goals may be sent: one message for each object with
- * channel_client_want(), then channel_client_end(). The server collects them and hands them over as
- * one set in wanted(); it replaces the former set, or, if `partial`, only the objects that it
- * names.
+ * A channel_server creates a channel_peer for each connection. A new peer first receives a snapshot
+ * of the complete state: connected() writes it with channel_send(), and the channel appends a
+ * "snapshot end" message. Later states go to all peers with channel_broadcast().
  *
- * Nobody waits: a peer that reads too slowly is cut, and gets a new snapshot when it is back. Both
- * sides check the other one's user. A new connection of a user replaces its old one. All callbacks
- * run in the loop.
+ * A channel_client connects and reconnects automatically. Once the snapshot has arrived, ready() is
+ * called and goals may be sent: one message per object with channel_client_send_goal(), then
+ * channel_client_commit(). The server collects them and passes them to goals_received() as one set,
+ * which replaces the previous set or, if `partial`, only the objects that it names.
+ *
+ * Neither side blocks. A peer that reads too slowly is disconnected and gets a new snapshot when it
+ * reconnects. Each side verifies the other's user, and a user's new connection replaces its old
+ * one. All callbacks run in the event loop.
  */
 #ifndef SUPERVISORD_BASE_IPC_CHANNEL_H
 #define SUPERVISORD_BASE_IPC_CHANNEL_H
@@ -31,16 +32,17 @@
 
 #define CHANNEL_USERS_MAX 4
 
-/* One decoded message; lives during the callback. */
+/* One decoded message; valid only during the callback. */
 struct channel_message {
     const struct wire_layout *layout;
-    const void *value; /* of layout->struct_bytes */
-    int fd;            /* that came along, or -1; closed unless channel_take_fd() takes it */
+    const void *value; /* A struct of layout->struct_bytes. */
+    /* Descriptor passed with the message, or -1. It is closed unless channel_take_fd() takes it. */
+    int fd;
 };
 
 int channel_take_fd(struct channel_message *message);
 
-/* The goals of one set; lives during the callback. */
+/* The goals of one set; valid only during the callback. */
 struct channel_goals {
     struct channel_message *messages;
     size_t count;
@@ -48,18 +50,23 @@ struct channel_goals {
 };
 
 struct channel_server;
-struct channel_peer; /* one connection of a server */
+struct channel_peer; /* One connection of a server. */
 
 struct channel_server_params {
     const char *path;
-    uid_t users[CHANNEL_USERS_MAX]; /* who may connect, besides root and ourselves */
+    /* Users who may connect, in addition to root and our own user. */
+    uid_t users[CHANNEL_USERS_MAX];
     size_t user_count;
-    gid_t group;                            /* the socket's; (gid_t)-1: ours. Its mode is 0660 */
-    const struct wire_layout *const *goals; /* what a peer may send; ended by NULL */
+    gid_t group; /* Group of the socket, whose mode is 0660; (gid_t)-1 means our own. */
+    /* NULL-terminated list of the messages that a peer may send. */
+    const struct wire_layout *const *goals;
     void *owner;
-    /* Send the snapshot here with channel_send(); the end is sent by the channel. */
+    /* Must send the snapshot with channel_send(); the channel sends the end marker. */
     void (*connected)(void *owner, struct channel_peer *peer);
-    /* A complete set of goals. A set with an error in it never comes here: its peer is cut. */
+    /*
+     * Receives a complete set of goals. An invalid set is never delivered; its peer is
+     * disconnected.
+     */
     void (*goals_received)(void *owner, struct channel_peer *peer,
                            const struct channel_goals *goals, struct monotime now);
     void (*closed)(void *owner, struct channel_peer *peer, struct monotime now);
@@ -67,14 +74,15 @@ struct channel_server_params {
 
 int channel_server_open(struct loop *loop, const struct channel_server_params *params,
                         struct channel_server **ret_server, struct err *err);
-void channel_server_close(struct channel_server *server); /* NULL is fine; removes the socket */
+void channel_server_close(struct channel_server *server); /* Removes the socket. Accepts NULL. */
 
 uid_t channel_peer_user(const struct channel_peer *peer);
 size_t channel_server_peer_count(const struct channel_server *server);
 
 /*
- * Send a state to one, or to all. `fd` (or -1) is passed along and stays the caller's. A peer that
- * reads too slowly is cut: it gets a fresh snapshot when it is back. Returns 0 or a negative errno.
+ * Send a state to one peer, or to all. `fd` (or -1) is passed along; the caller keeps ownership. A
+ * peer that reads too slowly is disconnected and gets a new snapshot when it reconnects. Returns 0
+ * or a negative errno.
  */
 int channel_send(struct channel_peer *peer, const struct wire_layout *layout, const void *value,
                  int fd);
@@ -85,18 +93,19 @@ struct channel_client;
 
 struct channel_client_params {
     const char *path;
-    uid_t server_user;                       /* who must be at the other end (or root) */
-    const struct wire_layout *const *states; /* what the server may send; ended by NULL */
+    uid_t server_user; /* The server must run as this user or as root. */
+    /* NULL-terminated list of the messages that the server may send. */
+    const struct wire_layout *const *states;
     void *owner;
     void (*received)(void *owner, struct channel_message *state, struct monotime now);
-    /* The snapshot is complete: goals may be sent from here on. */
+    /* Called when the snapshot is complete; goals may be sent from then on. */
     void (*ready)(void *owner, struct monotime now);
     void (*lost)(void *owner, struct monotime now);
 };
 
 /*
- * Connects by itself, at once, and then ever more seldom, from 20 ms to 1 s, until a connection has
- * lasted for 1 s. Returns 0 or a negative errno.
+ * Connects immediately, and retries with a backoff from 20 ms to 1 s that resets once a connection
+ * has lasted 1 s. Returns 0 or a negative errno.
  */
 int channel_client_open(struct loop *loop, const struct channel_client_params *params,
                         struct channel_client **ret_client, struct err *err);
@@ -105,8 +114,8 @@ void channel_client_close(struct channel_client *client);
 bool channel_client_is_ready(const struct channel_client *client);
 
 /*
- * Send one goal of the set, with `fd` (or -1; stays the caller's), then end it. -ENOTCONN: not
- * ready; it is sent again after ready().
+ * Sends one goal of a set, with `fd` (or -1; the caller keeps ownership). Finish the set with
+ * channel_client_commit(). Returns -ENOTCONN if not ready; send the goals again after ready().
  */
 int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
                                 const void *goal, int fd);

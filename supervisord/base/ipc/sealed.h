@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sealed - bytes in a memory file that stay as they are, for another process to map.
+ * ipc/sealed - immutable bytes in a sealed memfd, for another process to map.
  */
 #ifndef SUPERVISORD_BASE_IPC_SEALED_H
 #define SUPERVISORD_BASE_IPC_SEALED_H
@@ -8,15 +8,18 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A copy of `bytes`. Returns the descriptor or a negative errno. */
+/* Creates a sealed memfd with a copy of `bytes`. Returns the descriptor or a negative errno. */
 int sealed_new(const void *bytes, size_t length_bytes);
 
-/* Has the file so many bytes, at least one, and all seals, so that no process can change it? */
+/*
+ * Whether the file has exactly `length_bytes` (at least one) and all seals, so that no process can
+ * change it.
+ */
 bool sealed_is_valid(int fd, size_t length_bytes);
 
 /*
- * Its bytes to read, until munmap(); NULL: errno says why not. The mapping is a private one, for Linux before 6.7
- * refuses to share a file that is sealed against writing.
+ * Maps the file read-only; release it with munmap(). Returns NULL with errno set on failure. The
+ * mapping is private, because Linux before 6.7 rejects shared mappings of a write-sealed file.
  */
 void *sealed_map(int fd, size_t length_bytes);
 

@@ -15,10 +15,10 @@ const struct wire_field wire_address_fields[] = {
     WIRE_END,
 };
 
-/* A place in a message, for both directions; `failed` sticks. */
+/* Position in a message being encoded or decoded; `error` is sticky. */
 struct cursor {
-    uint8_t *to;         /* encoding */
-    const uint8_t *from; /* decoding */
+    uint8_t *to;         /* Used for encoding. */
+    const uint8_t *from; /* Used for decoding. */
     size_t left_bytes;
     int error; /* 0 or a negative errno */
 };
@@ -90,7 +90,7 @@ static void put_array(struct cursor *cursor, const struct wire_field *field, con
         put_fields(cursor, field->members, (const char *)value + field->offset + i * field->size);
 }
 
-/* Only the used part of a text travels: its length, then its characters. */
+/* A string is encoded as its length followed by its characters. */
 static void put_text(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
     const char *text = (const char *)value + field->offset;
@@ -160,7 +160,7 @@ static void get_array(struct cursor *cursor, const struct wire_field *field, voi
 
     uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
 
-    /* Arrays may share their count; then they agree. */
+    /* Arrays may share a count, but must then agree on it. */
     if (cursor->error == 0 &&
         (count > field->max || (*stored_count != 0 && *stored_count != count)))
         cursor->error = -EPROTO;
@@ -228,7 +228,10 @@ static bool is_extensible(const struct wire_field *fields)
     return fields->max != 0;
 }
 
-/* A layout that grows may end after any field, if its writer is older, or go on, if it is newer. */
+/*
+ * An extensible message may end after any field if its writer is older, or have extra data if it is
+ * newer.
+ */
 static void get_body(struct cursor *cursor, const struct wire_field *fields, void *value)
 {
     const bool extensible = is_extensible(fields);

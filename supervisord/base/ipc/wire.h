@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * wire - structs of fixed layout as bytes between two processes, of one host or of two.
+ * ipc/wire - serialises fixed-layout structs for other processes, on this host or another.
  *
- * Pure. A message is a struct, and a wire_layout its table of fields: by this table wire_encode()
- * and wire_decode() write and read it, and check its ranges. Layouts are constants in the message.c
- * of the process that serves a channel. Integers travel little endian. A decoder never reads beyond
- * the bytes that it was given.
+ * Pure. A message is a struct, and its wire_layout is a table of its fields. wire_encode() and
+ * wire_decode() use the table to convert the struct and to check its ranges. Layouts are constants
+ * in the message.c of the process that serves a channel. Integers are encoded little endian. The
+ * decoder never reads past its input.
  *
- * The processes of one host are of one version, and their layouts exact. Nodes are upgraded one by
- * one, so what travels between them, or is kept for the next version, ends with WIRE_GROWS: a new
- * field goes behind all others; one of an array's members, too, in the same array once more. An
- * older reader passes over it, and of an older writer it is zero. No field ever changes its width,
- * its limit or its meaning.
+ * The processes of one host have the same version, so their layouts must match exactly. Nodes are
+ * upgraded one at a time, so a layout that is sent between nodes or stored for the next version
+ * ends with WIRE_GROWS. A new field is appended after all others; for a new member of an array's
+ * elements, the array is listed a second time. An older reader skips the new field, and it is zero
+ * in a message from an older writer. No field may ever change its width, limit or meaning.
  */
 #ifndef SUPERVISORD_BASE_IPC_WIRE_H
 #define SUPERVISORD_BASE_IPC_WIRE_H
@@ -22,15 +22,17 @@
 #include "base/macro.h"
 
 #define WIRE_MESSAGE_BYTES 4096
-#define WIRE_HEADER_BYTES  4 /* type, version, 16 bits of body length */
+#define WIRE_HEADER_BYTES  4 /* Type, version and a 16-bit body length. */
 
 enum wire_kind {
-    WIRE_KIND_BOOL,  /* one byte, 0 or 1 */
-    WIRE_KIND_INT,   /* of `size` bytes 1, 2, 4 or 8; at most `max` when taken as unsigned */
-    WIRE_KIND_TEXT,  /* char[size], ends with NUL inside; only the used part travels */
+    WIRE_KIND_BOOL,  /* One byte, 0 or 1. */
+    WIRE_KIND_INT,   /* `size` is 1, 2, 4 or 8 bytes; the unsigned value is at most `max`. */
+    WIRE_KIND_TEXT,  /* A NUL-terminated char[size]; only the used part is encoded. */
     WIRE_KIND_BYTES, /* uint8_t[size] */
-    WIRE_KIND_ARRAY, /* `max` structs of `size` bytes, of which the uint8_t at `count_offset` are used */
-    WIRE_KIND_BLOCK, /* like BYTES, but only the first uint16_t at `count_offset` bytes travel */
+    /* Up to `max` structs of `size` bytes; the uint8_t at `count_offset` is the number in use. */
+    WIRE_KIND_ARRAY,
+    /* Like WIRE_KIND_BYTES, but the uint16_t at `count_offset` is the number of bytes encoded. */
+    WIRE_KIND_BLOCK,
 };
 
 struct wire_field {
@@ -39,14 +41,16 @@ struct wire_field {
     size_t size;
     uint64_t max;
     size_t count_offset;
-    const struct wire_field *members; /* of an ARRAY; ended by a field of size 0 */
+    /* Element fields of a WIRE_KIND_ARRAY, terminated by a field of size 0. */
+    const struct wire_field *members;
 };
 
 struct wire_layout {
-    uint8_t type;    /* unique on its channel, 16 and above; below are the channel's own */
-    uint8_t version; /* another one is refused */
+    /* Unique on its channel and at least 16; lower values are reserved for the channel. */
+    uint8_t type;
+    uint8_t version; /* Messages of any other version are rejected. */
     size_t struct_bytes;
-    const struct wire_field *fields; /* ended by a field of size 0 */
+    const struct wire_field *fields; /* Terminated by a field of size 0. */
     const char *name;
 };
 
@@ -85,27 +89,27 @@ struct wire_layout {
         WIRE_KIND_BOOL, 0, 0, 0, 0, NULL                                                           \
     }
 
-/* The end for now; not of an array's members. */
+/* Terminates an extensible layout. Not allowed for an array's element fields. */
 #define WIRE_GROWS                                                                                 \
     {                                                                                              \
         WIRE_KIND_BOOL, 0, 0, 1, 0, NULL                                                           \
     }
 
-/* Fields of struct address, for arrays of them. */
+/* Fields of struct address, for arrays of addresses. */
 extern const struct wire_field wire_address_fields[];
 
 /*
- * Header and body of `value` into `bytes`; returns the length, or -EMSGSIZE if it needs more than
- * `size_bytes`, or -EINVAL if a field of `value` breaks its own layout (our mistake).
+ * Encodes the header and body of `value` into `bytes`. Returns the length, -EMSGSIZE if it needs
+ * more than `size_bytes`, or -EINVAL if a field violates the layout (a bug in the caller).
  */
 int wire_encode(const struct wire_layout *layout, const void *value, uint8_t *bytes,
                 size_t size_bytes);
 
 /*
- * Decode into `value`, a struct of `value_bytes`, which must be the layout's. Parts that do not
- * travel (unused members, the rest of a text) are zero. Returns 0; -EPROTONOSUPPORT: another
- * version; or -EPROTO: another type, a length that is not exactly the body's, a field that is cut,
- * a number above its limit. `value` is then all zero.
+ * Decodes into `value`, whose size `value_bytes` must match the layout. Parts that are not encoded
+ * (unused elements, the rest of a string) are zeroed. Returns 0, -EPROTONOSUPPORT for another
+ * version, or -EPROTO for a wrong type or length, a truncated field or a number above its limit.
+ * After an error `value` is all zero.
  */
 int wire_decode(const struct wire_layout *layout, const uint8_t *bytes, size_t length_bytes,
                 void *value, size_t value_bytes);

@@ -14,7 +14,7 @@ static int family_bits(int family)
     return family == AF_INET6 ? IPV6_BITS : IPV4_BITS;
 }
 
-/* "0" to "128", digits only; -1 if it is anything else. */
+/* Parses a prefix length of 0 to `max_bits`, digits only. Returns -1 for anything else. */
 static int parse_bits(const char *text, int max_bits)
 {
     int bits = 0;

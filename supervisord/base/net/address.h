@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address - an IP address with its prefix length, as configuration and messages carry it.
+ * net/address - an IP address with its prefix length, as used in the configuration and in messages.
  *
- * Plain bytes in network order, so that it can be compared, hashed and sent as it is.
+ * It is stored as plain bytes in network order, so it can be compared, hashed and sent directly.
  */
 #ifndef SUPERVISORD_BASE_NET_ADDRESS_H
 #define SUPERVISORD_BASE_NET_ADDRESS_H
@@ -15,37 +15,39 @@
 
 #define ADDRESS_IPV4_BYTES 4
 #define ADDRESS_IPV6_BYTES 16
-/* "ffff:...:ffff/128" */
+/* Large enough for "ffff:...:ffff/128". */
 #define ADDRESS_TEXT_BYTES (INET6_ADDRSTRLEN + 4)
 
 struct address {
-    uint8_t family;      /* AF_INET or AF_INET6; 0: none */
-    uint8_t prefix_bits; /* 32 and 128 by default */
+    uint8_t family;      /* AF_INET or AF_INET6; 0 means no address. */
+    uint8_t prefix_bits; /* Defaults to 32 for IPv4 and 128 for IPv6. */
     uint8_t bytes[ADDRESS_IPV6_BYTES];
 };
 
-/* "10.0.0.1", "10.0.0.1/24" or "fd00::1/64". Returns 0, or -EINVAL if `text` is none of these. */
+/*
+ * Parses "10.0.0.1", "10.0.0.1/24" or "fd00::1/64". Returns 0, or -EINVAL if `text` is malformed.
+ */
 int address_parse(const char *text, struct address *ret_address);
 
-/* With "/len" only when it is shorter than the whole address. */
+/* Formats the address, with "/len" only if the prefix is shorter than the address. */
 const char *address_format(const struct address *address, char text[ADDRESS_TEXT_BYTES]);
 
-/* Never with a prefix: for sockets and URLs. */
+/* Formats the address without its prefix length, for sockets and URLs. */
 const char *address_format_host(const struct address *address, char text[ADDRESS_TEXT_BYTES]);
 
 struct address address_from_ipv4(struct in_addr ipv4);
 
 /*
- * As system calls take it; returns its length. `scope` is the index of the interface of an IPv6
- * address that is link-local; the kernel ignores it for any other, and 0 is none.
+ * Converts to a socket address and returns its length. `scope` is the interface index for a
+ * link-local IPv6 address, or 0; the kernel ignores it for other addresses.
  */
 socklen_t address_to_socket(const struct address *address, uint16_t port, unsigned scope,
                             struct sockaddr_storage *ret_storage);
 
-/* The host of an IPv4 or IPv6 socket, without its port. */
+/* Returns the address of an IPv4 or IPv6 socket address, without the port. */
 struct address address_from_socket(const struct sockaddr_storage *storage);
 
-/* A whole address of `family`, as it is in a packet. */
+/* Returns the host address stored at `bytes` in network order, as in a packet. */
 static inline struct address address_from_bytes(uint8_t family, const void *bytes)
 {
     const size_t length = family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
@@ -84,13 +86,13 @@ static inline bool address_is_loopback(const struct address *address)
                                        : address->bytes[0] == 127;
 }
 
-/* The same host; prefix lengths do not count. */
+/* Compares host addresses, ignoring prefix lengths. */
 static inline bool address_is_same(const struct address *a, const struct address *b)
 {
     return a->family == b->family && memcmp(a->bytes, b->bytes, address_bytes(a)) == 0;
 }
 
-/* Whether `address` is in the network that the prefix of `network` names. */
+/* Whether `address` is within the prefix `network`. */
 static inline bool address_network_contains(const struct address *network,
                                             const struct address *address)
 {

@@ -8,7 +8,7 @@
 
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
 
-#define DER_BYTES 16384 /* some hundred names */
+#define DER_BYTES 16384 /* Enough for several hundred names. */
 
 enum tag {
     TAG_INTEGER = 0x02,
@@ -23,7 +23,7 @@ enum tag {
     TAG_EXTENSIONS = 0xa3,
 };
 
-/* The rest of a value. */
+/* The unread part of a DER value. */
 struct der {
     const uint8_t *pos;
     const uint8_t *end;
@@ -37,7 +37,7 @@ static const char *find_after(const char *bytes, size_t length_bytes, const char
     return found ? found + strlen(text) : NULL;
 }
 
-/* 64: none of the alphabet. */
+/* Returns the value of a Base64 digit, or 64 if it is not one. */
 static unsigned base64_value(char byte)
 {
     if (byte >= 'A' && byte <= 'Z')
@@ -49,7 +49,7 @@ static unsigned base64_value(char byte)
     return byte == '+' ? 62 : byte == '/' ? 63 : 64;
 }
 
-/* As much of the Base64 up to the next '-' as there is room for. Returns how many bytes that is. */
+/* Decodes the Base64 up to the next '-', as far as it fits. Returns the number of bytes. */
 static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES])
 {
     uint32_t bits = 0;
@@ -69,7 +69,10 @@ static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_B
     return length;
 }
 
-/* The next value in `from`, cut at its end; false: it is no `tag`. */
+/*
+ * Reads the next value from `from`, truncated at the end of the input. Returns false if its tag is
+ * not `tag`.
+ */
 static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
 {
     size_t length, length_octets;
@@ -87,13 +90,13 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
             length = length << 8 | *from->pos++;
     }
     if ((size_t)(from->end - from->pos) < length)
-        length = (size_t)(from->end - from->pos); /* more than was decoded */
+        length = (size_t)(from->end - from->pos); /* The value extends beyond the decoded data. */
     *ret_value = (struct der){from->pos, from->pos + length};
     from->pos += length;
     return true;
 }
 
-/* YYMMDDhhmmssZ, or with four digits of the year. */
+/* Parses YYMMDDhhmmssZ, or the same with a four-digit year. */
 static int64_t read_time(const struct der *time, bool is_general)
 {
     int64_t fields[7];
@@ -136,7 +139,9 @@ int64_t certificate_expiry(const char *bytes, size_t length_bytes)
         return 0;
     if (signed_part.pos < signed_part.end && *signed_part.pos == TAG_VERSION)
         (void)der_read(&signed_part, TAG_VERSION, &value);
-    /* Number, algorithm and issuer come before; its beginning may have either form, too. */
+    /*
+     * Skip the serial number, algorithm, issuer and notBefore, which may have either time format.
+     */
     if (!der_read(&signed_part, TAG_INTEGER, &value) ||
         !der_read(&signed_part, TAG_SEQUENCE, &value) ||
         !der_read(&signed_part, TAG_SEQUENCE, &value) ||
@@ -149,7 +154,7 @@ int64_t certificate_expiry(const char *bytes, size_t length_bytes)
     return der_read(&validity, TAG_GENERAL_TIME, &value) ? read_time(&value, true) : 0;
 }
 
-/* The next value with this tag, behind any others. */
+/* Reads the next value with this tag, skipping others. */
 static bool der_seek(struct der *from, uint8_t tag, struct der *ret_value)
 {
     while (from->pos < from->end && *from->pos != tag)
@@ -180,7 +185,7 @@ static bool find_names(struct der signed_part, struct der *ret_names)
     return false;
 }
 
-/* RFC 9525 section 6.3: a star stands for the first label, and for no more. */
+/* RFC 9525 section 6.3: a wildcard matches only the first label. */
 static bool name_matches(struct der pattern, const char *name)
 {
     if (pattern.end - pattern.pos > 2 && memcmp(pattern.pos, "*.", 2) == 0) {
@@ -217,7 +222,7 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
     if (!text)
         return false;
     all = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
-    /* Without the signature behind it the signed part may be cut. */
+    /* If no signature follows, the signed part may be truncated. */
     if (!der_read(&all, TAG_SEQUENCE, &certificate) ||
         !der_read(&certificate, TAG_SEQUENCE, &signed_part) || certificate.pos == certificate.end)
         return false;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * certificate - when a certificate ends, and which hosts it is for.
+ * net/certificate - reads a certificate's expiry time and the hosts that it is valid for.
  *
- * Pure. Reads the first one of a PEM file, which is the server's own, and nothing of it but its
- * validity and its names. Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
+ * Pure. It parses only the validity and the names of the first certificate in a PEM file, which is
+ * the server's own. Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
  */
 #ifndef SUPERVISORD_BASE_NET_CERTIFICATE_H
 #define SUPERVISORD_BASE_NET_CERTIFICATE_H
@@ -12,21 +12,23 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CERTIFICATE_SOON_S (21 * 24 * 3600) /* what renews by itself has done it by then */
+#define CERTIFICATE_SOON_S (21 * 24 * 3600) /* Automatic renewal should have happened by then. */
 #define CERTIFICATE_LATE_S (7 * 24 * 3600)
 
-/* Seconds since 1970; 0: there is no certificate, or it cannot be understood. */
+/*
+ * Returns the expiry in seconds since 1970, or 0 if there is no certificate or it cannot be parsed.
+ */
 int64_t certificate_expiry(const char *bytes, size_t length_bytes);
 
 struct certificate_host {
-    const char *name; /* NULL: any but "localhost" */
+    const char *name; /* NULL matches any name except "localhost". */
     const uint8_t *address;
-    size_t address_bytes; /* 4 or 16; 0: none */
+    size_t address_bytes; /* 4 or 16; 0 if there is no address. */
 };
 
 /*
- * It is understood, and has neither the name nor the address. The common name does not count, for
- * container clients do not look at it.
+ * Whether the certificate can be parsed and lists neither the name nor the address. The common name
+ * is ignored, because container clients ignore it.
  */
 bool certificate_lacks_host(const char *bytes, size_t length_bytes,
                             const struct certificate_host *host);

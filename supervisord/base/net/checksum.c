@@ -19,7 +19,10 @@ uint16_t checksum_fold(uint32_t sum)
     return (uint16_t)~sum;
 }
 
-/* RFC 8200 section 8.1: both addresses, length and next header; then the message itself. */
+/*
+ * Sums the pseudo-header (RFC 8200 section 8.1: both addresses, length and next header), then the
+ * message.
+ */
 void checksum_write_icmpv6(uint8_t *packet, uint8_t message_bytes)
 {
     const size_t summed_bytes = IPV6_BYTES - IPV6_ADDRESSES_OFFSET + (size_t)message_bytes;

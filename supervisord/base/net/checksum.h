@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * checksum - the Internet checksum of packets that are written here byte by byte.
+ * net/checksum - the Internet checksum, for packets that regha builds itself.
  *
  * Pure. Source: RFC 1071.
  */
@@ -10,13 +10,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The sum so far and these bytes, an even number of them. */
+/* Adds `bytes` to a running sum. The length must be even. */
 uint32_t checksum_add(uint32_t sum, const uint8_t *bytes, size_t length_bytes);
 
-/* The checksum itself, as the packet carries it. */
+/* Returns the final checksum, as the packet carries it. */
 uint16_t checksum_fold(uint32_t sum);
 
-/* ICMPv6 in IPv6 (RFC 4443 section 2.3): `packet` begins with the IPv6 header, 40 bytes. */
+/*
+ * Fills in an ICMPv6 checksum (RFC 4443 section 2.3). `packet` starts with the 40-byte IPv6 header.
+ */
 void checksum_write_icmpv6(uint8_t *packet, uint8_t message_bytes);
 
 #endif

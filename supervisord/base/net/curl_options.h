@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * curl_options - options and results that an older libcurl's header does not name yet.
+ * net/curl_options - options and results that an older libcurl's header does not name yet.
  *
  * The numbers are those of curl/curl.h. A libcurl without an option answers CURLE_UNKNOWN_OPTION, and does
  * without it: a renewed ca_file then counts a day later, the end of reghad may wait for a lookup, and

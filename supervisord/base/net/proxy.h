@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * proxy - evaluates NO_PROXY by the rules of Go's net/http, which the registry uses.
+ * net/proxy - evaluates NO_PROXY by the rules of Go's net/http, which the registry uses.
  *
  * libcurl's rules differ: no ports, no CIDR ranges before 7.86, and no exception for loopback.
  */

@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* With IPPROTO_RAW the caller writes the IP header in both families, and nothing is received. */
+/* With IPPROTO_RAW the caller supplies the IP header in both families, and nothing is received. */
 static int open_family(int family)
 {
     const int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);

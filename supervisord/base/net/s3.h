@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * s3 - builds and signs S3 requests (Signature Version 4) the way the registry's s3 driver does.
+ * net/s3 - builds and signs S3 requests (Signature Version 4) the way the registry's s3 driver does.
  *
  * Probes, setup and gc all use this module, so that they reach the same bucket with the same
  * addressing style, headers, proxy and CA as the registry. The functions are in the library `s3`;

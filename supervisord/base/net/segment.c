@@ -7,7 +7,7 @@
 #define IPV6_BYTES    40U
 #define TCP_BYTES     20U
 #define HOPS          64
-#define FRAGMENT_BITS 0x3fff /* More Fragments, and the offset */
+#define FRAGMENT_BITS 0x3fff /* The More Fragments flag and the fragment offset. */
 
 static void put_be(uint8_t *out, size_t count, uint32_t value)
 {
@@ -24,7 +24,7 @@ static uint32_t get_be(const uint8_t *in, size_t count)
     return value;
 }
 
-/* Both headers end with the addresses. That of IPv4 has 5 words and Don't Fragment. */
+/* Both headers end with the addresses. The IPv4 header has 5 words and sets Don't Fragment. */
 static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
 {
     static const uint8_t ipv4[IPV4_BYTES] = {
@@ -64,7 +64,9 @@ size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]
     return ip_header_bytes + TCP_BYTES;
 }
 
-/* `bytes` has IPV6_BYTES at least. Returns the length of the header; 0: no TCP follows it. */
+/*
+ * `bytes` has at least IPV6_BYTES. Returns the IP header's length, or 0 if TCP does not follow it.
+ */
 static size_t read_ip_header(const uint8_t *bytes, struct segment *segment, size_t *ret_total_bytes)
 {
     if (bytes[0] >> 4 == 6) {

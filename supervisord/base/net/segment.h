@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * segment - the IP and TCP headers of one segment, written and read.
+ * net/segment - builds and parses the IP and TCP headers of one segment.
  *
  * Pure. Source: RFC 791 section 3.1, RFC 8200 section 3, RFC 9293 section 3.1.
  */
@@ -11,8 +11,8 @@
 
 #include "base/net/address.h"
 
-#define SEGMENT_BYTES      60 /* written, with IPv6; with IPv4 40 */
-#define SEGMENT_READ_BYTES 80 /* the longest IPv4 header, and TCP's without options */
+#define SEGMENT_BYTES      60 /* Size of a segment built for IPv6; 40 for IPv4. */
+#define SEGMENT_READ_BYTES 80 /* The longest IPv4 header plus a TCP header without options. */
 
 enum segment_flag {
     SEGMENT_FIN = 0x01,
@@ -22,20 +22,21 @@ enum segment_flag {
 };
 
 struct segment {
-    struct address from, to; /* of one family */
+    struct address from, to; /* Both have the same family. */
     uint16_t from_port, to_port;
     uint32_t sequence, acknowledged;
     uint8_t flags;
     uint16_t window;
-    uint16_t data_bytes; /* by the headers that were read; none are written */
+    /* Payload length according to the parsed headers; segments are built without payload. */
+    uint16_t data_bytes;
 };
 
-/* Returns the length. */
+/* Builds the headers and returns their length. */
 size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]);
 
 /*
- * `bytes` may end behind TCP's fixed header, so no checksum is verified. false: no TCP, a fragment,
- * extension headers, or lengths that disagree.
+ * `bytes` may end after the fixed TCP header, so no checksum is verified. Returns false for other
+ * protocols, fragments, extension headers and inconsistent lengths.
  */
 bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment);
 

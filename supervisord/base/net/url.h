@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * url - splits any URL into its parts, and validates the URLs of the configuration.
+ * net/url - splits any URL into its parts, and validates the URLs of the configuration.
  *
  * Pure. Source: RFC 3986 section 3.
  */
@@ -39,11 +39,11 @@ struct url_parts url_split(const char *text);
 bool url_has_bare_ipv6(const struct url_parts *parts);
 
 struct url {
-    char scheme[URL_SCHEME_BYTES]; /* "http", "https" or "tcp" */
-    char host[URL_HOST_BYTES];     /* without the brackets of an IPv6 address */
+    char scheme[URL_SCHEME_BYTES]; /* "http", "https" or "tcp". */
+    char host[URL_HOST_BYTES];     /* An IPv6 address is stored without its brackets. */
     bool is_ipv6;
-    uint16_t port; /* as written, or of the scheme; 0: neither */
-    bool has_path; /* more than "/" */
+    uint16_t port; /* The explicit port or the scheme's default; 0 if there is neither. */
+    bool has_path; /* The URL has a path other than "/". */
 };
 
 enum url_fault {
@@ -64,7 +64,7 @@ enum url_fault {
  */
 enum url_fault url_parse(const char *text, struct url *ret_url);
 
-/* A port as text: digits only, 1 to 65535; 0 if it is none. */
+/* Parses a decimal port from 1 to 65535. Returns 0 if it is invalid. */
 uint16_t url_parse_port(const char *text, size_t length_bytes);
 
 #endif

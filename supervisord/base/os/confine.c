@@ -12,7 +12,10 @@
 #include <cap-ng.h>
 
 #define IS_EMPTY(text) ((text) == NULL || *(text) == '\0')
-/* CAPNG_SELECT_ALL, which libcap-ng before 0.8 does not name: it knows no ambient set, and skips that bit. */
+/*
+ * CAPNG_SELECT_ALL, which libcap-ng lacks before 0.8; those versions have no ambient set and ignore
+ * its bit.
+ */
 #define SELECT_ALL ((capng_select_t)(CAPNG_SELECT_BOTH | 64))
 
 int confine_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err)
@@ -58,7 +61,7 @@ static bool is_permitted(int capability)
     return capng_have_capability(CAPNG_PERMITTED, (unsigned)capability) == 1;
 }
 
-/* Note in libcap-ng's state what is to be kept; nothing is changed yet. */
+/* Selects the capabilities to keep in libcap-ng's state, without applying them yet. */
 static int choose_capabilities(const struct confine_params *params, struct err *err)
 {
     bool has_optional[CONFINE_CAPABILITIES_MAX];
@@ -81,7 +84,7 @@ static int choose_capabilities(const struct confine_params *params, struct err *
     return 0;
 }
 
-/* The bounding set is cleared whole: what is exec'd later gets nothing from us. */
+/* Clears the entire bounding set, so that programs executed later inherit no capabilities. */
 static int switch_user(const struct confine_params *params, struct err *err)
 {
     uid_t uid;
@@ -106,14 +109,14 @@ static int switch_user(const struct confine_params *params, struct err *err)
 }
 
 struct capability_state {
-    bool has_any;           /* capability at all */
-    bool may_drop_bounding; /* shrink the bounding set */
+    bool has_any;           /* The process has at least one capability. */
+    bool may_drop_bounding; /* The process may reduce its bounding set. */
 };
 
-/* Not root, or to stay root: only what we hold can shrink. */
+/* Drops capabilities without changing user: the process is not root, or stays root. */
 static int drop_capabilities(const struct capability_state *capability_state, struct err *err)
 {
-    /* The system call filter of a unit without capabilities may refuse capset(2). */
+    /* The system call filter of a unit without capabilities may reject capset(2). */
     if (!capability_state->has_any)
         return 0;
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
@@ -130,7 +133,7 @@ static int apply_restrictions(const struct confine_params *params, struct err *e
 
     if (!params->keep_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return err_errno(err, "cannot set no_new_privs");
-    /* A core or a debugger of the same user would show the cluster key. */
+    /* A core dump, or a debugger of the same user, would expose the cluster key. */
     if (setrlimit(RLIMIT_CORE, &none) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
         return err_errno(err, "cannot forbid core dumps");
     umask(0077);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * confine - each program gives up the rights that it does not need.
+ * os/confine - drops the privileges that a program does not need.
  *
- * Called once at start, before any foreign byte is read. Source: capabilities(7), prctl(2).
+ * It is called once at startup, before any untrusted input is read. Source: capabilities(7),
+ * prctl(2).
  */
 #ifndef SUPERVISORD_BASE_OS_CONFINE_H
 #define SUPERVISORD_BASE_OS_CONFINE_H
@@ -16,24 +17,29 @@
 #define CONFINE_CAPABILITIES_MAX 8
 
 struct confine_params {
-    const char *user;                           /* become this one, if we are root */
-    int capabilities[CONFINE_CAPABILITIES_MAX]; /* to keep, CAP_* */
+    const char *user;                           /* User to switch to if running as root. */
+    int capabilities[CONFINE_CAPABILITIES_MAX]; /* Required capabilities (CAP_*). */
     size_t capability_count;
-    int optional[CONFINE_CAPABILITIES_MAX]; /* kept where they are to be had */
+    int optional[CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
     size_t optional_count;
-    const char *group;        /* a supplementary group to keep, or NULL */
-    bool keep_new_privileges; /* only the launcher needs it: its children change user */
+    const char *group; /* A supplementary group to keep, or NULL. */
+    /* Do not set no_new_privs. Only the launcher needs this, because its children change user. */
+    bool keep_new_privileges;
 };
 
 /*
- * Become `user`, keep only these capabilities in the permitted and effective sets, none
- * inheritable, ambient or in the bounding set (where CAP_SETPCAP is there to clear it),
- * no_new_privs, umask 0077, no core dumps of secrets, which makes /proc/self/fd root's. Already
- * confined by systemd is fine. Returns 0, or -EPERM when a capability that must be kept is missing.
+ * Switches to `user` and keeps only the given capabilities, in the permitted and effective sets.
+ * Clears the inheritable and ambient sets, and the bounding set if CAP_SETPCAP allows. Sets
+ * no_new_privs and umask 0077, and disables core dumps to protect secrets, which makes
+ * /proc/self/fd owned by root. Also works in a process that systemd has already confined. Returns
+ * 0, or -EPERM if a required capability is missing.
  */
 int confine_self(const struct confine_params *params, struct err *err);
 
-/* uid of `user`; -ENOENT with a sentence that names the package's sysusers file. */
+/*
+ * Looks up the IDs of `user`. Returns -ENOENT, with a message that names the package's sysusers
+ * file, if there is no such user.
+ */
 int confine_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err);
 
 #endif

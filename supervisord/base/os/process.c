@@ -52,7 +52,7 @@ const struct wire_layout process_state_layout = {
 #define FILES_MAX        65536
 #define POLL_INTERVAL_MS 20
 
-/* Returns whether something was read; always a text. */
+/* Returns whether anything was read. `text` is always NUL-terminated. */
 static bool read_text(const char *path, char text[FILE_BYTES])
 {
     CLEANUP(cleanup_close)
@@ -71,7 +71,7 @@ static int64_t clock_ns(clockid_t clock)
     return now.tv_sec * NS_PER_S + now.tv_nsec;
 }
 
-/* proc(5), /proc/PID/stat: field 3 in `ret_state`; field 22, or -1. */
+/* Returns field 22 of /proc/PID/stat, or -1, and field 3 in `ret_state`. See proc(5). */
 static int64_t read_stat(pid_t pid, char *ret_state)
 {
     char path[64] = "/proc/self/stat";
@@ -82,7 +82,7 @@ static int64_t read_stat(pid_t pid, char *ret_state)
         snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
     if (!read_text(path, text))
         return -1;
-    /* The name in parentheses may hold anything, even parentheses. */
+    /* The name in parentheses may contain anything, including parentheses. */
     const char *fields = strrchr(text, ')');
     if (fields == NULL || sscanf(fields + 1,
                                  " %c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d"
@@ -100,8 +100,8 @@ int64_t process_start_ticks(pid_t pid)
 }
 
 /*
- * The ticks count suspended time, too. It is taken off in whole ticks, so that the answer does not
- * move from one reading to the next.
+ * The ticks include suspended time. It is subtracted in whole ticks, so that the result is stable
+ * between calls.
  */
 static int64_t started_ns(void)
 {
@@ -112,7 +112,7 @@ static int64_t started_ns(void)
     return ticks < 0 ? 0 : (ticks - (suspended_ns + tick_ns / 2) / tick_ns) * tick_ns;
 }
 
-/* proc(5), /proc/PID/statm: its second number counts resident pages. */
+/* The second number in /proc/PID/statm is the count of resident pages; see proc(5). */
 static uint64_t resident_bytes(void)
 {
     char text[FILE_BYTES];
@@ -164,7 +164,7 @@ void process_state_read(const struct loop *loop, struct process_state *ret_state
         snprintf(ret_state->worst_name, sizeof(ret_state->worst_name), "%s", stalls->worst_name);
 }
 
-/* An upgrade may have replaced the file meanwhile, but not moved its folder. */
+/* An upgrade may have replaced the executable, but its directory is unchanged. */
 static int find_own_dir(char dir[PATH_MAX], struct err *err)
 {
     const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
@@ -212,7 +212,7 @@ void process_exit_on_signal(int signal)
 {
     const struct sigaction action = {.sa_handler = exit_immediately};
 
-    (void)sigaction(signal, &action, NULL); /* fails for none that can be handled */
+    (void)sigaction(signal, &action, NULL); /* Cannot fail for a catchable signal. */
 }
 
 void process_raise_file_limit(void)
@@ -222,7 +222,8 @@ void process_raise_file_limit(void)
     if (getrlimit(RLIMIT_NOFILE, &files) < 0)
         return;
     files.rlim_cur = MIN(files.rlim_max, FILES_MAX);
-    (void)setrlimit(RLIMIT_NOFILE, &files); /* with fewer, some say that they cannot have one */
+    /* With a lower limit, callers report their own failures to open files. */
+    (void)setrlimit(RLIMIT_NOFILE, &files);
 }
 
 bool process_has_pidfd(void)
@@ -241,25 +242,26 @@ static bool has_exited(pid_t pid, int64_t start_ticks)
     return read_stat(pid, &state) != start_ticks || state == 'Z' || state == 'X';
 }
 
-/* No descriptor of the program that began it is left open: others would take that for alive. */
+/* Closes all inherited descriptors, which would make the parent appear alive to its peers. */
 static void close_other_fds(int fd)
 {
     if (dup2(fd, STDIN_FILENO) < 0)
         _exit(1);
-    if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* before Linux 5.9 */
+    if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* Fallback for Linux before 5.9. */
         for (int other = STDIN_FILENO + 1; other < FILES_MAX; other++)
             (void)close(other);
 }
 
-/* Says the number of the process when that has ended; ends itself when nobody reads any more. */
+/* Writes the PID to `fd` when that process has exited. Exits as soon as the reader is gone. */
 static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct pollfd reader = {.fd = STDIN_FILENO};
 
+    /* Systemd sends these signals to a whole unit. */
     for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
-        (void)sigaction(ignored[i], &ignore, NULL); /* systemd sends them to a whole unit */
+        (void)sigaction(ignored[i], &ignore, NULL);
     close_other_fds(fd);
     while (!has_exited(pid, start_ticks))
         if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)
@@ -267,7 +269,7 @@ static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
     _exit(write(STDIN_FILENO, &pid, sizeof(pid)) != sizeof(pid));
 }
 
-/* A child of init's, so that nobody here has to reap it. Returns whether it runs. */
+/* Double-forks so that init reaps the watcher. Returns whether it was started. */
 static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
     const pid_t child = fork();
@@ -281,7 +283,7 @@ static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
         _exit(watcher < 0);
     }
     if (child > 0)
-        (void)waitpid(child, &status, 0); /* it ends at once */
+        (void)waitpid(child, &status, 0); /* The intermediate child exits immediately. */
     return status == 0;
 }
 
@@ -332,7 +334,7 @@ int process_child_start(int (*run)(void *argument), void *argument)
         return -errno;
     const int fd = process_watch_open(pid);
     if (fd < 0)
-        (void)waitpid(pid, NULL, 0); /* its end could not be seen later */
+        (void)waitpid(pid, NULL, 0); /* Its exit could not be detected later. */
     return fd;
 }
 
@@ -342,7 +344,7 @@ int process_child_reap(int fd)
     pid_t pid;
     int r = waitid(P_PIDFD, (id_t)fd, &info, WEXITED) < 0 ? -errno : 0;
 
-    if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid)) /* a watcher's */
+    if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid)) /* `fd` is a watcher's pipe. */
         r = waitid(P_PID, (id_t)pid, &info, WEXITED) < 0 ? -errno : 0;
     close(fd);
     if (r < 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * process - names, paths and counters that all programs share, and processes they start.
+ * os/process - names, paths and statistics shared by all programs, and helpers for child processes.
  */
 #ifndef SUPERVISORD_BASE_OS_PROCESS_H
 #define SUPERVISORD_BASE_OS_PROCESS_H
@@ -13,20 +13,25 @@
 #include "base/ipc/wire.h"
 #include "base/loop.h"
 
-#define PROCESS_RUNTIME_DIR     "/run/regha"
-#define PROCESS_BUNDLE_DIR      "/run/regha/bundle" /* as the registries read them */
-#define PROCESS_STATE_DIR       "/var/lib/regha"    /* reghad's */
+#define PROCESS_RUNTIME_DIR "/run/regha"
+/* The bundle files as the registries read them. */
+#define PROCESS_BUNDLE_DIR      "/run/regha/bundle"
+#define PROCESS_STATE_DIR       "/var/lib/regha" /* reghad's persistent state. */
 #define PROCESS_VRRP_SOCKET     "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_SOCKET      "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET "/run/regha/launcher/goals.sock"
 
-#define PROCESS_GROUP         "regha" /* may connect to the sockets; the four users are members */
+/* This group may connect to the sockets; the four users are members. */
+#define PROCESS_GROUP         "regha"
 #define PROCESS_REGHAD_USER   "regha"
 #define PROCESS_VRRP_USER     "regha-vrrp"
 #define PROCESS_NET_USER      "regha-net"
 #define PROCESS_LAUNCHER_USER "regha-launcher"
 
-/* The first state on every channel, and again each second: the server's process and its loop. */
+/*
+ * Statistics of a server's process and event loop. It is the first state on every channel and is
+ * resent every second.
+ */
 struct process_state {
     int64_t pid;
     int64_t started_ns; /* CLOCK_MONOTONIC */
@@ -36,12 +41,12 @@ struct process_state {
     uint64_t stalls;
     uint8_t stalled_count;
     struct process_stalled {
-        char name[32]; /* of a callback */
+        char name[32]; /* Name of the callback. */
         uint64_t count;
     } stalled[LOOP_STALL_NAMES];
     char worst_name[32];
     int64_t worst_ns;
-    uint64_t cpu_ns; /* user and system time used */
+    uint64_t cpu_ns; /* User and system time used. */
     uint64_t resident_bytes;
     char version[32];
 };
@@ -50,59 +55,64 @@ struct process_state {
 extern const struct wire_layout process_state_layout;
 
 /*
- * When `pid` (0: we) was started, in ticks since boot: with the pid it names one process for ever.
- * -1 if there is none. proc(5), /proc/PID/stat field 22.
+ * Returns the start time of `pid` (0 for this process) in ticks since boot, or -1 if there is no
+ * such process. With the PID it identifies a process uniquely. See proc(5), /proc/PID/stat field
+ * 22.
  */
 int64_t process_start_ticks(pid_t pid);
 
 /*
- * Run before other processes of the host: with `nice`, -20 to -1, unless it is so already. Called
- * while we are root; a container may refuse it, and a unit of systemd has set it before.
+ * Raises the scheduling priority to `nice` (-20 to -1), unless it is already that high. Call it
+ * while still root. Failure is ignored: a container may forbid it, and a systemd unit has already
+ * set it.
  */
 void process_raise_priority(int nice);
 
 /*
- * `signal` ends the process at once with status 0, and everything stays as kill -9 would leave it: the
- * next process of a restart goes on with it.
+ * Makes `signal` exit the process immediately with status 0. As after kill -9, nothing is cleaned
+ * up, so the restarted process can take over.
  */
 void process_exit_on_signal(int signal);
 
-/* Have as many files open as may be; what is usual to begin with is 1,024. Children inherit it. */
+/* Raises the open file limit, usually 1,024, as far as allowed. Children inherit it. */
 void process_raise_file_limit(void);
 
 /*
- * A descriptor that is readable once the process has ended, or a negative errno; -ESRCH: there is none.
- * It is a pidfd. Where that is refused, as by Linux before 5.3 and by the filters of older container
- * engines, another process looks each 20 ms, and it is a pipe from that one.
+ * Returns a descriptor that becomes readable when the process exits, or a negative errno (-ESRCH if
+ * it does not exist). It is normally a pidfd. If pidfds are unavailable (Linux before 5.3, or older
+ * container engines' filters), it is a pipe from a helper process that polls every 20 ms.
  */
 int process_watch_open(pid_t pid);
 
-/* Whether it is a pidfd here. */
+/* Whether pidfds are available. */
 bool process_has_pidfd(void);
 
 /*
- * To the process of this descriptor. Without a pidfd it goes by the number, if the process that has that
- * now was started then. Returns 0, -ESRCH or another negative errno.
+ * Signals the process watched by `fd`. Without a pidfd it uses `pid`, if that process still has the
+ * given start time. Returns 0, -ESRCH or another negative errno.
  */
 int process_watch_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
 
 /*
  * Call `run` in a child, for what may have to wait (a disk); its exit status is what that returns.
- * Returns what process_end_open() does, for process_child_end().
+ * Returns what process_watch_open() does, for process_child_reap().
  */
 int process_child_start(int (*run)(void *argument), void *argument);
 
-/* Reaps it, waiting if need be, and closes `fd`. Returns its status, or a negative errno. */
+/*
+ * Reaps the child, blocking if necessary, and closes `fd`. Returns its exit status, or a negative
+ * errno.
+ */
 int process_child_reap(int fd);
 
 /*
- * Where regha's program `name` is: in `folder` ("": that of the running program), or, as installed,
- * in lib/regha, sbin or bin beside it. Returns 0, or -ENOENT with a sentence.
+ * Finds regha's program `name` in `dir` ("" for that of the running program), or in the
+ * neighbouring lib/regha, sbin or bin of an installation. Returns 0, or -ENOENT and `err`.
  */
 int process_find_program(const char *dir, const char *name, char ret_path[PATH_MAX],
                          struct err *err);
 
-/* How this process does now. */
+/* Collects this process's current statistics. */
 void process_state_read(const struct loop *loop, struct process_state *ret_state);
 
 #endif

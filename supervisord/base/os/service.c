@@ -19,7 +19,8 @@
 #define RETRY_NS (100 * NS_PER_MS)
 
 /*
- * $NOTIFY_SOCKET: a path, or "@name" in the abstract namespace. Returns its length, 0 if unusable.
+ * $NOTIFY_SOCKET is a path, or "@name" in the abstract namespace. Returns the address length, or 0
+ * if it is unusable.
  */
 static socklen_t manager_address(struct sockaddr_un *address)
 {
@@ -36,8 +37,8 @@ static socklen_t manager_address(struct sockaddr_un *address)
 }
 
 /*
- * sd_notify(3) waits while the manager's queue is full; a manager that stands still would stop the
- * adverts, so the same datagram goes out without waiting. Returns 0, or -EAGAIN: worth a retry.
+ * Sends the same datagram as sd_notify(3), but without blocking, because a hung manager with a full
+ * queue would stop the adverts. Returns 0, or -EAGAIN if a retry is worthwhile.
  */
 static int notify(const char *state)
 {
@@ -51,10 +52,10 @@ static int notify(const char *state)
     if (fd >= 0 && sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
                           (const struct sockaddr *)&address, length) >= 0)
         return 0;
-    return errno == EAGAIN ? -EAGAIN : 0; /* there is no manager any more */
+    return errno == EAGAIN ? -EAGAIN : 0; /* Any other error means that the manager is gone. */
 }
 
-/* The newest change replaces one that never got out. */
+/* A new state change replaces one that is still unsent. */
 static void notify_state_change(struct service *service, const char *state)
 {
     service->pending[0] = '\0';
@@ -76,7 +77,7 @@ static void feed_watchdog(struct loop_timer *timer, struct monotime now)
     int64_t wait_ns = service->watchdog_ns / 3;
     if (service->pending[0] != '\0' && (wait_ns == 0 || wait_ns > RETRY_NS))
         wait_ns = RETRY_NS;
-    /* Without memory for a timer the watchdog ends us, which is what it is for. */
+    /* If there is no memory for the timer, the watchdog kills this process, as intended. */
     if (wait_ns > 0)
         (void)loop_timer_set(service->loop, timer, monotime_add(now, wait_ns));
 }
@@ -109,7 +110,7 @@ void service_status(struct service *service, const char *format, ...)
     if (strcmp(status, service->status) == 0)
         return;
     snprintf(state, sizeof(state), "STATUS=%s", status);
-    /* One that did not get out counts as never said, so that the next call says it again. */
+    /* An unsent status is not recorded, so the next call sends it again. */
     if (notify(state) == 0)
         memcpy(service->status, status, sizeof(status));
 }

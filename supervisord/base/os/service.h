@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * service - what every daemon tells its service manager: READY, STATUS, watchdog.
+ * os/service - notifications to the service manager: READY, STATUS and the watchdog.
  *
- * The protocol of sd_notify(3) where NOTIFY_SOCKET is set, else nothing; it never waits for the
- * manager. The watchdog is fed from the loop, so a loop that stands still is restarted by systemd.
+ * It implements the sd_notify(3) protocol if NOTIFY_SOCKET is set, and never blocks on the manager.
+ * The watchdog is fed from the event loop, so systemd restarts a process whose loop hangs.
  */
 #ifndef SUPERVISORD_BASE_OS_SERVICE_H
 #define SUPERVISORD_BASE_OS_SERVICE_H
@@ -13,14 +13,15 @@
 struct service {
     struct loop *loop;
     struct loop_timer watchdog;
-    int64_t watchdog_ns; /* 0: none asked for */
+    int64_t watchdog_ns; /* 0 if no watchdog was requested. */
     char status[160];
-    char pending[96]; /* a change of our life that the manager's full queue did not take yet */
+    /* A state change that is not sent yet because the manager's queue was full. */
+    char pending[96];
 };
 
 void service_start(struct service *service, struct loop *loop);
 void service_ready(struct service *service);
-/* One line for systemctl status; sent only when it changed. */
+/* Sets the line shown by systemctl status; it is sent only if it changed. */
 __attribute__((format(printf, 2, 3))) void service_status(struct service *service,
                                                           const char *format, ...);
 void service_reloading(struct service *service, struct monotime now);

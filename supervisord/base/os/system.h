@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * system - calls and numbers of Linux that an older C library or its headers do not have yet.
+ * os/system - Linux system calls and constants that older C libraries or headers lack.
  *
- * Calls that the library has are taken from there. The rest is what the kernel's manual pages say: the call is made,
- * and a kernel without it answers ENOSYS, so that its caller knows what is missing while it runs.
+ * The library's versions are used if they exist. Otherwise the system call is made directly, and a
+ * kernel that lacks it returns ENOSYS, so callers detect missing features at run time.
  *
- * Source: pidfd_open(2), pidfd_send_signal(2), waitid(2), close_range(2); sigabbrev_np(3); linux/if_addr.h.
+ * Source: pidfd_open(2), pidfd_send_signal(2), waitid(2), close_range(2); sigabbrev_np(3);
+ * linux/if_addr.h.
  */
 #ifndef SUPERVISORD_BASE_OS_SYSTEM_H
 #define SUPERVISORD_BASE_OS_SYSTEM_H
@@ -18,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#if __has_include(<sys/pidfd.h>) /* glibc 2.36 */
+#if __has_include(<sys/pidfd.h>) /* Since glibc 2.36. */
 #include <sys/pidfd.h>
 #else
 static inline int pidfd_open(pid_t pid, unsigned flags)
@@ -40,11 +41,14 @@ static inline int pidfd_send_signal(int pidfd, int signal, siginfo_t *info, unsi
 #define CLOSE_RANGE_CLOEXEC (1U << 2)
 #endif
 
-/* A constant of an enumeration in Linux 5.18, so that its absence cannot be seen: the value is its own. */
+/*
+ * An enum constant since Linux 5.18, so #ifndef cannot detect its absence. This is the kernel's
+ * value.
+ */
 #define IFA_PROTO 11
 
 #ifndef SYS_close_range
-#define SYS_close_range 436 /* of every architecture that Debian has */
+#define SYS_close_range 436 /* The same on every Debian architecture. */
 #endif
 
 #if !__GLIBC_PREREQ(2, 34)
@@ -55,7 +59,7 @@ static inline int close_range(unsigned first, unsigned last, int flags)
 #endif
 
 #if !__GLIBC_PREREQ(2, 32)
-/* NULL: it has no name. Its number is said in any case. */
+/* NULL means that the signal has no name; callers print its number anyway. */
 static inline const char *sigabbrev_np(int signal)
 {
     (void)signal;

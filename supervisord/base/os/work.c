@@ -32,7 +32,8 @@ static void handle_limit(struct loop_timer *timer, struct monotime now)
     const struct work *work = timer->owner;
 
     (void)now;
-    (void)pidfd_send_signal(work->child.fd, SIGKILL, NULL, 0); /* its end is seen as any */
+    /* handle_child() then sees the exit as usual. */
+    (void)pidfd_send_signal(work->child.fd, SIGKILL, NULL, 0);
 }
 
 void work_init(struct work *work, struct loop *loop, const char *name)
@@ -53,7 +54,7 @@ void work_fini(struct work *work)
     (void)pidfd_send_signal(work->child.fd, SIGKILL, NULL, 0);
     loop_io_stop(work->loop, &work->child);
     loop_timer_cancel(work->loop, &work->limit_timer);
-    close(work->child.fd); /* not waited for: init reaps it */
+    close(work->child.fd); /* Not waited for; init reaps it. */
     work->child.fd = -1;
 }
 
@@ -76,7 +77,7 @@ int work_begin(struct work *work, struct monotime now)
     if (r < 0) {
         if (work->limit_ns != WORK_NO_LIMIT)
             (void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
-        (void)reap_child(work); /* waits: nobody would tell us */
+        (void)reap_child(work); /* Block until it exits, because no event would report that. */
     }
     return r;
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * work - has a child do what may have to wait, for example for a disk: one at a time, and the loop goes on.
+ * os/work - runs a blocking job, such as disk I/O, in a child process so that the event loop keeps
+ * running.
  *
- * Work that may be given up has a limit: at its end the child is killed. Work that must be done has none,
- * and the end of the program waits for it.
+ * One job runs at a time. A job that may be abandoned has a time limit, after which the child is
+ * killed. A job that must complete has none, and the program waits for it before exiting.
  */
 #ifndef SUPERVISORD_BASE_OS_WORK_H
 #define SUPERVISORD_BASE_OS_WORK_H
@@ -15,24 +16,32 @@
 #define WORK_NO_LIMIT 0
 
 struct work {
-    struct loop *loop;    /* NULL: not initialised */
-    struct loop_io child; /* a pidfd; fd -1: none is at work */
+    struct loop *loop;    /* NULL until initialised. */
+    struct loop_io child; /* A pidfd; fd is -1 while no job is running. */
     struct loop_timer limit_timer;
     int64_t limit_ns;
-    int (*run)(void *argument); /* in the child; becomes its exit status, 0 to 255 */
+    int (*run)(void *argument); /* Runs in the child; the result (0 to 255) is its exit status. */
     void *argument;
-    /* The exit status, or a negative errno: -EINTR, it was killed. Another one may begin then. */
+    /*
+     * Receives the exit status, or a negative errno (-EINTR if the child was killed). It may start
+     * the next job.
+     */
     void (*done)(void *argument, int status, struct monotime now);
 };
 
-/* `run`, `done` and `argument` are the caller's to set; `name` stays the caller's. */
+/* The caller then sets `run`, `done` and `argument`. `name` is not copied. */
 void work_init(struct work *work, struct loop *loop, const char *name);
-void work_fini(struct work *work); /* also of one that is all zeroes */
+void work_fini(struct work *work); /* Also accepts a zeroed struct. */
 
-/* Killed at its limit it may be at work for a while, if it hangs in the kernel. */
+/*
+ * A child that was killed at its time limit may stay busy for a while if it is stuck in the kernel.
+ */
 bool work_is_busy(const struct work *work);
 
-/* Only while it is not busy. 0 or a negative errno, and `done` is not called then. */
+/*
+ * Starts the job; it must not be busy. Returns 0, or a negative errno, in which case `done` is not
+ * called.
+ */
 int work_begin(struct work *work, struct monotime now);
 
 #endif
