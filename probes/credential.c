@@ -16,7 +16,10 @@
 #include "probes/message.h"
 
 #define FILE_BYTES_MAX 1024
-/* The group may read it; 0600 and 0640 are fine, and 0400 and 0440 of a service manager. */
+/*
+ * Group read access is allowed: 0600 and 0640 pass, as do the 0400 and 0440 that a service manager
+ * sets.
+ */
 #define FORBIDDEN_MODE_BITS (S_IWGRP | S_IRWXO)
 
 void probe_credential_wipe(struct probe_credential *credential)
@@ -24,7 +27,7 @@ void probe_credential_wipe(struct probe_credential *credential)
     explicit_bzero(credential, sizeof(*credential));
 }
 
-/* One line, with or without its end. */
+/* Returns the length of the file's content without a trailing line ending. */
 static size_t line_length(const struct file *file)
 {
     size_t bytes = file->length_bytes;
@@ -44,7 +47,10 @@ static bool is_printable(const char *text, size_t bytes)
     return true;
 }
 
-/* A user has no colon, a password may have some. RFC 7617 section 2. */
+/*
+ * Splits at the first colon: a user name cannot contain one, but a password can (RFC 7617 section
+ * 2).
+ */
 static bool split_user_password(const struct file *file, struct probe_credential *credential)
 {
     const size_t bytes = line_length(file);
@@ -82,7 +88,7 @@ static int read_file(const char *path, struct probe_credential *ret_credential, 
     return result;
 }
 
-/* The first of the places where it is; false: it is in none of them. */
+/* Stores the first existing candidate path in `path`. Returns false if none exists. */
 static bool find_file(const char *name, char path[PATH_MAX])
 {
     static const char *const prefixes[] = {"", "probe_"};
@@ -103,7 +109,10 @@ int probe_credential_read(const char *name, struct probe_credential *ret_credent
 {
     char path[PATH_MAX];
 
-    /* Settings allow no other names; a path out of the folder is never made here. */
+    /*
+     * The settings already reject such names. Check again so that the path can never leave the
+     * directory.
+     */
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
         return err_set(err, EINVAL, "\"%s\" is no name of a credential", name);
     if (!find_file(name, path))

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * credential - a user and a password, or an access key and its secret, from a secret file.
+ * credential - reads a user and password, or an access key and secret key, from a secret file.
  *
- * The file is one line, "user:password", which only its owner and group may read. Its folder is
- * that of systemd's credentials, $CREDENTIALS_DIRECTORY, where it is NAME or, loaded with all the
- * others, probe_NAME; else /etc/regha/credentials. Never logged or shown; its owner wipes it.
+ * The file contains one line, "user:password", and may be readable only by its owner and group. It
+ * is looked up in systemd's $CREDENTIALS_DIRECTORY as NAME or, if it was loaded together with all
+ * the others, as probe_NAME; otherwise in /etc/regha/credentials. A credential is never logged or
+ * displayed, and the caller must wipe it.
  */
 #ifndef PROBES_CREDENTIAL_H
 #define PROBES_CREDENTIAL_H
@@ -14,7 +15,8 @@
 #define PROBE_CREDENTIAL_DIR "/etc/regha/credentials"
 
 /*
- * Returns 0 or a negative errno: -EPERM if others may read it, -EINVAL if it is not of that form.
+ * Returns 0 or a negative errno: -EPERM if the file's mode is too permissive, -EINVAL if it is
+ * malformed.
  */
 int probe_credential_read(const char *name, struct probe_credential *ret_credential,
                           struct err *err);

@@ -23,14 +23,14 @@ void probe_health_reset(struct probe_state *state, bool applicable, struct monot
     state->cause_offset = 0;
     state->fault = PROBE_FAULT_UNKNOWN;
     state->readable = state->writable = PROBE_ABILITY_UNKNOWN;
-    /* Results from before it was stopped do not count. */
+    /* Results from before the probe was stopped do not count. */
     state->success_started = state->failure_started = (struct monotime){0};
     set_health(state, applicable ? PROBE_UNKNOWN : PROBE_NOT_APPLICABLE, now);
 }
 
 /*
- * The probe could not be carried out, or not where it asked, by no fault of the server, and only an
- * operator can change that.
+ * Returns true if the probe could not run or reached the wrong endpoint. The server is not at
+ * fault, and only an operator can fix the cause.
  */
 static bool is_misconfigured(const struct probe_verdict *verdict)
 {
@@ -104,8 +104,8 @@ static void record_failure(struct probe_state *state, struct monotime started,
 }
 
 /*
- * It refuses our credentials, or has no such page, so it answers again: whether it still fails its
- * clients is not known.
+ * Moves a probe from down to unknown if the server responds again but rejects our credentials or
+ * lacks the page. Whether the server still fails its clients cannot be determined then.
  */
 static void record_inconclusive(struct probe_state *state, struct monotime ended)
 {
@@ -118,7 +118,10 @@ static void record_inconclusive(struct probe_state *state, struct monotime ended
     set_health(state, PROBE_UNKNOWN, ended);
 }
 
-/* A server that has just been started refuses connections until it listens. */
+/*
+ * A server that has just been started refuses connections until it listens, so ignore early
+ * failures.
+ */
 static bool is_in_grace_period(const struct probe_state *state, const struct probe_verdict *verdict,
                                struct monotime started)
 {

@@ -18,7 +18,7 @@ static void cleanup_json(json_object **json)
     json_object_put(*json);
 }
 
-/* NULL if it is no JSON, or if that is followed by anything but blanks. */
+/* Returns NULL if the body is not valid JSON or is followed by anything but whitespace. */
 static json_object *parse_body(const char *body, size_t bytes)
 {
     json_tokener *const tokener = json_tokener_new_ex(DEPTH_MAX);
@@ -78,7 +78,7 @@ enum probe_json probe_json_find(const char *body, size_t bytes,
                : PROBE_JSON_DIFFERS;
 }
 
-/* A member that is a text, else "". */
+/* Returns the value of a string member, or "" if it is missing or not a string. */
 static const char *member_text(json_object *json, const char *name)
 {
     json_object *member = NULL;
@@ -108,7 +108,7 @@ static bool has_component(json_object *list, const char *name)
     return false;
 }
 
-/* The first wanted one that is not in the list, or NULL. */
+/* Returns the first selected component that is not in the list, or NULL. */
 static const char *missing_component(json_object *list, const struct probe_params *params)
 {
     for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
@@ -117,7 +117,10 @@ static const char *missing_component(json_object *list, const struct probe_param
     return NULL;
 }
 
-/* "database (connection refused), redis"; what has no name is "?". */
+/*
+ * Builds a list such as "database (connection refused), redis". An unnamed component appears as
+ * "?".
+ */
 static void append_unhealthy(char *text, json_object *component)
 {
     const char *const error = member_text(component, "error");
@@ -163,7 +166,7 @@ enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct p
     return unhealthy[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_DIFFERS;
 }
 
-/* RFC 6750 section 2.1: b64token. */
+/* Checks the b64token syntax of RFC 6750 section 2.1. */
 static bool is_token(const char *text)
 {
     const size_t length_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
@@ -186,7 +189,8 @@ static int token_lifetime_s(json_object *json)
 }
 
 /*
- * Its own members are wiped, json-c's memory is not ours to wipe: what is short-lived is a token.
+ * json-c's copy of the token cannot be wiped, unlike our own copies. This is acceptable because a
+ * token is short-lived.
  */
 bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
                       int *ret_lifetime_s)
@@ -198,7 +202,7 @@ bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_
     if (json == NULL || !json_object_is_type(json, json_type_object))
         return false;
     token = member_text(json, "token");
-    if (token[0] == '\0') /* as OAuth 2.0 calls it */
+    if (token[0] == '\0') /* Fall back to the OAuth 2.0 name. */
         token = member_text(json, "access_token");
     if (!is_token(token))
         return false;
@@ -207,7 +211,7 @@ bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_
     return true;
 }
 
-/* The OCI image specification, "Registered algorithms". */
+/* Accepts the digest formats of the OCI image specification, "Registered algorithms". */
 static bool read_digest(json_object *json, const char *pointer,
                         char digest[PROBE_JSON_DIGEST_BYTES])
 {

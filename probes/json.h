@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * json - finds in the JSON of a server's answer what a probe wants.
+ * json - extracts what a probe needs from a JSON response body.
  *
- * By json-c, with a bound on depth; the caller bounds the length. Nothing of the input is kept.
+ * Uses json-c with a limit on nesting depth; the caller limits the length. No reference to the
+ * input is kept.
  */
 #ifndef PROBES_JSON_H
 #define PROBES_JSON_H
@@ -14,47 +15,54 @@
 
 #define PROBE_JSON_TOKEN_BYTES  8192
 #define PROBE_JSON_TEXT_BYTES   96
-#define PROBE_JSON_DIGEST_BYTES 136   /* of SHA-512 */
-#define PROBE_JSON_INPUT_BYTES  65536 /* more is not looked at */
+#define PROBE_JSON_DIGEST_BYTES 136   /* Large enough for a SHA-512 digest. */
+#define PROBE_JSON_INPUT_BYTES  65536 /* Longer input is not parsed. */
 
-/* The result of a JSON pointer (RFC 6901). */
+/* Result of looking up a JSON pointer (RFC 6901). */
 enum probe_json {
     PROBE_JSON_MATCH,
-    PROBE_JSON_INVALID, /* it is no JSON, or too deep */
-    PROBE_JSON_MISSING, /* there is nothing at that place */
+    PROBE_JSON_INVALID, /* Not valid JSON, or nested too deeply. */
+    PROBE_JSON_MISSING, /* The pointer refers to nothing. */
     PROBE_JSON_DIFFERS,
 };
 
 /*
- * Is there anything at `pointer`, and is it `value` (a text as it is, else as JSON writes it; "":
- * anything)? `ret_found` gets what is there, cut, without control characters, "" if nothing.
+ * Looks up the pointer `expected->json` and compares its value with `expected->json_value`. A
+ * string is compared as is, any other value in serialized form; "" matches everything. `ret_found`
+ * receives the value, truncated and without control characters, or "" if there is none.
  */
 enum probe_json probe_json_find(const char *body, size_t bytes,
                                 const struct probe_expectation *expected,
                                 char ret_found[PROBE_JSON_TEXT_BYTES]);
 
 /*
- * The health of Harbor: FITS if each wanted component (of a harbor probe's parameters) is healthy.
- * DIFFERS: `ret_sick` names those that are not, with the error of the first one. MISSING: it names
- * one that is not in the list, or is "" where there is no list.
+ * Evaluates Harbor's health response. Returns:
+ * - PROBE_JSON_MATCH if all components selected by the probe's parameters are healthy.
+ * - PROBE_JSON_DIFFERS if some are not; `ret_unhealthy` names them, with the error of the first
+ *   one.
+ * - PROBE_JSON_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
+ *   no list.
  */
 enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct probe_params *params,
                                   char ret_unhealthy[PROBE_JSON_TEXT_BYTES]);
 
 /*
- * The token in a token server's answer, and for how many seconds it is good (60 if it does not
- * say). Returns false if there is none, it is too long or could break a header line.
+ * Extracts the token and its lifetime in seconds (default 60) from a token server's response.
+ * Returns false if the token is missing, too long, or unsafe in a header line.
  */
 bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
                       int *ret_lifetime_s);
 
 enum probe_json_part {
     PROBE_JSON_NO_PART,
-    PROBE_JSON_IMAGE, /* the first manifest of an index */
-    PROBE_JSON_BLOB,  /* an image's configuration, which is small */
+    PROBE_JSON_IMAGE, /* The first manifest of an index. */
+    PROBE_JSON_BLOB,  /* The configuration blob of an image, which is small. */
 };
 
-/* The part of a manifest that a client asks for next. Its digest is safe in a URL; "": none. */
+/*
+ * Returns the part of a manifest that a client would fetch next. `ret_digest` is safe to use in a
+ * URL, or "" if there is no such part.
+ */
 enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
                                          char ret_digest[PROBE_JSON_DIGEST_BYTES]);
 

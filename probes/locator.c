@@ -9,7 +9,7 @@
 #define PING_SCHEME "ping://"
 #define EXEC_SCHEME "exec://"
 #define FILE_SCHEME "file://"
-#define IPV4_DOTS   3 /* of an IPv4 address */
+#define IPV4_DOTS   3 /* Number of dots in an IPv4 address. */
 
 static bool is_address_byte(char byte)
 {
@@ -17,7 +17,7 @@ static bool is_address_byte(char byte)
            (byte >= 'A' && byte <= 'F') || byte == '.' || byte == ':';
 }
 
-/* The address without its brackets; NULL if they do not match. */
+/* Returns the address without its brackets, or NULL if they are unbalanced. */
 static const char *address_of(const char *host, size_t *ret_bytes)
 {
     const size_t bytes = strlen(host);
@@ -37,15 +37,19 @@ static bool is_zone_byte(char byte)
     return byte > ' ' && byte <= '~' && byte != '/' && byte != '%' && byte != '[' && byte != ']';
 }
 
-/* Digits, dots and colons; behind those of IPv6 "%" and an interface may follow. */
+/*
+ * Accepts hex digits, dots and colons. An IPv6 address may be followed by "%" and an interface
+ * name.
+ */
 static bool is_address(const char *text, size_t bytes, bool is_ipv6)
 {
     size_t i = 0, dots = 0;
 
     for (; i < bytes && is_address_byte(text[i]) && (is_ipv6 || text[i] != ':'); i++)
         dots += text[i] == '.';
+    /* Resolvers would expand a form with fewer dots to another address. */
     if (!is_ipv6)
-        return i == bytes && dots == IPV4_DOTS; /* resolvers take fewer for other addresses */
+        return i == bytes && dots == IPV4_DOTS;
     if (i == 0 || i == bytes)
         return i != 0;
     if (text[i] != '%' || i + 1 == bytes)

@@ -1,23 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * locator - the urls of probes that ask without HTTP: ping://ADDRESS and file:///PATH.
+ * locator - parses the URLs of non-HTTP probes: ping://ADDRESS, file:///PATH and exec:///PROGRAM.
  *
- * Pure. A ping asks an address, not a name, for it tests the way there, and not name servers.
+ * Pure. A ping takes an address rather than a name, because it tests the network path and not DNS.
  */
 #ifndef PROBES_LOCATOR_H
 #define PROBES_LOCATOR_H
 
 #include "probes/message.h"
 
-#define PROBE_LOCATOR_HOST_BYTES 64 /* an IPv6 address with the name of an interface */
+#define PROBE_LOCATOR_HOST_BYTES 64 /* Fits an IPv6 address with an interface name. */
 
-/* Half a sentence, or NULL. Whether a host is an address is seen where it is used. */
+/*
+ * Returns the error as a sentence fragment, or NULL. The address itself is fully parsed only when
+ * it is used.
+ */
 const char *probe_locator_validate(const struct probe_params *params);
 
-/* The address of a ping probe without brackets, as in "10.0.0.1" and "fe80::1%eth0". */
+/* Gets the address of a ping probe without brackets, such as "10.0.0.1" or "fe80::1%eth0". */
 void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES]);
 
-/* The path of a file probe. */
+/* Returns the path that a file probe checks. */
 const char *probe_locator_path(const struct probe_params *params);
 
 #endif

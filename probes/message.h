@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the probes of reghad, and their results.
+ * message - public interface of reghad's health probes and their results.
  *
- * A set (set.c) owns the probes and runs them on reghad's loop; nothing here blocks. A probe waits
- * for its time (schedule) and begins an attempt, which has a deadline. An asker (asker.h), of which
- * each type has its own, puts one question or several, one after the other, and reports facts.
- * web_asker knows how to ask HTTP and holds secrets; http is libcurl. verdict makes of them an
- * outcome and a sentence, or says which question comes next: verdict_registry, verdict_store,
- * verdict_page and verdict_plain have the judges, json looks into bodies. health counts outcomes
- * until the probe is up or down. After each attempt the set calls `changed`, and reghad judges
- * anew.
+ * A probe set (set.c) owns the probes and runs them on reghad's event loop; nothing here blocks. An
+ * attempt is one run of a probe, with a timeout. It passes through these modules:
  *
- * schedule, verdict and health are pure: whether a node loses its addresses over an answer can be
- * tested without a server.
+ * - schedule decides when the attempt starts.
+ * - A prober (prober/) sends one request, or several in sequence, and reports the facts. prober/web
+ *   handles the HTTP-based types and holds their secrets; http/ wraps libcurl.
+ * - verdict/ turns the facts into an outcome and a message, or selects the next request. It has an
+ *   evaluator for each probe type; json inspects response bodies.
+ * - health counts the outcomes until the probe is up or down.
+ *
+ * After each attempt the set calls `changed`, and reghad re-evaluates its state.
+ *
+ * schedule, verdict and health are pure, so whether a response makes a node give up its addresses
+ * can be tested without a server.
  */
 #ifndef PROBES_MESSAGE_H
 #define PROBES_MESSAGE_H
@@ -24,26 +27,26 @@
 #include "base/net/s3.h"
 #include "probes/params.h"
 
-/*
- * what an attempt can show, and what results add up to.
- */
+/* Enums for the result of one attempt and for the resulting health of a probe. */
 
 enum probe_health {
     PROBE_UNKNOWN,
     PROBE_UP,
     PROBE_DOWN,
-    PROBE_NOT_APPLICABLE, /* not meant to run here and now; does not count */
+    /* The target is currently not meant to run on this node; the probe is ignored. */
+    PROBE_NOT_APPLICABLE,
     PROBE_HEALTH_COUNT,
 };
 
 /* The result of one attempt. */
 enum probe_outcome {
-    PROBE_OUTCOME_UNKNOWN, /* neither: it could not be asked, or the answer proves nothing */
+    /* Inconclusive: the probe could not run, or the response proves nothing. */
+    PROBE_OUTCOME_UNKNOWN,
     PROBE_OUTCOME_SUCCESS,
     PROBE_OUTCOME_FAILURE,
 };
 
-/* Why an attempt was no success; label `reason` of regha_probe_failures_total. */
+/* Why an attempt did not succeed. Used as the `reason` label of regha_probe_failures_total. */
 enum probe_reason {
     PROBE_REASON_NONE,
     PROBE_REASON_TIMEOUT,
@@ -51,34 +54,34 @@ enum probe_reason {
     PROBE_REASON_UNREACHABLE,
     PROBE_REASON_RESOLVE,
     PROBE_REASON_TLS,
-    PROBE_REASON_RESET,   /* cut in the middle */
-    PROBE_REASON_STATUS,  /* an answer of the wrong code */
-    PROBE_REASON_CONTENT, /* right code, wrong header or body */
-    PROBE_REASON_DENIED,  /* the credentials are refused */
+    PROBE_REASON_RESET,   /* The connection broke before the response was complete. */
+    PROBE_REASON_STATUS,  /* Unexpected status code. */
+    PROBE_REASON_CONTENT, /* Expected status code, but a wrong header or body. */
+    PROBE_REASON_DENIED,  /* The credentials were rejected. */
     PROBE_REASON_OTHER,
     PROBE_REASON_COUNT,
 };
 
-/* Where the failure of a registry lies, as far as its answers show. */
+/* Where a registry's failure originates, as far as its responses show. */
 enum probe_fault {
     PROBE_FAULT_UNKNOWN,
-    PROBE_FAULT_SERVER,     /* it does not even answer what needs no storage */
-    PROBE_FAULT_READ_FAILS, /* it answers, and says that what is behind it failed */
-    PROBE_FAULT_READ_HANGS, /* it answers, and a read does not end */
+    PROBE_FAULT_SERVER,     /* The registry fails even requests that need no storage. */
+    PROBE_FAULT_READ_FAILS, /* The registry responds, but reports a backend failure. */
+    PROBE_FAULT_READ_HANGS, /* The registry responds, but a read hangs. */
 };
 
-/* In the way of a pull from a registry that answers. Nodes tell each other these numbers. */
+/* What blocks a pull from a registry that does respond. These values are sent between nodes. */
 enum probe_blocker {
     PROBE_BLOCKER_NONE,
-    PROBE_BLOCKER_BLOB,     /* the registry does not hand it out */
-    PROBE_BLOCKER_REDIRECT, /* nor does the server that it redirects to */
-    PROBE_BLOCKER_LOOPBACK, /* it redirects clients to themselves */
-    PROBE_BLOCKER_NAME,     /* its certificate is not for what clients call it */
-    PROBE_BLOCKER_TOKEN,    /* its token server is away, or fails */
+    PROBE_BLOCKER_BLOB,     /* The registry does not serve the blob. */
+    PROBE_BLOCKER_REDIRECT, /* The server that the registry redirects to does not serve the blob. */
+    PROBE_BLOCKER_LOOPBACK, /* The registry redirects clients to a loopback address. */
+    PROBE_BLOCKER_NAME,  /* The registry's certificate does not match the name that clients use. */
+    PROBE_BLOCKER_TOKEN, /* The token server is unreachable or fails. */
     PROBE_BLOCKER_COUNT,
 };
 
-/* Whether a store can be read, or written to. */
+/* Whether storage is readable, or whether it is writable. */
 enum probe_ability {
     PROBE_ABILITY_UNKNOWN,
     PROBE_ABILITY_YES,
@@ -94,65 +97,76 @@ enum probe_ability {
 struct probe_state {
     struct probe_params params;
     enum probe_health health;
-    enum probe_outcome outcome; /* of the last attempt */
+    enum probe_outcome outcome; /* Outcome of the last attempt. */
     enum probe_reason reason;
-    char text[PROBE_TEXT_BYTES]; /* the last result in words: "200 in 2 ms", "connection refused" */
-    size_t cause_offset;         /* in it: where the words of the cause begin, if it is a failure */
-    enum probe_fault fault;      /* of a registry's last failure */
-    /* Met `fall` times in a row, or while it is down. If it is up, clients may be spared. */
+    /* Description of the last result, such as "200 in 2 ms" or "connection refused". */
+    char text[PROBE_TEXT_BYTES];
+    size_t cause_offset;    /* After a failure: offset in `text` at which the cause starts. */
+    enum probe_fault fault; /* Registry probes: where the last failure originated. */
+    /*
+     * What blocks image pulls. Set after `fall` consecutive blocked attempts, or at once while the
+     * probe is down. If the probe is up, clients may be unaffected.
+     */
     enum probe_blocker blocker;
-    unsigned blocked_streak; /* attempts in a row that met one */
-    bool shallow;            /* the registry asked for credentials: the read is not a real one */
+    unsigned blocked_streak; /* Consecutive attempts that hit a blocker. */
+    bool shallow;            /* The registry required credentials, so its storage was not tested. */
     bool applicable;
-    unsigned streak; /* equal outcomes in a row; unknown ones neither count nor break it */
-    enum probe_outcome streak_outcome; /* of the row; UNKNOWN: none yet */
-    unsigned misconfigured_streak;     /* attempts in a row that only an operator can make work */
-    struct monotime health_changed_at; /* of health; 0: never */
-    struct monotime started;           /* of the last attempt that ended */
+    /* Consecutive equal outcomes. Unknown outcomes neither extend nor break the streak. */
+    unsigned streak;
+    /* Outcome of the current streak; UNKNOWN if there is none yet. */
+    enum probe_outcome streak_outcome;
+    /* Consecutive attempts with a problem that only an operator can fix. */
+    unsigned misconfigured_streak;
+    struct monotime health_changed_at; /* When the health last changed; 0 if never. */
+    struct monotime started;           /* Start of the last completed attempt. */
     struct monotime ended;
-    struct monotime success_started; /* of the last success; 0: never */
-    struct monotime failure_started; /* of the first failure since the last success; 0: none */
-    struct monotime grace_until;     /* see probe_set_patience() */
+    struct monotime success_started; /* Start of the last successful attempt; 0 if none. */
+    /* Start of the first failed attempt since the last success; 0 if none. */
+    struct monotime failure_started;
+    /* End of the startup grace period; see probe_set_grace_period(). */
+    struct monotime grace_until;
     int64_t duration_ns;
-    int64_t late_ns; /* how long after it was due the last attempt began */
+    int64_t late_ns; /* How late the last attempt started, relative to its schedule. */
     uint64_t attempts;
     uint64_t failures[PROBE_REASON_COUNT];
     struct histogram durations;
-    int write_quorum, read_quorum; /* as MinIO sent them; 0: it did not */
+    int write_quorum, read_quorum; /* As reported by MinIO; 0 if not reported. */
     int healing_drives;
-    char server_status[32]; /* X-Minio-Server-Status; "": none */
+    char server_status[32]; /* Value of X-Minio-Server-Status, or "". */
     /*
-     * For an s3 probe and MinIO's cluster checks, by the last attempt that showed it: a store
-     * that is readable but not writable can still be pulled from. Not debounced as `health` is.
+     * For s3 probes and MinIO's cluster checks: the result of the last attempt that tested reading
+     * or writing. Storage that is readable but not writable still serves pulls. Unlike `health`,
+     * these are not debounced.
      */
     enum probe_ability readable, writable;
-    struct monotime readable_changed; /* to what it is; meaningless while it is UNKNOWN */
-    bool is_full; /* the last failure: a registry's own bucket or folder has no room for writes */
-    /*
-     * The outcomes of the last attempts, the latest one at history_at - 1 (modulo PROBE_HISTORY).
-     */
+    /* When `readable` last changed; meaningless while it is UNKNOWN. */
+    struct monotime readable_changed;
+    /* The last failure was due to lack of space in a registry's own bucket or directory. */
+    bool is_full;
+    /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY). */
     uint8_t history[PROBE_HISTORY];
     unsigned history_next, history_count;
 };
 
-/* How the command of an exec probe ended. */
+/* How the command of an exec probe terminated. */
 enum probe_exec_kind {
-    PROBE_EXEC_NONE,   /* it has not */
-    PROBE_EXEC_STATUS, /* with `code` */
-    PROBE_EXEC_SIGNAL, /* `code` is the signal */
+    PROBE_EXEC_NONE,   /* No result yet. */
+    PROBE_EXEC_STATUS, /* Exited with status `code`. */
+    PROBE_EXEC_SIGNAL, /* Killed by signal `code`. */
     PROBE_EXEC_TIMEOUT,
-    PROBE_EXEC_REFUSED, /* it may not be run, or cannot */
+    PROBE_EXEC_REFUSED, /* Not permitted, or could not be started. */
 };
 
 struct probe_exec_result {
     enum probe_exec_kind kind;
     int code;
-    char output[96]; /* the first line of its output */
+    char output[96]; /* First line of the command's output. */
 };
 
 /*
- * Runs the commands of exec probes: reghad, which may start nothing itself, asks regha-launcher.
- * ask() returns 0 or a negative errno; probe_set_exec_ended() follows, unless the launcher is gone.
+ * Runs the commands of exec probes through regha-launcher, because reghad may not start processes.
+ * run() returns 0 or a negative errno. The result arrives through probe_set_exec_result(), unless
+ * the launcher is not running.
  */
 struct probe_exec_runner {
     void *owner;
@@ -171,66 +185,75 @@ struct probe_key_source {
 struct probe_set;
 
 /*
- * Called after each attempt; `health_changed` says whether health did. It may call anything here
- * but probe_set_free(); what probe_set_apply() removes is gone at once.
+ * Called after each attempt. The callback may call any function here except probe_set_free().
+ * Probes that probe_set_apply() removes are freed immediately.
  */
 typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, bool health_changed,
                                   struct monotime now);
 
-/* Sees to it that SIGPIPE is ignored in this process. */
+/* Creates an empty set. Also makes the process ignore SIGPIPE. */
 int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
                   struct probe_set **ret_set, struct err *err);
-void probe_set_free(struct probe_set *set); /* NULL is fine */
+void probe_set_free(struct probe_set *set); /* Accepts NULL. */
 
 /*
- * Make the set run exactly these. A probe whose parameters are as before keeps its state, schedule
- * and connection; another starts UNKNOWN, at once but one after the other. Returns 0 or a negative
- * errno, nothing changed.
+ * Makes the set run exactly these probes. A probe with unchanged parameters keeps its state,
+ * schedule and connection. New and changed probes start as UNKNOWN and run right away, slightly
+ * staggered. Returns 0, or a negative errno with the set unchanged.
  */
 int probe_set_apply(struct probe_set *set, const struct probe_params *params, size_t count,
                     struct err *err);
 
 /*
- * Whether the probe's object is meant to run here; false: NOT_APPLICABLE, not asked any more; true
- * again: UNKNOWN, asked at once. Does not call `changed`. By its place, as in probe_set_state(),
- * for reghad says it of all probes at each judgement.
+ * Sets whether the probe's target is meant to run on this node. If false, the probe stops and
+ * becomes NOT_APPLICABLE. If true again, it becomes UNKNOWN and runs at once. Does not call
+ * `changed`. Takes an index like probe_set_state(), because reghad calls this for every probe in
+ * each evaluation.
  */
 void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applicable,
                           struct monotime now);
 
 /*
- * Its object has just been started: as long as it has not answered once, a failure of an attempt
- * that begins before `until` does not count.
+ * Sets a grace period for a target that has just been started. Until the target has responded once,
+ * failures of attempts that start before `until` are ignored.
  */
 void probe_set_grace_period(struct probe_set *set, const char *name, struct monotime until);
 
 /*
- * Ask now instead of when it is due: the state of its object has changed. An attempt that is on its
- * way may have begun before the change, so another follows it. Cheap and safe to call often.
+ * Runs the probe ahead of schedule because the state of its target has changed. A running attempt
+ * may have started before the change, so another one follows it. Cheap and safe to call often.
  */
 void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now);
 
-/* Before probe_set_apply(). It is asked for the keys at each attempt. */
+/*
+ * Sets the source of S3 keys, which is queried at each attempt. Call this before probe_set_apply().
+ */
 void probe_set_key_source(struct probe_set *set, struct probe_key_source keys);
 
-/* Without a runner the results of exec probes are unknown. */
+/* Without a runner, the results of exec probes are unknown. */
 void probe_set_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
 
-/* How attempt `serial` of probe `name` ended; one that is over is passed over. */
+/*
+ * Delivers the result of attempt `serial` of exec probe `name`. Ignored if that attempt is already
+ * over.
+ */
 void probe_set_exec_result(struct probe_set *set, const char *name, uint32_t serial,
                            const struct probe_exec_result *result, struct monotime now);
 
-/* The attempt under way of the probe at `at`; 0: none, or no exec probe. */
+/*
+ * Returns the serial number of the probe's running attempt, or 0 if it is idle or not an exec
+ * probe.
+ */
 uint32_t probe_set_exec_serial(const struct probe_set *set, size_t probe_index);
 
 size_t probe_set_count(const struct probe_set *set);
 const struct probe_state *probe_set_state(const struct probe_set *set, size_t probe_index);
 const struct probe_state *probe_set_find(const struct probe_set *set, const char *name);
 
-/* How long after they were due attempts began, of all probes since the set was made. */
+/* Returns a histogram of how late attempts started, over all probes since the set was created. */
 const struct histogram *probe_set_lateness(const struct probe_set *set);
 
-const char *probe_health_name(enum probe_health health);         /* "up" */
-const char *probe_verdict_reason_name(enum probe_reason reason); /* "refused" */
+const char *probe_health_name(enum probe_health health);         /* For example "up". */
+const char *probe_verdict_reason_name(enum probe_reason reason); /* For example "refused". */
 
 #endif

@@ -11,7 +11,7 @@
         OFFSET(name), sizeof(((struct probe_params *)0)->name)                                     \
     }
 
-/* Up to their NUL. */
+/* Offsets of the string members, which are compared up to their NUL. */
 static const size_t string_offsets[] = {
     OFFSET(name),
     OFFSET(url),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * params - one probe as the configuration describes it, and what follows from that alone.
+ * params - the configuration of one probe, and functions that depend only on it.
  *
  * Pure.
  */
@@ -13,11 +13,12 @@
 
 #include "base/err.h"
 
-#define PROBE_NAME_BYTES        32
-#define PROBE_URL_BYTES         256
-#define PROBE_PATH_BYTES        256
-#define PROBE_READ_BYTES        128
-#define PROBE_VALUE_BYTES       128 /* what is wanted of an answer */
+#define PROBE_NAME_BYTES 32
+#define PROBE_URL_BYTES  256
+#define PROBE_PATH_BYTES 256
+#define PROBE_READ_BYTES 128
+/* Size of an expected header, pattern or value, and of an object key. */
+#define PROBE_VALUE_BYTES       128
 #define PROBE_HOST_BYTES        128
 #define PROBE_STATUS_RANGES_MAX 8
 
@@ -36,8 +37,8 @@ enum probe_type {
 };
 
 /*
- * A failure is this node's, or that of something all nodes share. A shared one moves no address,
- * for the other nodes see it fail, too, and clients would not be served better there.
+ * Whether a failure is local to this node or affects something that all nodes share. A shared
+ * failure causes no failover, because the other nodes would not serve clients any better.
  */
 enum probe_scope {
     PROBE_SCOPE_LOCAL,
@@ -57,20 +58,20 @@ enum probe_method {
     PROBE_METHOD_HEAD,
 };
 
-/* Status codes, both ends included. */
+/* An inclusive range of HTTP status codes. */
 struct probe_status_range {
     uint16_t min, max;
 };
 
-/* More conditions of an http probe; "": none. */
+/* Additional conditions on the response to an http probe. An empty string disables a condition. */
 struct probe_expectation {
-    char header[PROBE_VALUE_BYTES]; /* "Name", or "Name: value" */
-    char body[PROBE_VALUE_BYTES];   /* an extended regular expression */
-    char json[PROBE_VALUE_BYTES];   /* where in a JSON body, as in RFC 6901 */
+    char header[PROBE_VALUE_BYTES]; /* Required header: "Name" or "Name: value". */
+    char body[PROBE_VALUE_BYTES];   /* Extended regular expression that the body must match. */
+    char json[PROBE_VALUE_BYTES];   /* JSON pointer (RFC 6901) that must exist in the body. */
     char json_value[PROBE_VALUE_BYTES];
 };
 
-/* The objects that an s3 probe reads and, unless its key is "", writes. */
+/* The objects that an s3 probe reads and writes. It does not write if write_key is "". */
 struct probe_bucket {
     char name[64];
     char region[32];
@@ -78,80 +79,88 @@ struct probe_bucket {
     char write_key[PROBE_VALUE_BYTES];
 };
 
-/* Conditions of a file probe besides that its path is there. */
+/* Conditions that a file probe checks in addition to the existence of its path. */
 struct probe_file_params {
-    int64_t max_age_ns; /* since its content changed; 0: any */
-    bool require_mount; /* something is mounted there */
-    bool require_space; /* it takes more: there is room, and it is not mounted read-only */
+    int64_t max_age_ns; /* Maximum time since the last modification; 0 means no limit. */
+    bool require_mount; /* The path must be a mount point. */
+    bool require_space; /* The file system must have free space and must not be read-only. */
 };
 
 #define PROBE_CREDENTIAL_BYTES 256
 
-/* A secret: its owner wipes it, and never logs or shows it. */
+/* A secret: wipe it after use, and never log or display it. */
 struct probe_credential {
-    char user[PROBE_CREDENTIAL_BYTES];     /* or an access key, */
-    char password[PROBE_CREDENTIAL_BYTES]; /* and its secret */
+    char user[PROBE_CREDENTIAL_BYTES];     /* User name, or S3 access key. */
+    char password[PROBE_CREDENTIAL_BYTES]; /* Password, or S3 secret key. */
 };
 
 struct probe_params {
     char name[PROBE_NAME_BYTES];
     uint8_t type;
     uint8_t scope;
-    uint8_t check;             /* of a minio probe */
-    char url[PROBE_URL_BYTES]; /* "http://127.0.0.1:9000", "tcp://host:port", "file:///path" */
-    uint8_t method;            /* of an http or s3 probe */
+    uint8_t check; /* minio probes: an enum probe_check. */
+    /* For example "http://127.0.0.1:9000", "tcp://host:port" or "file:///path". */
+    char url[PROBE_URL_BYTES];
+    uint8_t method; /* http and s3 probes: an enum probe_method. */
     /*
-     * For a registry probe: "repository:tag", whose manifest, or "repository@digest", which blob.
+     * Registry probes: what to read, "repository:tag" for a manifest or "repository@digest" for a
+     * blob.
      */
     char read[PROBE_READ_BYTES];
-    bool pull;                       /* of a registry probe: go on to a blob, as a client does */
-    char debug_url[PROBE_URL_BYTES]; /* of a registry probe: its debug server; "": not asked */
-    uint8_t status_count;            /* of an http probe: what is UP; 0: 200 to 399 */
+    bool pull;                       /* Registry probes: also fetch a blob, as a client does. */
+    char debug_url[PROBE_URL_BYTES]; /* Registry probes: URL of the debug server; "" to skip it. */
+    uint8_t status_count; /* http probes: number of accepted status ranges; 0 means 200 to 399. */
     struct probe_status_range status[PROBE_STATUS_RANGES_MAX];
     struct probe_expectation expected;
-    char host[PROBE_HOST_BYTES]; /* of an http probe: Host in place of the url's; "": that */
+    char host[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */
     struct probe_bucket bucket;
-    size_t components_bytes;            /* of a harbor probe; 0: all of them */
-    char components[PROBE_PATH_BYTES];  /* names one after the other, each with its NUL */
-    char credentials[PROBE_NAME_BYTES]; /* the name of a secret file; "": none */
-    /* The configuration of the registry whose keys an s3 probe shows; "": `credentials`. */
+    /* Harbor probes: bytes used in `components`; 0 selects all components. */
+    size_t components_bytes;
+    char components[PROBE_PATH_BYTES];  /* Consecutive NUL-terminated names. */
+    char credentials[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
+    /* s3 probes: configuration file of the registry whose keys to use; "" to use `credentials`. */
     char keys_of[PROBE_PATH_BYTES];
-    char ca_file[PROBE_PATH_BYTES];     /* "": the system's */
-    char cert_file[PROBE_PATH_BYTES];   /* what we show a TLS server; "": nothing */
-    char key_file[PROBE_PATH_BYTES];    /* "": it is in cert_file */
-    char server_name[PROBE_HOST_BYTES]; /* to ask for in TLS, in place of the url's; "": that */
+    char ca_file[PROBE_PATH_BYTES];   /* "" selects the system's CAs. */
+    char cert_file[PROBE_PATH_BYTES]; /* TLS client certificate, or "". */
+    char key_file[PROBE_PATH_BYTES];  /* "" if the key is in cert_file. */
+    /* TLS server name that overrides the URL's host, unless "". */
+    char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
     bool adds_ca; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
-    char depends[PROBE_NAME_BYTES]; /* the storage read behind it; "": none */
+    /* Name of the probe for the storage behind this target, or "". */
+    char depends[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;
     uint16_t rise, fall;
     struct probe_file_params file;
-    size_t arguments_bytes;           /* of an exec probe, behind the program in its url */
-    char arguments[PROBE_PATH_BYTES]; /* one after the other, each with its NUL */
+    /* Exec probes: bytes used in `arguments`. The program itself is in the URL. */
+    size_t arguments_bytes;
+    char arguments[PROBE_PATH_BYTES]; /* Consecutive NUL-terminated arguments. */
 };
 
 /*
- * The mistake in the parameters, as half a sentence ("its url has no port"), or NULL; a set
- * does not accept others. `timeout_ns` may exceed `interval_ns`.
+ * Validates the parameters. Returns the error as a sentence fragment ("its url has no port"), or
+ * NULL. A probe set accepts only valid parameters. `timeout_ns` may exceed `interval_ns`.
  */
 const char *probe_request_validate(const struct probe_params *params);
-const char *probe_request_validate_url(const struct probe_params *params); /* of its url alone */
+/* Validates only the URL. */
+const char *probe_request_validate_url(const struct probe_params *params);
 
-/* Whether the secret file of `credentials` can be read and is one; 0 or a negative errno. */
+/* Checks that the named secret file is readable and well-formed. Returns 0 or a negative errno. */
 int probe_credential_check(const char *name, struct err *err);
 
-/* Are two described alike? What lies between the fields and behind a text does not count. */
+/* Compares field by field, ignoring padding and bytes after the end of a string. */
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b);
 
-/* "/usr/bin/check" of "exec:///usr/bin/check". */
+/* Returns the program of an exec probe: "/usr/bin/check" for "exec:///usr/bin/check". */
 const char *probe_locator_program(const struct probe_params *params);
 
-/* How long it may be at most until so many attempts in a row, begun after now, have ended. */
+/* Returns the worst-case time from now until `attempts` consecutive new attempts have completed. */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts);
 
 const char *probe_params_type_name(enum probe_type type);
-bool probe_params_are_storage(const struct probe_params *params); /* ask what registries store in */
+/* True if the probe checks a registry's storage. */
+bool probe_params_are_storage(const struct probe_params *params);
 const char *probe_params_scope_name(enum probe_scope scope);
 
 #endif

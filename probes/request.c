@@ -8,7 +8,7 @@
 #include "probes/locator.h"
 #include "probes/message.h"
 
-/* These connect to a port of their own choice, and have no paths. */
+/* tcp and redis URLs need an explicit port and have no path. */
 static bool is_connect_only(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
@@ -65,14 +65,20 @@ const char *probe_request_validate_url(const struct probe_params *params)
     return validate_host(params);
 }
 
-/* Characters of names, tags and digests: none that a URL would take for its own. */
+/*
+ * Accepts the characters of repository names, tags and digests, none of which needs escaping in a
+ * URL.
+ */
 static bool is_reference_char(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
            c == '_' || c == '-' || c == '/' || c == ':' || c == '@';
 }
 
-/* Where "repository:tag" or "repository@digest" divides; its end if it names only a repository. */
+/*
+ * Returns the separator in "repository:tag" or "repository@digest", or the end of the string if
+ * there is none.
+ */
 static const char *reference_separator(const char *reference)
 {
     const char *const end = reference + strlen(reference);
@@ -100,7 +106,8 @@ static const char *validate_reference(const char *reference)
 }
 
 /*
- * Buckets and keys have no character to be written as %XX, for not every store signs those alike.
+ * Bucket names and keys must not need percent-encoding, because S3 implementations sign it
+ * differently.
  */
 static bool is_safe_object_name(const char *text)
 {
@@ -121,7 +128,7 @@ static const char *validate_bucket(const struct probe_params *params)
                "'_' and '/'";
     if (bucket->write_key[0] != '\0' && !is_safe_object_name(bucket->write_key))
         return "its write_key has other characters than letters, digits, '.', '-', '_' and '/'";
-    /* A write that hangs locks its object, and the read would wait for it. */
+    /* A hanging write locks its object, and the read would wait for that lock. */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
         return "its write_key is its read_key";
     if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
@@ -189,7 +196,7 @@ void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_
     add_host(&out, url_split(params->url).name, params->server_name);
 }
 
-/* The url, with the server's own name. */
+/* Appends the probe's URL, with the host replaced by server_name if that is set. */
 static void add_url(struct strbuf *out, const struct probe_params *params)
 {
     const struct url_span host = url_split(params->url).host;
@@ -199,7 +206,7 @@ static void add_url(struct strbuf *out, const struct probe_params *params)
     strbuf_add(out, host.start + host.length);
 }
 
-/* `path` begins with a slash, which takes the place of one at the end. */
+/* `path` starts with a slash, so a trailing slash in the URL is dropped. */
 static void add_path(struct strbuf *out, const char *path)
 {
     if (out->length > 0 && out->data[out->length - 1] == '/')
@@ -207,7 +214,7 @@ static void add_path(struct strbuf *out, const char *path)
     strbuf_add(out, path);
 }
 
-/* "HOST:PORT" of an http(s) or redis(s) URL; `name` is the host unless it is "". */
+/* Appends "HOST:PORT" of an http(s) or redis(s) URL. `name` replaces the host unless it is "". */
 static void add_server(struct strbuf *out, const char *url, const char *name)
 {
     const struct url_parts parts = url_split(url);
@@ -241,7 +248,10 @@ bool probe_request_is_same_server(const struct probe_params *params, const char 
     return !url_split(url).has_user && strcmp(own_server, other_server) == 0;
 }
 
-/* A probe that names nothing reads what does not exist: that asks the storage as well. */
+/*
+ * By default the probe reads an image that does not exist, which still makes the registry query its
+ * storage.
+ */
 const char *probe_request_reference(const struct probe_params *params)
 {
     return params->read[0] != '\0' ? params->read : "regha/probe:latest";
@@ -294,7 +304,7 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
     strbuf_format(&out, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
 }
 
-/* libcurl connects to what looks like a web server, and says nothing to it. */
+/* Uses an http(s) URL so that libcurl makes the connection. No HTTP request is sent over it. */
 static void add_connect_only_url(struct strbuf *out, const struct probe_params *params)
 {
     strbuf_add(out, string_has_prefix(params->url, "rediss://") ? "https://" : "http://");
@@ -334,7 +344,7 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         add_connect_only_url(&out, params);
         return;
     }
-    add_url(&out, params); /* an http probe's is complete, its last slash included */
+    add_url(&out, params); /* The URL of an http probe is used as is, including a trailing slash. */
     if (params->type == PROBE_TYPE_HARBOR)
         add_path(&out, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)

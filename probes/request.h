@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request - what a probe asks: one URL, or for a registry or a store several, one after the other.
+ * request - builds the URLs that a probe requests: one, or a sequence for a registry or object
+ * storage.
  *
- * Pure. probe_request_mistake() is in message.h, for the configuration's check. Sources: MinIO's
- * health endpoints; the distribution specification, "Determining Support" and "Pulling manifests".
+ * Pure. probe_request_validate() is declared in params.h so that the configuration check can use
+ * it. Sources: MinIO's health endpoints; the distribution specification, "Determining Support" and
+ * "Pulling manifests".
  */
 #ifndef PROBES_REQUEST_H
 #define PROBES_REQUEST_H
@@ -13,46 +15,53 @@
 #include "probes/http/challenge.h"
 #include "probes/params.h"
 
-#define PROBE_REQUEST_BYTES 1408 /* of a token's URL: a realm, and a service and a scope in %XX */
+/* Fits a token URL: a realm plus a percent-encoded service and scope. */
+#define PROBE_REQUEST_BYTES 1408
 
-/* The steps of an attempt; the first one is 0 of every type, and most have only that. */
+/* The steps of an attempt. Every probe type starts with step 0, and most have no other step. */
 enum probe_request_step {
-    PROBE_REQUEST_PING,     /* of a registry: /v2/: is it one? Of s3: the read */
-    PROBE_REQUEST_READ,     /* of a registry: a manifest or a blob: does its storage answer? */
-    PROBE_REQUEST_TOKEN,    /* of a registry: a token, from the server that its challenge names */
-    PROBE_REQUEST_HEALTH,   /* of a registry: its debug server's word */
-    PROBE_REQUEST_WRITE,    /* of s3 */
-    PROBE_REQUEST_DELETE,   /* of s3: delete what was written, where nothing is to be left */
-    PROBE_REQUEST_IMAGE,    /* of a pull: a manifest that an index names */
-    PROBE_REQUEST_BLOB,     /* of a pull */
-    PROBE_REQUEST_REDIRECT, /* of a pull: the blob, where the last answer says that it is */
+    /* Registry: request /v2/ to check that it is a registry. s3: read an object. */
+    PROBE_REQUEST_PING,
+    PROBE_REQUEST_READ,  /* Registry: read a manifest or blob to check that its storage responds. */
+    PROBE_REQUEST_TOKEN, /* Registry: get a token from the server named in the challenge. */
+    PROBE_REQUEST_HEALTH,   /* Registry: query the health endpoint of its debug server. */
+    PROBE_REQUEST_WRITE,    /* s3: write the canary object. */
+    PROBE_REQUEST_DELETE,   /* s3: delete the written object, if nothing may be left behind. */
+    PROBE_REQUEST_IMAGE,    /* Pull: fetch a manifest that an index refers to. */
+    PROBE_REQUEST_BLOB,     /* Pull: fetch a blob. */
+    PROBE_REQUEST_REDIRECT, /* Pull: follow the redirect to the blob. */
     PROBE_REQUEST_STEPS,
 };
 
 bool probe_request_is_pull(unsigned step);
 
-/* "repository:tag" or "repository@digest", also of a probe that names none. */
+/* Returns "repository:tag" or "repository@digest", or a default if the probe configures none. */
 const char *probe_request_reference(const struct probe_params *params);
 
-/* server_name, or else the host of the url, without brackets. */
+/* Gets server_name if it is set, otherwise the host of the URL without brackets. */
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
 
-/* The URL of the IMAGE or BLOB with this digest, in the repository that is read. */
+/* Builds the URL for the IMAGE or BLOB step with this digest, in the probed repository. */
 void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
                             char url[PROBE_REQUEST_BYTES]);
 
-/* A read that names a digest asks for a blob, without its content. */
+/*
+ * Returns true if `read` names a digest. The probe then checks a blob without fetching its content.
+ */
 bool probe_request_is_blob(const struct probe_params *params);
 
-/* "NAME:PORT:HOST:PORT" where server_name is not the url's host, else "". */
+/* Builds the CURLOPT_CONNECT_TO entry "NAME:PORT:HOST:PORT" if server_name is set, otherwise "". */
 void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_BYTES]);
 
-/* Where to ask for a token to read with, for a challenge without mistake. False: it is too long. */
+/*
+ * Builds the URL to request a pull token from, given a valid challenge. Returns false if it is too
+ * long.
+ */
 bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge,
                              char url[PROBE_REQUEST_BYTES]);
 
-/* Whether another http(s) URL is of the server that the parameters name, and of its port. */
+/* Returns true if an http(s) URL has the same host and port as the probe's server. */
 bool probe_request_is_same_server(const struct probe_params *params, const char *url);
 
 /*

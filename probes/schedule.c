@@ -5,11 +5,12 @@
 #include "probes/message.h"
 
 #define FRACTION_SCALE  1024
-#define JITTER_FRACTION 102 /* of PARTS: 10 % */
+#define JITTER_FRACTION 102 /* 10 % of FRACTION_SCALE. */
 #define GRID_NS         (4 * NS_PER_MS)
-#define PAUSE_DIVISOR   20 /* of the interval, between two attempts at least */
+/* The minimum pause between two attempts is the interval divided by this. */
+#define PAUSE_DIVISOR 20
 
-/* SplitMix64 (Steele, Lea, Flood 2014): every bit of the state reaches every bit of the result. */
+/* SplitMix64 (Steele, Lea, Flood 2014): every input bit affects every output bit. */
 static uint64_t splitmix64(uint64_t state)
 {
     state += UINT64_C(0x9e3779b97f4a7c15);
@@ -27,7 +28,10 @@ uint64_t probe_schedule_seed(uint64_t run_seed, const char *name)
     return seed;
 }
 
-/* `span_ns` times a number of `from` to `to` parts, by chance. */
+/*
+ * Multiplies `duration_ns` by a random factor between `from` and `to`, in units of
+ * 1/FRACTION_SCALE.
+ */
 static int64_t scale_randomly(int64_t duration_ns, int64_t from, int64_t to, uint64_t random_bits)
 {
     const int64_t fraction = from + (int64_t)(random_bits % (uint64_t)(to - from + 1));
@@ -47,7 +51,7 @@ static int64_t period_ns(const struct probe_params *params, bool pending)
     return MAX(half_ns, min_ns);
 }
 
-/* Those that are due at almost the same time are asked in one pass of the loop. */
+/* Rounds down to the grid, so that probes due at almost the same time run in one loop iteration. */
 static struct monotime align_to_grid(struct monotime when)
 {
     return (struct monotime){when.ns - when.ns % GRID_NS};
@@ -69,7 +73,7 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
     return monotime_later(align_to_grid(monotime_add(last->started, duration_ns)), earliest);
 }
 
-/* Each but the first is asked while a change of health is pending. */
+/* All attempts but the first run at the faster rate of a pending health change. */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
 {
     const int64_t after_slow_ns = params->timeout_ns + params->interval_ns / PAUSE_DIVISOR;

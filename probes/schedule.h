@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * schedule - when a probe asks next.
+ * schedule - computes when a probe's next attempt starts.
  *
- * Pure. The next attempt starts an interval after the last one started, 10 % more or less by
- * chance, so that the nodes of a cluster do not ask in step. The first two are a random half
- * to a whole interval apart, which spreads the phases of probes that began together. While a
- * change of health is pending it asks twice as often, but not more often than its timeout, so that
- * a slow server is not asked faster than it may answer. Starts are put on a grid of 4 ms, so that
- * many probes do not each wake the processor. The same seed gives the same times.
+ * Pure. An attempt starts one interval after the start of the previous one, with 10 % jitter so
+ * that the nodes of a cluster do not probe in lockstep. The first two attempts are a random half to
+ * full interval apart, which spreads out probes that started together.
+ *
+ * While a health change is pending the probe runs twice as often, but the period is not shortened
+ * below the timeout, so a slow server is not probed faster than it may respond. Start times are
+ * aligned to a 4 ms grid to coalesce wakeups. The same seed gives the same times.
  */
 #ifndef PROBES_SCHEDULE_H
 #define PROBES_SCHEDULE_H
@@ -18,26 +19,29 @@
 #include "base/monotime.h"
 #include "probes/params.h"
 
-/* The attempt that is over. */
+/* Describes the attempt that has just completed. */
 struct probe_schedule_last {
-    uint64_t number; /* 1: the first one */
+    uint64_t number; /* Attempt number, starting at 1. */
     struct monotime started;
     struct monotime ended;
-    bool pending; /* a change of health is */
+    bool pending; /* A health change is pending. */
 };
 
-/* Never before `ended` and a short pause: a probe has one attempt at a time. */
+/*
+ * Returns the next start time. It is at least a short pause after `ended`, so attempts never
+ * overlap.
+ */
 struct monotime probe_schedule_next(const struct probe_params *params, uint64_t seed,
                                     const struct probe_schedule_last *last);
 
 /*
- * When to ask out of turn: now, but not earlier than a twentieth of the interval after the last
- * end.
+ * Returns the start time of an unscheduled attempt: now, but at least 1/20 of the interval after
+ * `last_ended`.
  */
 struct monotime probe_schedule_earliest(const struct probe_params *params,
                                         struct monotime last_ended, struct monotime now);
 
-/* The seed of one probe among those of one run: `name` ends in NUL. */
+/* Derives a probe's seed from the seed of this run and the probe's NUL-terminated name. */
 uint64_t probe_schedule_seed(uint64_t run_seed, const char *name);
 
 #endif

@@ -8,22 +8,25 @@
 #include "probes/prober/prober.h"
 #include "probes/schedule.h"
 
-/* From the first attempt of one new probe to that of the next: the loop gets to other work. */
+/* Delay between the first attempts of new probes, so that the loop can do other work in between. */
 #define START_STAGGER_NS (200 * NS_PER_US)
 
-/* It has one attempt at a time, which ends at its deadline whatever the server does. */
+/*
+ * A probe runs one attempt at a time. The attempt ends at its deadline, whatever the server does.
+ */
 struct probe {
     struct probe_state state;
     struct probe_set *set;
     struct probe_prober *prober;
-    struct loop_timer timer; /* the next attempt's start, or the deadline of the present one */
-    uint64_t seed;           /* of its schedule */
-    uint64_t attempt_count;  /* of the attempt, since it became applicable */
+    /* Fires at the start of the next attempt, or at the deadline of the running one. */
+    struct loop_timer timer;
+    uint64_t seed;          /* Seed for the schedule's jitter. */
+    uint64_t attempt_count; /* Number of attempts since the probe became applicable. */
     bool running;
-    bool rerun_requested; /* another attempt is wanted right after this one */
+    bool rerun_requested; /* Run another attempt right after the current one. */
     unsigned step;
     struct monotime started;
-    struct monotime due; /* what the timer was set to last */
+    struct monotime due; /* Time that the timer was last set to. */
 };
 
 struct probe_set {
@@ -34,7 +37,7 @@ struct probe_set {
     struct probe_exec_runner exec_runner;
     struct probe_key_source key_source;
     struct histogram lateness;
-    uint64_t run_seed; /* the seed of this run */
+    uint64_t run_seed; /* Random seed from which the probes' seeds are derived. */
     struct probe **probes;
     size_t count;
 };
@@ -42,7 +45,7 @@ struct probe_set {
 static void set_timer(struct probe *probe, struct monotime deadline)
 {
     probe->due = deadline;
-    /* The loop has had room for it since start(). */
+    /* Cannot fail: start_probe() has already reserved the timer's slot in the loop. */
     (void)loop_timer_set(probe->set->loop, &probe->timer, deadline);
 }
 
@@ -61,7 +64,7 @@ static struct monotime next_start(const struct probe *probe, struct monotime now
     return monotime_earlier(planned, probe_schedule_earliest(&probe->state.params, now, now));
 }
 
-/* Judge what the transfer showed. Returns whether that was the end of the attempt. */
+/* Evaluates the result of a step. Returns true if the attempt is finished. */
 static bool end_step(struct probe *probe, enum probe_transfer transfer, struct monotime now)
 {
     struct probe_set *const set = probe->set;
@@ -85,13 +88,14 @@ static bool end_step(struct probe *probe, enum probe_transfer transfer, struct m
     const bool has_changed = probe_health_record(&probe->state, &verdict, probe->started, now);
     set_timer(probe, next_start(probe, now));
     set->changed(set->owner, &probe->state, has_changed, now);
-    return true; /* and `probe` may be gone */
+    return true; /* The callback may have freed `probe`. */
 }
 
 static void begin_step(struct probe *probe, struct monotime now)
 {
+    /* A local error always finishes the attempt. */
     if (probe->prober->ops->start(probe->prober, probe->step, now) < 0)
-        (void)end_step(probe, PROBE_TRANSFER_LOCAL_ERROR, now); /* always the end */
+        (void)end_step(probe, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
 
 static void begin_attempt(struct probe *probe, struct monotime now)
@@ -111,8 +115,9 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct probe *const probe = timer->owner;
 
+    /* A timeout always finishes the attempt. */
     if (probe->running)
-        (void)end_step(probe, PROBE_TRANSFER_TIMEOUT, now); /* always the end */
+        (void)end_step(probe, PROBE_TRANSFER_TIMEOUT, now);
     else
         begin_attempt(probe, now);
 }
@@ -161,7 +166,7 @@ static int create_prober(struct probe *probe)
     return ops->open != NULL ? ops->open(probe->prober) : 0;
 }
 
-/* Ask at `first`, and from then on by its schedule. Returns 0 or -ENOMEM. */
+/* Schedules the first attempt at `first_due`. Returns 0 or -ENOMEM. */
 static int start_probe(struct probe *probe, struct monotime first_due)
 {
     probe->attempt_count = 0;
@@ -181,7 +186,7 @@ static int new_probe(struct probe_set *set, const struct probe_params *params,
     probe->set = set;
     probe->seed = probe_schedule_seed(set->run_seed, params->name);
     loop_timer_init(&probe->timer, "probe", handle_timer, probe);
-    *ret_probe = probe; /* also one that is not complete: its owner frees it */
+    *ret_probe = probe; /* Returned even if setup fails below; the caller frees it. */
     return create_prober(probe) < 0 ? -ENOMEM : start_probe(probe, first_due);
 }
 
@@ -195,7 +200,10 @@ int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
     set->loop = loop;
     set->changed = changed;
     set->owner = owner;
-    /* Only the phases hang on it: without it they are those of the last run. */
+    /*
+     * The seed only affects timing. If getrandom() fails, the schedule is the same as in the last
+     * run.
+     */
     (void)!getrandom(&set->run_seed, sizeof(set->run_seed), GRND_NONBLOCK);
     const int r = probe_curl_loop_new(loop, &set->curl, err);
     if (r < 0) {
@@ -224,7 +232,7 @@ void probe_set_free(struct probe_set *set)
     free(set);
 }
 
-/* Its place; the set's count if there is none. */
+/* Returns the index of the named probe, or set->count if there is none. */
 static size_t index_of(const struct probe_set *set, const char *name)
 {
     size_t i = 0;
@@ -255,7 +263,7 @@ static int validate_params(const struct probe_params *params, size_t count, stru
     return 0;
 }
 
-/* Take over the probes that stay; what is left in the set is no longer wanted. */
+/* Moves the unchanged probes from the set to `probes`. Those left in the set are obsolete. */
 static void move_unchanged_probes(struct probe_set *set, struct probe **probes,
                                   const struct probe_params *params, size_t count)
 {
@@ -271,11 +279,14 @@ static void move_unchanged_probes(struct probe_set *set, struct probe **probes,
     }
 }
 
-/* Make each probe that is new or changed; NULL stands for those that stay. */
+/* Creates the probes that are new or changed. The entries of unchanged probes stay NULL. */
 static int create_probes(struct probe_set *set, const struct probe_params *params, size_t count,
                          struct probe **probes)
 {
-    /* A reload may come from anywhere, and the first attempts are due now. */
+    /*
+     * Read the clock here, because a reload can come from any context and the first attempts are
+     * due now.
+     */
     struct monotime first_due = monotime_now();
 
     for (size_t i = 0; i < count; i++) {
@@ -297,7 +308,8 @@ int probe_set_apply(struct probe_set *set, const struct probe_params *params, si
 
     if (r < 0)
         return r;
-    struct probe **const probes = calloc(count + 1, sizeof(struct probe *)); /* never of 0 bytes */
+    /* The + 1 avoids a zero-size allocation. */
+    struct probe **const probes = calloc(count + 1, sizeof(struct probe *));
     if (probes == NULL || create_probes(set, params, count, probes) < 0) {
         free_probes(probes, probes != NULL ? count : 0);
         return err_set(err, ENOMEM, "no memory for %zu probes", count);
@@ -317,7 +329,7 @@ void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applic
     if (probe->state.applicable == applicable)
         return;
     if (applicable) {
-        (void)start_probe(probe, now); /* the loop has room */
+        (void)start_probe(probe, now); /* Cannot fail: the loop has capacity for the timer. */
         return;
     }
     probe->prober->ops->stop(probe->prober, now);

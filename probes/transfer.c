@@ -13,7 +13,7 @@ enum probe_transfer probe_transfer_from_errno(int error)
     case ENETDOWN:
     case EHOSTDOWN:
     case EADDRNOTAVAIL:
-    case EPERM: /* a packet filter of this host */
+    case EPERM: /* Blocked by a packet filter on this host. */
     case EACCES:
         return PROBE_TRANSFER_UNREACHABLE;
     case ETIMEDOUT:

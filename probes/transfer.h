@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * transfer - what an error of a socket means for a probe.
+ * transfer - maps a socket errno to the transfer result of a probe.
  *
  * Pure.
  */
@@ -9,7 +9,7 @@
 
 #include "probes/verdict/verdict.h"
 
-/* Errors that the other side did not cause are PROBE_TRANSFER_OTHER. */
+/* Errors that the remote side did not cause map to PROBE_TRANSFER_OTHER. */
 enum probe_transfer probe_transfer_from_errno(int error);
 
 #endif

@@ -7,12 +7,12 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-/* One `name = value` of a challenge, or a word that stands alone. */
+/* One `name = value` parameter of a challenge, or a bare token such as the scheme. */
 struct item {
     const char *name;
     size_t name_bytes;
     bool has_value;
-    const char *value; /* of a quoted one: between the quotes */
+    const char *value; /* Without the quotes, if it is quoted. */
     size_t value_bytes;
     bool quoted;
 };
@@ -22,7 +22,10 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t';
 }
 
-/* RFC 9110 section 5.6.2, and what token68 has besides but for its '=' (section 11.2). */
+/*
+ * Accepts the token characters of RFC 9110 section 5.6.2, and those of token68 (section 11.2)
+ * except '='.
+ */
 static bool is_token_char(char c)
 {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
@@ -41,7 +44,10 @@ static bool is_named(const struct item *item, const char *name)
     return strlen(name) == item->name_bytes && strncasecmp(item->name, name, item->name_bytes) == 0;
 }
 
-/* After the opening quote; NULL if there is no other one. */
+/*
+ * `text` points just past the opening quote. Returns the position after the closing quote, or NULL
+ * if there is none.
+ */
 static const char *read_quoted(const char *text, struct item *item)
 {
     item->quoted = true;
@@ -54,7 +60,10 @@ static const char *read_quoted(const char *text, struct item *item)
     return text + 1;
 }
 
-/* Returns what follows, or NULL where it makes no sense any more. */
+/*
+ * Parses one item. Returns the position after it, or NULL at the end of the input or on a syntax
+ * error.
+ */
 static const char *read_item(const char *text, struct item *item)
 {
     const char *after;
@@ -76,12 +85,15 @@ static const char *read_item(const char *text, struct item *item)
     while (is_token_char(*text))
         text++;
     item->value_bytes = (size_t)(text - item->value);
-    while (*text == '=') /* the padding of token68 */
+    while (*text == '=') /* Skip token68 padding. */
         text++;
     return text;
 }
 
-/* Without the backslashes of a quoted text; "" if it has no room: half of a URL is another one. */
+/*
+ * Copies the value and removes backslash escapes. Yields "" if the value does not fit, because a
+ * truncated URL is a different URL.
+ */
 static void copy_value(const struct item *item, char *dest, size_t capacity_bytes)
 {
     size_t used = 0;
@@ -122,7 +134,7 @@ static void keep_preferred_scheme(const struct probe_challenge *found, struct pr
 }
 
 /*
- * Challenges and their parameters are divided by the same comma: a word without '=' begins a
+ * Commas separate both challenges and their parameters, so a token without '=' starts a new
  * challenge.
  */
 void probe_challenge_decode(const char *text, struct probe_challenge *ret_challenge)

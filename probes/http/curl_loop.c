@@ -10,33 +10,39 @@
 
 #include <curl/curl.h>
 
-/* A socket that libcurl wants watched. Its memory is used again, and freed with the loop. */
+/*
+ * A socket watched on behalf of libcurl. Entries are recycled through a free list and freed with
+ * the loop.
+ */
 struct watch {
     struct loop_io io;
     struct watch *next_free;
 };
 
 /*
- * libcurl walks through all connections that a multi handle keeps, once per second and again from
- * the start for each that is dead: a thousand of them in one take 100 ms when they end together. So
- * transfers are dealt out to many, each with few.
+ * libcurl scans all cached connections of a multi handle once per second, and restarts the scan for
+ * each dead one. With a thousand connections that close together, this takes 100 ms. Transfers are
+ * therefore sharded over several multi handles.
  */
 #define SHARD_BITS  4
 #define SHARD_COUNT (1 << SHARD_BITS)
 
-/* Kept open between attempts: one to each server. By default libcurl keeps four per running one. */
+/*
+ * Size of the connection cache: enough to keep one connection per server open between attempts.
+ * libcurl's default is four per running transfer.
+ */
 #define CACHED_CONNECTIONS_MAX 2048L
 
 struct shard {
     struct probe_curl_loop *curl;
-    CURLM *multi; /* NULL until it is needed */
+    CURLM *multi; /* Created on first use. */
     int transfer_count;
     struct loop_timer timer;
 };
 
 struct probe_curl_loop {
     struct loop *loop;
-    struct monotime now; /* of the callback that called libcurl */
+    struct monotime now; /* Current time of the event loop callback that entered libcurl. */
     struct watch *free_watches;
     struct shard shards[SHARD_COUNT];
 };
@@ -69,7 +75,7 @@ static void report_completed(struct shard *shard)
         if (message->msg != CURLMSG_DONE)
             continue;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
-        /* Its handler may add and remove transfers, which frees `message`. */
+        /* The callback may add and remove transfers, which frees `message`. */
         transfer->on_done(transfer, (int)message->data.result, shard->curl->now);
     }
 }
@@ -81,9 +87,9 @@ static void run_socket_action(struct shard *shard, curl_socket_t fd, int events,
     int running;
 
     curl->now = now;
-    /* Each transfer has a code of its own. */
+    /* Errors are reported per transfer, so the return value is not needed. */
     (void)curl_multi_socket_action(shard->multi, fd, events, &running);
-    /* A quick server is asked and answers within this one call: `now` is too old for its answer. */
+    /* A fast server can respond within the call above, so `now` is too old to time the response. */
     curl->now = monotime_now();
     report_completed(shard);
 }
@@ -127,7 +133,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *owner, voi
                              (what & CURL_POLL_OUT ? (unsigned)LOOP_WRITE : 0));
 }
 
-/* Also a timeout of 0 must not call libcurl from here: it is not re-entrant. */
+/* Even a timeout of 0 must go through the timer, because libcurl is not re-entrant. */
 static int set_timer(CURLM *multi, long timeout_ms, void *owner)
 {
     struct shard *const shard = owner;
@@ -154,8 +160,7 @@ static int ignore_sigpipe(void)
 }
 
 /*
- * libcurl keeps copies of passwords and tokens in its memory: all of it is wiped before it is
- * freed.
+ * libcurl keeps copies of passwords and tokens, so all of its memory is wiped before it is freed.
  */
 static void wipe_and_free(void *memory)
 {
@@ -205,7 +210,7 @@ void probe_curl_loop_free(struct probe_curl_loop *curl)
     if (curl == NULL)
         return;
     for (size_t i = 0; i < SHARD_COUNT; i++) {
-        curl_multi_cleanup(curl->shards[i].multi); /* NULL is refused, which is fine */
+        curl_multi_cleanup(curl->shards[i].multi); /* Harmless if the handle is NULL. */
         loop_timer_cancel(curl->loop, &curl->shards[i].timer);
     }
     for (struct watch *watch = curl->free_watches, *next; watch != NULL; watch = next) {
@@ -216,7 +221,10 @@ void probe_curl_loop_free(struct probe_curl_loop *curl)
     curl_global_cleanup();
 }
 
-/* Always the same one for the same handle. The multiplier is 2^64 by the golden ratio. */
+/*
+ * Maps a handle to a fixed shard by Fibonacci hashing: the multiplier is 2^64 divided by the golden
+ * ratio.
+ */
 static struct shard *shard_of(struct probe_curl_loop *curl, const void *easy)
 {
     const uint64_t hash = (uint64_t)(uintptr_t)easy * UINT64_C(0x9e3779b97f4a7c15);
@@ -238,17 +246,18 @@ static int open_shard(struct shard *shard)
 }
 
 /*
- * Connect and ask in this callback: libcurl's wish to be called again after 0 ms would cost a pass
- * of the loop. A transfer that has ended by that is reported in the next pass, when its caller has
- * returned.
+ * Connects and sends right away, because waiting for libcurl's 0 ms timer would cost a loop
+ * iteration. If the transfer already completes here, it is reported in the next iteration, after
+ * the caller has returned.
  */
 static void start_immediately(struct shard *shard, struct monotime now)
 {
     int running = 0;
 
     (void)curl_multi_socket_action(shard->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    /* Cannot fail: the loop already has capacity for this timer. */
     if (running < shard->transfer_count)
-        (void)loop_timer_set(shard->curl->loop, &shard->timer, now); /* it has had room before */
+        (void)loop_timer_set(shard->curl->loop, &shard->timer, now);
 }
 
 int probe_curl_loop_add(struct probe_curl_loop *curl, void *easy, struct monotime now)

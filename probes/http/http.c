@@ -12,34 +12,35 @@
 #include "probes/http/tls.h"
 #include "probes/request.h"
 
-/* By the handle, so that connections which began together do not end together. */
+/* The lifetime varies per handle, so that connections opened together do not expire together. */
 #define CONNECTION_LIFETIME_MIN_S 6L
 #define CONNECTION_LIFETIME_MAX_S 10L
 #define BUFFER_BYTES              4096L
-#define FULL_BODY_BYTES           16384 /* of a body that is searched */
+#define FULL_BODY_BYTES           16384 /* Maximum size of a body that is searched or parsed. */
 
 struct probe_http {
-    struct probe_curl_transfer transfer; /* first: libcurl hands it back */
+    /* Must be first: the completion callback casts it to this struct. */
+    struct probe_curl_transfer transfer;
     struct probe_prober *prober;
     probe_http_done_fn *on_done;
     CURL *easy;
-    struct curl_slist *headers;    /* of each request */
+    struct curl_slist *headers;    /* Headers of unsigned requests. */
     struct curl_slist *s3_headers; /* of the last S3 request */
     struct curl_slist *connect_to;
     struct probe_http_request request;
     bool connect_only;
     bool has_s3_ca; /* the last S3 request replaced the trusted CAs */
-    bool
-        last_was_plain_get; /* the last request was an anonymous GET: libcurl's options are those of one */
-    bool is_added;          /* libcurl has it */
-    bool lookup_lingering; /* stopped, but its lookup is not done */
-    bool request_queued;   /* lingering, and a new request waits for that */
-    bool looking_up;       /* the resolver was asked and has not answered */
-    bool new_connection;   /* this request has its own connection */
-    int fd;                /* the last one it opened; libcurl's */
-    bool body_truncated;   /* we cut the body */
-    bool headers_too_long; /* the headers were too long */
-    bool out_of_sockets;   /* this process could not open a socket */
+    /* The last request was an anonymous GET, and libcurl's options are still set for that. */
+    bool last_was_plain_get;
+    bool is_added;         /* The handle is added to the curl loop. */
+    bool lookup_lingering; /* The request was stopped, but its name lookup is still running. */
+    bool request_queued;   /* A new request is waiting for the lingering lookup to finish. */
+    bool looking_up;       /* A name lookup is in progress. */
+    bool new_connection;   /* This request opened a new connection instead of reusing one. */
+    int fd;                /* Most recently opened socket; owned by libcurl. */
+    bool body_truncated;   /* We stopped reading the body on purpose. */
+    bool headers_too_long; /* The headers exceeded the size limit. */
+    bool out_of_sockets;   /* This process could not open a socket. */
     struct probe_reply reply;
     char detail[CURL_ERROR_SIZE];
 };
@@ -48,7 +49,7 @@ static size_t receive_header(char *line, size_t item_size, size_t bytes, void *o
 {
     struct probe_http *const http = owner;
 
-    (void)item_size; /* is 1 */
+    (void)item_size; /* Always 1. */
     http->headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
     return http->headers_too_long ? 0 : bytes;
 }
@@ -72,7 +73,7 @@ static int begin_lookup(void *resolver, void *reserved, void *owner)
     return 0;
 }
 
-/* After the lookup, for each address that is tried. */
+/* libcurl calls this after the name lookup, once for each address that it tries. */
 static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct probe_http *const http = owner;
@@ -80,8 +81,9 @@ static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_
     (void)purpose;
     http->looking_up = false;
     http->new_connection = true;
+    /* Do not connect. Only the lookup was needed, and libcurl caches its result. */
     if (http->lookup_lingering)
-        return CURL_SOCKET_BAD; /* only the addresses were wanted: libcurl remembers them */
+        return CURL_SOCKET_BAD;
     http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     http->out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
     return http->fd;
@@ -103,7 +105,7 @@ static enum probe_transfer classify_result(const struct probe_http *http, int co
     });
 }
 
-/* Returns 0 or -ENOMEM; the list is as it was then. */
+/* Returns 0, or -ENOMEM with the list unchanged. */
 static int add_header(struct curl_slist **headers, const char *line)
 {
     struct curl_slist *const extended = curl_slist_append(*headers, line);
@@ -122,7 +124,7 @@ static void set_method(struct probe_http *http)
         curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
 }
 
-/* libcurl copies the texts; its copies are wiped when it frees them, see curl_loop. */
+/* libcurl copies the strings. The copies are wiped when they are freed; see http/curl_loop.c. */
 static CURLcode set_auth(struct probe_http *http)
 {
     static const long schemes[] = {
@@ -154,7 +156,10 @@ static void set_tls_verification(struct probe_http *http)
                      verify || http->request.is_third_party ? 2L : 0L);
 }
 
-/* Most requests are like the one before, and cost nothing here. */
+/*
+ * Sets the per-request options. Skips the work in the common case of one anonymous GET after
+ * another.
+ */
 static int set_request_options(struct probe_http *http)
 {
     const struct probe_http_request *const request = &http->request;
@@ -221,7 +226,10 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
     const bool was_lingering = http->lookup_lingering, was_queued = http->request_queued;
     enum probe_transfer result = classify_result(http, code);
 
-    /* A connection that is all that was wanted stays, to be used, until it is stopped. */
+    /*
+     * A successful connect-only transfer stays added until it is stopped, so that its connection
+     * can be used.
+     */
     if (!http->connect_only || was_lingering || result != PROBE_TRANSFER_DONE) {
         probe_curl_loop_remove(http->prober->curl, http->easy, now);
         http->is_added = false;
@@ -241,7 +249,10 @@ static int build_headers(struct probe_http *http, const struct probe_params *par
 {
     char line[sizeof("Host: ") + PROBE_HOST_BYTES];
 
-    /* Without these a registry converts the manifest to an older kind, or says there is none. */
+    /*
+     * Without these media types, a registry converts the manifest to an older format or reports it
+     * as missing.
+     */
     if (params->type == PROBE_TYPE_REGISTRY)
         return add_header(&http->headers,
                           "Accept: application/vnd.oci.image.index.v1+json, "
@@ -262,16 +273,20 @@ static long connection_lifetime_s(const struct probe_http *http)
            (long)(slot % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
 }
 
-/* Each of these only keeps a number or a pointer, or copies a short text. */
+/*
+ * Return values are ignored: each option only stores a number or a pointer, or copies a short
+ * string.
+ */
 static void set_options(struct probe_http *http)
 {
     CURL *const easy = http->easy;
 
     curl_easy_setopt(easy, CURLOPT_PRIVATE, &http->transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->detail);
-    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L); /* a renewed ca_file counts at once */
-    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT,
-                     1L); /* else a stop waits for the resolver: 9.5 s were seen */
+    /* A renewed ca_file takes effect immediately. */
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+    /* Otherwise stopping a request blocks on the resolver (9.5 s observed). */
+    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -281,7 +296,8 @@ static void set_options(struct probe_http *http)
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, BUFFER_BYTES);
     curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, connection_lifetime_s(http));
     curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, http->connect_only ? 1L : 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, http->connect_only ? 0L : 1L); /* no HTTP */
+    /* No ALPN if the connection will not carry HTTP. */
+    curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, http->connect_only ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, http);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
@@ -306,7 +322,7 @@ static int set_connect_to(struct probe_http *http, const struct probe_params *pa
                                                                                           : -ENOMEM;
 }
 
-/* Else the first bytes of a body are enough to judge it. */
+/* Other probes need only the first bytes of the body. */
 static bool needs_full_body(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_HARBOR || params->pull ||
@@ -321,7 +337,9 @@ static int setup_reply(struct probe_http *http, const struct probe_params *param
         http->reply.expected_header = params->expected.header;
     if (!needs_full_body(params))
         return 0;
-    /* With a NUL behind it, for sanitizers read to there, though REG_STARTEND sets an end. */
+    /*
+     * Add a trailing NUL, because sanitizers read up to it even though REG_STARTEND sets the end.
+     */
     http->reply.full_body = calloc(1, FULL_BODY_BYTES + 1);
     http->reply.full_body_capacity_bytes = FULL_BODY_BYTES;
     return http->reply.full_body != NULL ? 0 : -ENOMEM;
@@ -340,7 +358,7 @@ int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
     http->on_done = on_done;
     http->connect_only = params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
     http->easy = curl_easy_init();
-    *ret_http = http; /* also one that is not complete: the asker frees it */
+    *ret_http = http; /* Returned even if setup fails below; the prober frees it. */
     if (http->easy == NULL)
         return -ENOMEM;
     set_options(http);
@@ -389,7 +407,7 @@ void probe_http_stop(struct probe_http *http, struct monotime now)
     http->is_added = false;
 }
 
-/* libcurl's own word comes only after the TLS handshake. */
+/* Checks the socket directly, because libcurl reports a connection only after the TLS handshake. */
 static bool is_connected(const struct probe_http *http)
 {
     struct sockaddr_storage peer;

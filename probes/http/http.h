@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http - one request at a time to one server, over and over: HTTP, HTTPS, or only a connection.
+ * http/http - one request at a time to one server, over and over: HTTP, HTTPS, or only a connection.
  *
  * It never blocks and never follows a redirect, uses a proxy only for S3, reads headers and bodies only up to
  * a limit, and has no deadline: its caller stops a request that lasts too long. Connections are
@@ -17,14 +17,14 @@
 
 struct probe_http;
 
-/* How a request shows who asks. */
+/* Authentication method of a request. */
 enum probe_http_auth {
     PROBE_HTTP_ANONYMOUS,
     PROBE_HTTP_BASIC,
     PROBE_HTTP_BEARER,
 };
 
-/* A request; what it points to stays as it is until the request has ended or been stopped. */
+/* The strings of a request must stay valid until the request has completed or been stopped. */
 struct probe_http_request {
     const char *url;
     enum probe_http_method {
@@ -32,11 +32,11 @@ struct probe_http_request {
         PROBE_HTTP_HEAD,
     } method;
     enum probe_http_auth auth;
-    bool verify; /* the certificate, whatever tls_verify says */
-    bool
-        is_third_party; /* the server sees no certificate of ours, and must have its name in its own */
+    bool verify; /* Verify the server certificate regardless of tls_verify. */
+    /* Third-party server: send no client certificate, and always check the host name. */
+    bool is_third_party;
     const char *user, *password; /* of BASIC */
-    const char *token;           /* of BEARER */
+    const char *token;           /* For PROBE_HTTP_BEARER. */
     /* Not NULL: send `s3_request`. Of the members above only the scheme of `url` is used then. */
     const struct s3_config *s3;
     struct s3_request s3_request;
@@ -45,36 +45,39 @@ struct probe_http_request {
 typedef void probe_http_done_fn(void *prober, enum probe_transfer transfer, struct monotime now);
 
 /*
- * For the parameters of an asker, which is told when a request has ended by itself. For a tcp or
- * redis probe it only connects. Returns 0 or -ENOMEM.
+ * Creates an HTTP client for the prober's parameters. `on_done` is called when a request completes
+ * without being stopped. For a tcp or redis probe the client only connects. Returns 0 or -ENOMEM.
  */
 int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
                    struct probe_http **ret_http);
-void probe_http_free(struct probe_http *http, struct monotime now); /* NULL is fine */
+void probe_http_free(struct probe_http *http, struct monotime now); /* Accepts NULL. */
 
-/* Start a request; none is on its way. Returns 0 or a negative errno. */
+/* Starts a request; no other request may be running. Returns 0 or a negative errno. */
 int probe_http_start(struct probe_http *http, const struct probe_http_request *request,
                      struct monotime now);
 
-/* Stop it if it has not ended. Call probe_http_stage() before. */
+/* Cancels the request if it is still running. Call probe_http_stage() first. */
 void probe_http_stop(struct probe_http *http, struct monotime now);
 
 enum probe_stage probe_http_stage(const struct probe_http *http);
 const struct probe_reply *probe_http_reply(const struct probe_http *http);
 
-/* Where the answer redirects to, as a whole URL; "": nowhere. Good until the next request. */
+/* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
 const char *probe_http_location(const struct probe_http *http);
 
-/* See probe_http_tls_certificate(). */
+/* Returns the server's certificate as PEM, or NULL; see probe_http_tls_certificate(). */
 const char *probe_http_certificate(const struct probe_http *http);
 
-/* Forget a body that has a secret in it. */
+/* Wipes a response body that contains a secret. */
 void probe_http_wipe_body(struct probe_http *http);
 
-/* The connection of a redis probe, until it is stopped: for probe_curl_loop_send(). */
+/*
+ * Returns the connection of a redis probe, for probe_curl_loop_send(). Valid until the request is
+ * stopped.
+ */
 void *probe_http_connection(struct probe_http *http);
 
-/* The library's words on a request that failed; "" none. */
+/* Returns libcurl's error message for a failed request, or "". */
 const char *probe_http_detail(const struct probe_http *http);
 
 #endif

@@ -1,28 +1,34 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * target - where a redirect leads, as a client on another host sees it.
+ * http/redirect - classifies the target of a redirect from the viewpoint of a client on another
+ * host.
  *
- * Pure. Source: RFC 3986 section 3.2, RFC 6761 section 6.3.
+ * Pure. Sources: RFC 3986 section 3.2, RFC 6761 section 6.3.
  */
 #ifndef PROBES_HTTP_REDIRECT_H
 #define PROBES_HTTP_REDIRECT_H
 
 #include "probes/params.h"
 
-#define PROBE_REDIRECT_URL_BYTES 4096 /* a signature with a session's token takes half of it */
+/* A presigned URL with a session token needs about half of this. */
+#define PROBE_REDIRECT_URL_BYTES 4096
 
 struct probe_redirect {
     enum probe_redirect_kind {
-        PROBE_REDIRECT_INVALID,  /* no http(s) URL, one with a user, or one that is too long */
-        PROBE_REDIRECT_LOOPBACK, /* a node would find its own store there, a client nothing */
-        /* These two are followed. */
-        PROBE_REDIRECT_SAME_ORIGIN, /* the registry's scheme, host and port: it may see credentials */
+        PROBE_REDIRECT_INVALID, /* Not an http(s) URL, contains a user name, or is too long. */
+        /* This node would reach its own storage there, but a remote client would not. */
+        PROBE_REDIRECT_LOOPBACK,
+        /* Redirects of the following two kinds are followed. */
+        /* Same scheme, host and port as the registry, so credentials may be sent. */
+        PROBE_REDIRECT_SAME_ORIGIN,
         PROBE_REDIRECT_THIRD_PARTY,
     } kind;
-    char server[64]; /* host and port, cut; "" of NONE */
+    char server[64]; /* Host and port, possibly truncated; "" for an invalid target. */
 };
 
-/* `url` is any text. A registry that is asked at the loopback may redirect to there. */
+/*
+ * `url` may be any string. A registry that is itself probed over loopback may redirect to loopback.
+ */
 struct probe_redirect probe_redirect_classify(const struct probe_params *params, const char *url);
 
 #endif

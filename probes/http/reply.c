@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 
-/* A part of the answer; no NUL follows it. */
+/* A substring of the response; not NUL-terminated. */
 struct slice {
     const char *data;
     size_t bytes;
@@ -61,7 +61,10 @@ static void copy_value(struct slice slice, char dest[PROBE_REPLY_VALUE_BYTES])
     dest[slice.bytes] = '\0';
 }
 
-/* A whole number of at most six digits, which no quorum and no status exceeds; else 0. */
+/*
+ * Parses an integer of at most six digits, enough for any quorum or status. Returns 0 for anything
+ * else.
+ */
 static int parse_number(struct slice slice)
 {
     int value = 0;
@@ -76,7 +79,10 @@ static int parse_number(struct slice slice)
     return value;
 }
 
-/* "HTTP/1.1 200 OK": a new answer, what came before was informational. */
+/*
+ * A status line such as "HTTP/1.1 200 OK" starts a new response. Any earlier response was
+ * informational.
+ */
 static void parse_status_line(struct probe_reply *reply, struct slice line)
 {
     const size_t header_bytes = reply->header_bytes;
@@ -92,7 +98,7 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
     reply->status = parse_number((struct slice){status.data, status.bytes - line.bytes});
 }
 
-/* RFC 9110 section 5.3: several lines are one list. */
+/* Repeated header lines form one comma-separated list (RFC 9110 section 5.3). */
 static void add_challenge(struct probe_reply *reply, struct slice value)
 {
     const size_t used = strlen(reply->challenge);
@@ -105,7 +111,7 @@ static void add_challenge(struct probe_reply *reply, struct slice value)
     reply->challenge[used + comma + value.bytes] = '\0';
 }
 
-/* "null" is the one that the next write replaces. */
+/* Ignores the version "null", which the next write overwrites. */
 static void store_version(struct probe_reply *reply, struct slice value)
 {
     if (value.bytes >= sizeof(reply->version) || (value.bytes == 4 && starts_with(value, "null")))
@@ -128,7 +134,7 @@ static struct slice name_of(struct slice line)
     return (struct slice){line.data, colon};
 }
 
-/* One of several lines of that name is enough. */
+/* If the header is repeated, one matching line is enough. */
 static void match_expected_header(struct probe_reply *reply, struct slice line)
 {
     const struct slice expected = {reply->expected_header, strlen(reply->expected_header)};
@@ -156,7 +162,7 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         const char *name;
         enum { FLAG, NUMBER, STRING, CHALLENGE, VERSION } kind;
         size_t offset;
-        const char *prefix; /* of the value: then a FLAG is set */
+        const char *prefix; /* For a FLAG: the prefix that the value must have. */
     } fields[] = {
         {"docker-distribution-api-version:", FLAG, OFFSET(registry_api), "registry/2."},
         {"docker-content-digest:", FLAG, OFFSET(content_digest), ""},
@@ -245,7 +251,10 @@ bool probe_reply_add_body(struct probe_reply *reply, const char *chunk, size_t b
     return reply->body_bytes <= PROBE_REPLY_BODY_BYTES;
 }
 
-/* The text after `"code" : "`, up to its quote; of no bytes if that is not what stands here. */
+/*
+ * Returns the string that follows `"code" : "` at the start of `body`, or an empty slice if there
+ * is no match.
+ */
 static struct slice parse_code_member(struct slice body)
 {
     struct slice code;

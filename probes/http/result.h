@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http_end - whether the server, the way there or this host made a transfer of libcurl fail.
+ * http/result - classifies the result of a libcurl transfer: did the server, the network or this
+ * host fail?
  */
 #ifndef PROBES_HTTP_RESULT_H
 #define PROBES_HTTP_RESULT_H
@@ -8,13 +9,13 @@
 #include "probes/verdict/verdict.h"
 
 struct probe_http_result {
-    int code;              /* CURLcode */
-    int error;             /* errno of the connection, if there was none */
-    const char *detail;    /* libcurl's words; "" none */
-    bool has_headers;      /* of the answer, some */
-    bool headers_too_long; /* they were too long */
-    bool body_truncated;   /* we cut the body */
-    bool out_of_sockets;   /* this process could not open a socket */
+    int code;              /* A CURLcode. */
+    int error;             /* errno of a failed connect. */
+    const char *detail;    /* libcurl's error message, or "". */
+    bool has_headers;      /* At least some response headers were received. */
+    bool headers_too_long; /* The headers exceeded the size limit. */
+    bool body_truncated;   /* We stopped reading the body on purpose. */
+    bool out_of_sockets;   /* This process could not open a socket. */
 };
 
 enum probe_transfer probe_http_result_classify(const struct probe_http_result *result);

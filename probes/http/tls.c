@@ -5,9 +5,9 @@
 #include <string.h>
 
 /*
- * Without a ca_file those that libcurl was built to trust. Where it has a folder of them, as on Debian, it
- * finds one by a hash of its name there, and need not parse a bundle of a hundred and more; the RHEL family
- * has nothing but a bundle.
+ * Without a ca_file, trusts libcurl's built-in CAs. A CA directory, as on Debian, is preferred:
+ * libcurl finds a CA there by the hash of its name and need not parse a bundle of over a hundred
+ * certificates. The RHEL family has only a bundle.
  */
 static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
 {
@@ -33,7 +33,7 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
 {
     if (params->pull) {
         curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
-        /* A resumed session shows no certificate. */
+        /* A resumed TLS session does not present the certificate. */
         curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     }
     return set_trusted_cas(easy, params) ? probe_http_tls_use_client_cert(easy, params, true)
@@ -53,7 +53,7 @@ int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
                : -ENOMEM;
 }
 
-/* libcurl reads the files at each new connection, so that renewed ones are noticed. */
+/* libcurl reads the files for each new connection, so renewed certificates are picked up. */
 int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable)
 {
     const char *const key = params->key_file[0] != '\0' ? params->key_file : params->cert_file;

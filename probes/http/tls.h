@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http_tls - the certificates of a handle of libcurl: those it trusts, shows and was shown.
+ * http/tls - certificate handling of a libcurl handle: trusted CAs, client certificate and server
+ * certificate.
  */
 #ifndef PROBES_HTTP_TLS_H
 #define PROBES_HTTP_TLS_H
@@ -8,7 +9,7 @@
 #include "base/net/curl_options.h"
 #include "probes/params.h"
 
-/* Returns 0 or -ENOMEM. */
+/* Sets the TLS options of a new handle. Returns 0 or -ENOMEM. */
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
 
 /*
@@ -17,13 +18,16 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
  */
 bool probe_http_tls_is_redundant(const char *ca_file);
 
-/* Restores the trusted CAs that probe_http_tls_open() set. Returns 0 or -ENOMEM. */
+/* Restores the trusted CAs that probe_http_tls_setup() set. Returns 0 or -ENOMEM. */
 int probe_http_tls_reset(CURL *easy, const struct probe_params *params);
 
-/* Whether the next requests show the probe's own certificate. Returns 0 or -ENOMEM. */
+/* Sets whether subsequent requests present the probe's client certificate. Returns 0 or -ENOMEM. */
 int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable);
 
-/* The server's as PEM, for a probe that pulls; NULL: the last request made no handshake. */
+/*
+ * Returns the server certificate as PEM, for a probe with `pull`. NULL if the last request made no
+ * handshake.
+ */
 const char *probe_http_tls_certificate(CURL *easy);
 
 #endif

@@ -8,7 +8,7 @@
 #define IPV6_REQUEST 128
 #define IPV6_REPLY   129
 
-/* Type, code, checksum, identifier, sequence number; then data of ours. */
+/* The header holds type, code, checksum, identifier and sequence number. Our payload follows. */
 #define SEQUENCE_OFFSET 6
 #define HEADER_BYTES    8
 #define TOKEN_BYTES     8

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * echo - the ICMP echo of a ping probe, IPv4 and IPv6.
+ * prober/echo - encodes and matches the ICMP echo packets of a ping probe, for IPv4 and IPv6.
  *
- * Pure. Identifier and checksum are the kernel's on the sockets that are used. An answer must carry
- * the token of its request, a random number, so that no other host can make it up. Sources: RFC
- * 792, RFC 4443 section 4.
+ * Pure. On ping sockets the kernel fills in the identifier and the checksum. A reply must carry the
+ * random token of its request, so that no other host can forge it. Sources: RFC 792, RFC 4443
+ * section 4.
  */
 #ifndef PROBES_PROBER_ECHO_H
 #define PROBES_PROBER_ECHO_H
@@ -23,7 +23,7 @@ struct probe_echo {
 
 void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_BYTES]);
 
-/* Is it the answer to that request? Any other packet is passed over. */
+/* Returns true if the packet is the reply to this echo request. */
 bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, size_t size);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The asker of exec probes. reghad may start nothing itself, so regha-launcher runs the command.
- * Each attempt has a number; an answer to another one is too late.
+ * The prober for exec probes. reghad may not start processes, so regha-launcher runs the command.
+ * Each attempt has a serial number; a result with any other number is stale and ignored.
  */
 #include <errno.h>
 
@@ -10,7 +10,8 @@
 struct exec {
     struct probe_prober prober;
     bool is_waiting;
-    uint32_t serial; /* begins anywhere, so that no answer to a former reghad fits */
+    /* Starts at an arbitrary value, so that results for a previous reghad process do not match. */
+    uint32_t serial;
     struct probe_exec_result result;
 };
 

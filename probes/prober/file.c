@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The asker of file probes.
+ * The prober for file probes.
  *
- * A process that looks at a file of a server that is gone sleeps in the kernel and cannot even be
- * killed. So a helper process looks, one question at a time, and reghad waits for its answer as for
- * any other. It is a child of init, for its parent ends at once, so reghad need not reap it. It
- * ends when its socket is closed, at the latest when the kernel wakes it.
+ * A process that accesses a file on an unreachable file server sleeps in the kernel and cannot even
+ * be killed. A helper process therefore does the check, one request at a time, and reghad waits for
+ * the reply asynchronously. The helper is double-forked and so a child of init; reghad does not
+ * need to reap it. It exits when its socket is closed, or as soon as the kernel wakes it after
+ * that.
  *
- * Each probe makes one helper, at its first attempt. While that is stuck no second question and no
- * second helper is sent after it; the attempts end at their deadlines.
+ * Each probe starts one helper at its first attempt. While the helper is stuck, no further request
+ * is sent and no second helper is started; the attempts simply time out.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,29 +30,33 @@
 #include "probes/locator.h"
 #include "probes/prober/prober.h"
 
-#define FREE_SPACE_MIN_BYTES (1024 * 1024) /* with less a file system is full */
+/* With less free space than this, a file system counts as full. */
+#define FREE_SPACE_MIN_BYTES (1024 * 1024)
 
 struct request {
     uint32_t serial;
-    char path[PROBE_URL_BYTES]; /* ends in NUL */
+    char path[PROBE_URL_BYTES]; /* NUL-terminated. */
 };
 
 struct reply {
-    uint32_t serial; /* of the question */
+    uint32_t serial; /* Serial number of the request being answered. */
     struct probe_file_facts facts;
 };
 
 struct file {
     struct probe_prober prober;
-    struct loop_io io; /* of the helper; fd < 0: there is none */
+    struct loop_io io; /* Socket to the helper; fd < 0 if there is no helper. */
     struct request request;
-    bool helper_busy; /* the helper has a question, perhaps of a former attempt */
-    bool is_waiting;  /* an attempt waits for the answer to `question` */
+    bool helper_busy; /* The helper is working on a request, possibly from a previous attempt. */
+    bool is_waiting;  /* An attempt is waiting for the reply to `request`. */
     struct probe_file_facts facts;
     char detail[64];
 };
 
-/* A line of mountinfo, proc(5): "ID ... - TYPE SOURCE ro,...", with the superblock's options last. */
+/*
+ * Parses a line of mountinfo (proc(5)): "ID ... - TYPE SOURCE ro,...". The superblock options come
+ * last.
+ */
 static bool mountinfo_line_is_readonly(const char *line, uint64_t mount_id)
 {
     const char *p = strtoull(line, NULL, 10) == mount_id ? strstr(line, " - ") : NULL;
@@ -61,12 +66,12 @@ static bool mountinfo_line_is_readonly(const char *line, uint64_t mount_id)
     return p != NULL && strncmp(p, " ro", 3) == 0;
 }
 
-/* The file system itself, and not only this mount of it. */
+/* Returns true if the file system itself is read-only, not just this mount of it. */
 static bool is_superblock_readonly(uint64_t mount_id)
 {
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-    char bytes[4096], line[4096]; /* of a longer line the beginning */
+    char bytes[4096], line[4096]; /* Longer lines are truncated. */
     size_t used = 0;
     ssize_t length;
 
@@ -86,8 +91,8 @@ static bool is_superblock_readonly(uint64_t mount_id)
 }
 
 /*
- * In the unit of reghad (ProtectSystem=strict) each mount from the root down is read-only, though
- * the registry can write there. Then only the file system's own state counts.
+ * In reghad's unit (ProtectSystem=strict) all mounts, including the root, are read-only even where
+ * the registry can write. In that case only the state of the superblock counts.
  */
 static bool is_readonly(const struct statx *status, const struct statvfs *fs)
 {
@@ -101,8 +106,7 @@ static bool is_readonly(const struct statx *status, const struct statvfs *fs)
 }
 
 /*
- * Asks the file's server, not the cache. Whether the path is a mount point is known since Linux
- * 5.8.
+ * Queries the file server, bypassing the attribute cache. Detecting a mount point needs Linux 5.8.
  */
 static void check_path(const char *path, struct probe_file_facts *ret_facts)
 {
@@ -116,19 +120,22 @@ static void check_path(const char *path, struct probe_file_facts *ret_facts)
         return;
     }
     if (statvfs(path, &fs) == 0) {
-        /* As for who is not root; some file systems count no files. */
+        /* Use the limits for unprivileged users. Some file systems report no inode counts. */
         ret_facts->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
                              (fs.f_files > 0 && fs.f_favail == 0);
         ret_facts->is_readonly = is_readonly(&status, &fs);
     }
-    clock_gettime(CLOCK_REALTIME, &now); /* a file's times are of this clock */
+    clock_gettime(CLOCK_REALTIME, &now); /* File timestamps use the wall clock. */
     ret_facts->is_mount =
         (status.stx_attributes & status.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0;
     ret_facts->age_ns = (now.tv_sec - status.stx_mtime.tv_sec) * NS_PER_S +
                         (now.tv_nsec - (int64_t)status.stx_mtime.tv_nsec);
 }
 
-/* Only calls that are safe behind fork() in a program with threads: no memory is asked for. */
+/*
+ * Main loop of the helper. Makes only calls that are safe after fork() in a threaded program, so it
+ * allocates no memory.
+ */
 static int helper_main(void *unused)
 {
     struct request request;
@@ -146,7 +153,7 @@ static int helper_main(void *unused)
     return 0;
 }
 
-/* The socket becomes the only descriptor: no other of the parent's may stay open because of us. */
+/* Closes all descriptors except the socket, so that the helper keeps none of the parent's open. */
 static int fork_detached_helper(void *socket)
 {
     if (dup2(*(const int *)socket, STDIN_FILENO) < 0 ||
@@ -156,8 +163,8 @@ static int fork_detached_helper(void *socket)
 }
 
 /*
- * Returns its socket (SOCK_SEQPACKET: a question in, an answer out; it does not block), or a
- * negative errno.
+ * Returns a non-blocking SOCK_SEQPACKET socket to the helper (one reply per request), or a negative
+ * errno.
  */
 static int start_helper(void)
 {
@@ -167,7 +174,7 @@ static int start_helper(void)
         return -errno;
     child = process_child_start(fork_detached_helper, &fds[1]);
     close(fds[1]);
-    /* It forks and ends, so this does not last. */
+    /* The intermediate child forks and exits at once, so this wait is short. */
     r = child < 0 ? child : process_child_reap(child);
     if (r == 0 && fcntl(fds[0], F_SETFL, O_NONBLOCK) < 0)
         r = -errno;
@@ -226,7 +233,7 @@ static void handle_helper_reply(struct loop_io *io, unsigned events, struct mono
     file->helper_busy = false;
     if (!file->is_waiting)
         return;
-    /* The helper was stuck, and its answer is too old for this attempt. */
+    /* The helper was stuck, and this reply belongs to a previous attempt. */
     if (reply.serial != file->request.serial) {
         if (send_request(file) < 0)
             handle_helper_lost(file, now);

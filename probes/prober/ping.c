@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The asker of ping probes: one ICMP echo for each attempt, over a socket that needs no capability.
+ * The prober for ping probes: one ICMP echo per attempt, over an unprivileged ping socket.
  *
- * The kernel opens such sockets to the groups of net.ipv4.ping_group_range only, for IPv6 as well;
- * to others the probe says so. Source: icmp(7).
+ * The kernel allows ping sockets only for the groups in net.ipv4.ping_group_range, which also
+ * applies to IPv6. If reghad is in none of them, the probe reports that. Source: icmp(7).
  *
- * A host that drops pings answers ARP all the same, so of IPv4 the kernel's table of neighbours is
- * looked at, too. Netlink would say more, and also of IPv6, but waits while devices are taken down.
+ * A host that drops pings still answers ARP, so for IPv4 the kernel's neighbour table is checked as
+ * well. Netlink would give more detail and cover IPv6, but it blocks while devices are being
+ * removed.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -28,23 +29,26 @@
 #include "probes/prober/prober.h"
 #include "probes/transfer.h"
 
-#define DATAGRAM_BYTES 512 /* of an answer; what is longer is none of ours */
-#define DATAGRAMS_MAX  16  /* read in one callback */
+#define DATAGRAM_BYTES 512 /* Receive buffer size. A longer packet is not a reply to our request. */
+#define DATAGRAMS_MAX  16  /* Maximum number read in one callback. */
 
-/* So long after an echo silence counts at once; then ARP may say that the target is there. */
+/*
+ * For this long after an echo reply, a missing reply is a failure. Afterwards an ARP entry
+ * suffices.
+ */
 #define ECHO_EXPECTED_NS (60 * NS_PER_S)
 
-/* Not /proc/net: a service may see nothing of /proc but processes. */
+/* Not /proc/net, because a sandboxed service may see only the process directories in /proc. */
 #define ARP_TABLE "/proc/self/net/arp"
 
 struct ping {
     struct probe_prober prober;
-    struct in_addr target;      /* of IPv4 */
-    struct monotime started;    /* this attempt */
-    struct monotime last_reply; /* the last echo that came back; 0: none */
-    struct loop_io io;          /* fd < 0: none */
+    struct in_addr target;      /* Set for IPv4 only. */
+    struct monotime started;    /* Start of this attempt. */
+    struct monotime last_reply; /* Time of the last echo reply; 0 if none. */
+    struct loop_io io;          /* The ping socket; fd < 0 if closed. */
     struct probe_echo echo;
-    enum probe_transfer start_error; /* the result, if the attempt could not begin */
+    enum probe_transfer start_error; /* Result to report if the attempt could not be started. */
     char detail[128];
 };
 
@@ -57,7 +61,7 @@ static void close_socket(struct ping *ping)
     ping->io.fd = -1;
 }
 
-/* A late answer to a former request is read and forgotten. */
+/* Late replies to previous requests are read and discarded. */
 static void handle_socket(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct ping *const ping = io->owner;
@@ -70,7 +74,7 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
         if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
             return;
         if (bytes < 0) {
-            /* An ICMP error from a router, or there is no route. */
+            /* A router sent an ICMP error, or there is no route. */
             const enum probe_transfer transfer = probe_transfer_from_errno(errno);
 
             snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(errno));
@@ -87,7 +91,7 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
     }
 }
 
-/* Never asks a name server. Returns 0 or a negative errno. */
+/* Parses the numeric address without using DNS. Returns 0 or a negative errno. */
 static int parse_address(const struct probe_params *params, struct sockaddr_storage *ret_address,
                          socklen_t *ret_bytes)
 {
@@ -97,14 +101,14 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
 
     probe_locator_host(params, host);
     if (getaddrinfo(host, NULL, &hints, &found) != 0)
-        return -ENODEV; /* of a checked address most likely the interface is missing */
+        return -ENODEV; /* The address was validated, so most likely its interface is missing. */
     memcpy(ret_address, found->ai_addr, found->ai_addrlen);
     *ret_bytes = found->ai_addrlen;
     freeaddrinfo(found);
     return 0;
 }
 
-/* Errors that routers send back are wanted; of other packets of ICMPv6 none is. */
+/* Makes the socket report ICMP errors that routers send back. */
 static void enable_icmp_errors(int fd, bool is_ipv6)
 {
     const int enable = 1;
@@ -128,7 +132,7 @@ static int open_socket(bool is_ipv6)
     return fd;
 }
 
-/* Half a sentence for why nothing could be asked. Returns `code`. */
+/* Stores a sentence fragment that explains why no request could be sent. Returns `code`. */
 static int set_error_detail(struct ping *ping, int code)
 {
     if (code == -EACCES || code == -EPERM)
@@ -147,7 +151,7 @@ static int send_echo(struct ping *ping, int fd, const struct sockaddr_storage *a
     uint8_t request[PROBE_ECHO_BYTES];
 
     probe_echo_encode(&ping->echo, request);
-    /* A connected socket reports errors, and receives from its target only. */
+    /* A connected socket reports errors and receives only from its target. */
     if (connect(fd, (const struct sockaddr *)address, bytes) < 0 ||
         send(fd, request, sizeof(request), 0) < 0)
         return -errno;
@@ -177,7 +181,8 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
         return set_error_detail(ping, fd);
     r = send_echo(ping, fd, &address, bytes);
     if (r < 0) {
-        ping->start_error = probe_transfer_from_errno(-r); /* no route is an answer, too */
+        /* A missing route is a probe result, not a local error. */
+        ping->start_error = probe_transfer_from_errno(-r);
         return set_error_detail(ping, r);
     }
     ping->io.fd = fd;
@@ -191,9 +196,9 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
 }
 
 /*
- * Whether the kernel has the hardware address of a neighbour. It forgets one that does not answer
- * ARP within a minute. Hosts behind a router are not in the table, and entries made by hand do not
- * count.
+ * Returns true if the kernel has a complete ARP entry for the address. The kernel drops a neighbour
+ * that does not answer ARP within a minute. Hosts behind a router are not in the table, and static
+ * entries do not count.
  */
 static bool has_arp_entry(struct in_addr address)
 {
@@ -210,7 +215,7 @@ static bool has_arp_entry(struct in_addr address)
                    flags == ATF_COM;
     }
     if (table != NULL)
-        (void)fclose(table); /* only read */
+        (void)fclose(table); /* Read-only stream: a close error loses nothing. */
     return is_known;
 }
 
@@ -221,7 +226,9 @@ static void ping_report(const struct probe_prober *prober, struct probe_facts *f
                                 monotime_since(ping->last_reply, ping->started) < ECHO_EXPECTED_NS;
 
     facts->stage = PROBE_STAGE_ECHO;
-    /* Without an echo on its way the kernel asks no neighbour, and its table is old. */
+    /*
+     * If no echo request was sent, the kernel sent no ARP request either, and its table is stale.
+     */
     facts->answers_arp = facts->transfer != PROBE_TRANSFER_DONE &&
                          facts->transfer != PROBE_TRANSFER_LOCAL_ERROR && !ping->echo.is_ipv6 &&
                          !reply_expected && has_arp_entry(ping->target);
@@ -242,7 +249,7 @@ static int ping_open(struct probe_prober *prober)
 
     ping->io =
         (struct loop_io){.name = "probe echo", .fd = -1, .handle = handle_socket, .owner = ping};
-    /* Without it the token is 0, and the sequence number alone tells answers apart. */
+    /* If this fails, the token stays 0 and only the sequence number identifies replies. */
     (void)!getrandom(&ping->echo.token, sizeof(ping->echo.token), GRND_NONBLOCK);
     return 0;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * asker - how a probe puts its question: over HTTP, by an ICMP echo, to a Redis, to a helper
- * process.
+ * prober/prober - the transport of a probe: HTTP, ICMP echo, Redis or a helper process.
  *
- * The set makes an asker for each probe and owns it; it has the table of which type asks how. An
- * asker does one step of an attempt at a time and never blocks. It has no deadline: the set stops a
- * step that lasts too long. The answer to a step goes into the facts that the verdict is made from.
+ * The probe set creates and owns one prober per probe, and maps each probe type to its operations.
+ * An attempt consists of one or more steps (requests). A prober runs one step at a time and never
+ * blocks. It has no timeout of its own: the set stops a step that takes too long. The result of a
+ * step is reported in struct probe_facts, from which the verdict is computed.
  */
 #ifndef PROBES_PROBER_PROBER_H
 #define PROBES_PROBER_PROBER_H
@@ -13,41 +13,52 @@
 #include "probes/http/curl_loop.h"
 #include "probes/verdict/verdict.h"
 
-/* First member of the struct that each kind keeps its own state in. */
+/*
+ * Common part of all probers. Each implementation embeds it as the first member of its own struct.
+ */
 struct probe_prober {
     const struct probe_prober_ops *ops;
-    const struct probe_params *params; /* without mistake */
+    const struct probe_params *params; /* Already validated. */
     struct loop *loop;
     struct probe_curl_loop *curl;
     const struct probe_exec_runner *exec_runner;
     const struct probe_key_source *key_source;
-    /* Call it when a step has ended by itself; another one may be started within. */
+    /*
+     * The prober calls this when a step completes without being stopped. The callback may start the
+     * next step.
+     */
     void (*on_step_done)(void *owner, enum probe_transfer transfer, struct monotime now);
     void *owner;
 };
 
 struct probe_prober_ops {
-    size_t size_bytes; /* of its own struct, which is zeroed */
-    /* NULL: nothing to do. Returns 0 or -ENOMEM; close() follows then. */
+    size_t size_bytes; /* Size of the implementation's struct, which is allocated zeroed. */
+    /* Optional initialization. Returns 0 or -ENOMEM; close() is called after a failure, too. */
     int (*open)(struct probe_prober *prober);
     /*
-     * Begin a step; none is on its way. Returns 0 or a negative errno, which says nothing of the
-     * other side (PROBE_TRANSFER_OURS) unless tell() knows better.
+     * Starts a step; no other step may be running. Returns 0 or a negative errno. An error counts
+     * as a local one (PROBE_TRANSFER_LOCAL_ERROR) unless report() overrides that.
      */
     int (*start)(struct probe_prober *prober, unsigned step, struct monotime now);
-    /* Fill in stage, detail and what was answered, as far as it came. Call it before stop(). */
+    /*
+     * Fills in the stage, the error detail and the response received so far. Call it before stop().
+     */
     void (*report)(const struct probe_prober *prober, struct probe_facts *facts);
-    /* Stop the step if it has not ended. */
+    /* Cancels the step if it is still running. */
     void (*stop)(struct probe_prober *prober, struct monotime now);
-    void (*close)(struct probe_prober *prober, struct monotime now); /* NULL: stop() is enough */
-    void (*reload)(
-        struct probe_prober *prober); /* a reload: read secrets anew. NULL: it has none */
+    /* Releases resources. NULL if stop() is sufficient. */
+    void (*close)(struct probe_prober *prober, struct monotime now);
+    /* Rereads secrets on a configuration reload. NULL if there are none. */
+    void (*reload)(struct probe_prober *prober);
 };
 
 extern const struct probe_prober_ops probe_exec_ops, probe_file_ops, probe_ping_ops,
     probe_redis_ops, probe_web_ops;
 
-/* Only for an exec probe: how attempt `serial` ended, and the one that is under way (0: none). */
+/*
+ * Exec probes only: deliver the result of attempt `serial`, and get the serial number of the
+ * running attempt (0 if none).
+ */
 void probe_exec_handle_result(struct probe_prober *prober, uint32_t serial,
                               const struct probe_exec_result *result, struct monotime now);
 uint32_t probe_exec_serial(const struct probe_prober *prober);

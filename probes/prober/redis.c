@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The asker of redis probes: connects, proves who asks if it has credentials, and sends PING.
+ * The prober for redis probes: connects, sends AUTH if credentials are configured, and sends PING.
  *
- * A connection for each attempt, for that new ones are taken is part of the question. libcurl makes
- * it, so names are resolved as for every other probe. A user without a name of their own is
- * "default" since Redis 6. Source: Redis commands AUTH and PING.
+ * Each attempt opens a new connection, because accepting connections is part of the check. libcurl
+ * makes the connection, so names are resolved as for all other probes. Since Redis 6 the unnamed
+ * user is called "default". Source: the Redis commands AUTH and PING.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -23,12 +23,12 @@
 struct redis {
     struct probe_prober prober;
     struct probe_http *http;
-    struct loop_io io; /* watched while an answer is waited for */
+    struct loop_io io; /* Watched while waiting for the reply. */
     bool request_sent;
     bool has_credential;
     struct probe_credential credential;
     struct probe_redis_reply reply;
-    char credential_error[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
+    char credential_error[PROBE_TEXT_BYTES]; /* Why the credentials could not be read, or "". */
     char url[PROBE_REQUEST_BYTES];
 };
 
@@ -38,7 +38,9 @@ static void finish_step(struct redis *redis, enum probe_transfer transfer, struc
     redis->prober.on_step_done(redis->prober.owner, transfer, now);
 }
 
-/* Until nothing is left: the socket is not readable for bytes that TLS has read already. */
+/*
+ * Reads until EAGAIN, because data that TLS has already buffered does not make the socket readable.
+ */
 static void handle_reply(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct redis *const redis = io->owner;
@@ -64,8 +66,8 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
 }
 
 /*
- * Both at once: the answers come in order, and after a refused AUTH the second is not read. Before
- * version 6 there was no other user than "default", and AUTH took a password alone, as it still does.
+ * Pipelines AUTH and PING. Replies arrive in order, and the second one is not read if AUTH fails.
+ * For the user "default" only the password is sent, because that form also works before Redis 6.
  */
 static size_t format_request(const struct redis *redis, char request[REQUEST_BYTES])
 {
@@ -97,7 +99,7 @@ static int send_request(struct redis *redis)
     return r;
 }
 
-/* It is connected, or will not be. */
+/* Called when the connect has succeeded or failed. */
 static void handle_connected(void *owner, enum probe_transfer transfer, struct monotime now)
 {
     struct redis *const redis = owner;
@@ -153,7 +155,10 @@ static void redis_close(struct probe_prober *prober, struct monotime now)
     probe_credential_wipe(&redis->credential);
 }
 
-/* Without the secret the answer would be the one that a client without credentials gets. */
+/*
+ * If the secret is unreadable the probe does not run, because it would only get the reply for an
+ * anonymous client.
+ */
 static void redis_reload(struct probe_prober *prober)
 {
     struct redis *const redis = (struct redis *)prober;

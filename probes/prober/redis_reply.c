@@ -24,7 +24,7 @@ static bool parse_type_byte(struct probe_redis_reply *reply, char type_byte)
     return type_byte == '+' || type_byte == '-';
 }
 
-/* Returns false for what cannot be in a line. */
+/* Returns false if the byte is not valid at this point of a line. */
 static bool append_byte(struct probe_redis_reply *reply, char byte)
 {
     if (reply->seen_cr || ++reply->line_bytes > PROBE_REDIS_LINE_BYTES)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The asker of all types that speak HTTP: which step with which method and proof, and what its body
- * shows.
+ * The prober for all HTTP-based probe types. It selects the URL, method and authentication of each
+ * step, and inspects the response body.
  *
- * It holds the credentials that the parameters name, and a registry's token as long as that is
- * good. Both are wiped when they are not needed any more.
+ * It holds the configured credentials, and a registry's bearer token while that is valid. Both are
+ * wiped when they are no longer needed.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,7 +19,7 @@
 #include "probes/http/http.h"
 #include "probes/request.h"
 
-/* A token is renewed when this part of its life is left. */
+/* A token is renewed when 1/RENEWAL_DIVISOR of its lifetime is left. */
 #define RENEWAL_DIVISOR 5
 
 struct token {
@@ -32,19 +32,20 @@ struct token {
 struct web {
     struct probe_prober prober;
     struct probe_http *main_http;
-    struct probe_http
-        *aux_http;           /* for tokens and redirects: their names may hang in the resolver */
-    struct probe_http *http; /* the one of this step */
+    /* Separate client for token servers and redirect targets, whose name lookups may hang. */
+    struct probe_http *aux_http;
+    struct probe_http *http; /* The client used by the current step. */
     unsigned step;
     struct monotime attempt_started;
     struct probe_web_facts facts;
-    struct probe_credential credential; /* if `known.access` is HELD */
-    struct token *token;                /* NULL: the parameters have no use for one */
-    char *location;                     /* of the last redirect; NULL: the probe does not pull */
-    struct probe_bucket_state *s3;      /* NULL: not an s3 probe */
+    /* Valid if facts.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
+    struct probe_credential credential;
+    struct token *token;           /* NULL if this probe never needs a token. */
+    char *location;                /* URL of the last redirect; NULL if the probe does not pull. */
+    struct probe_bucket_state *s3; /* NULL: not an s3 probe */
     bool has_pattern;
     regex_t pattern;
-    char setup_error[PROBE_TEXT_BYTES]; /* regha cannot ask; "" otherwise */
+    char setup_error[PROBE_TEXT_BYTES]; /* Why the probe cannot run, or "". */
     char url[PROBE_REQUEST_BYTES];
 };
 
@@ -70,11 +71,11 @@ static void parse_token(struct web *web, const struct probe_reply *reply)
     if (reply->status != 200 || probe_reply_is_truncated(reply) ||
         !probe_json_token(reply->full_body, reply->full_body_bytes, token->text, &lifetime_s))
         return;
-    /* From before the question, for the server counts from its answer. */
+    /* Count from the time of the request to be safe; the server counts from its response. */
     token->expires_at = monotime_add(token->requested_at, lifetime_s * NS_PER_S);
     token->renew_at = monotime_add(token->requested_at,
                                    lifetime_s * NS_PER_S / RENEWAL_DIVISOR * (RENEWAL_DIVISOR - 1));
-    /* One that is over when it arrives can still be tried, once. */
+    /* Even a token that has expired on arrival is tried once. */
     web->facts.token = PROBE_WEB_TOKEN_VALID;
 }
 
@@ -112,7 +113,7 @@ static enum probe_web_body check_page_body(struct web *web, const struct probe_r
 
     if (web->has_pattern)
         body = match_pattern(web, reply);
-    /* The part that is missing may have it. */
+    /* The match may be in the part that was cut off. */
     if (is_truncated && (body == PROBE_WEB_BODY_DIFFERS || expected->json[0] != '\0'))
         return PROBE_WEB_BODY_TOO_LONG;
     if (body != PROBE_WEB_BODY_MATCHES || expected->json[0] == '\0')
@@ -130,8 +131,8 @@ static enum probe_web_body check_harbor_body(struct web *web, const struct probe
 }
 
 /*
- * Looked at after the handshake, for a registry logs each one that is broken off. A probe that knows
- * only an address cannot tell which name leads clients there, so any name will do.
+ * Checks the host name after the handshake, because a registry logs every aborted handshake. A
+ * probe that has only an IP address cannot know the name that clients use, so any name is accepted.
  */
 static void check_certificate_name(struct web *web)
 {
@@ -179,7 +180,10 @@ static void inspect_pull_response(struct web *web, const struct probe_reply *rep
     }
 }
 
-/* Tokens, patterns and JSON need libraries, which the pure verdict cannot call. */
+/*
+ * Extracts facts from the response. Tokens, patterns and JSON need libraries that the pure verdict
+ * code may not call.
+ */
 static void inspect_response(struct web *web, struct monotime now)
 {
     const struct probe_reply *const reply = probe_http_reply(web->http);
@@ -231,7 +235,10 @@ static void prepare_token_request(struct web *web, bool was_rejected, struct mon
     web->token->requested_at = now;
 }
 
-/* /v2/ is asked without credentials: of a password file each proof costs the registry a bcrypt. */
+/*
+ * /v2/ is requested anonymously, because with htpasswd each authentication costs the registry a
+ * bcrypt computation.
+ */
 static enum probe_http_auth auth_of(const struct web *web)
 {
     const uint8_t type = web->prober.params->type;
@@ -269,8 +276,9 @@ static int read_secret(struct web *web, struct err *err)
 }
 
 /*
- * Without its credentials a store or a web page is not asked at all; a registry can still prove
- * that it is one. Credentials that cannot be read any more stay as they were.
+ * Rereads the credentials. Without them, s3 and http probes do not run at all, while a registry
+ * probe can still verify that the server is a registry. If the credentials have become unreadable,
+ * the old ones are kept.
  */
 static void web_reload(struct probe_prober *prober)
 {
@@ -302,7 +310,10 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
     web->step = step;
     web->http = step == PROBE_REQUEST_TOKEN || step == PROBE_REQUEST_REDIRECT ? web->aux_http
                                                                               : web->main_http;
-    /* A registry gets other keys with a bundle, also while no settings can be applied. */
+    /*
+     * Look up the keys at each attempt: a new bundle can change them even while no settings can be
+     * applied.
+     */
     if (step == PROBE_REQUEST_PING && prober->params->keys_of[0] != '\0')
         web_reload(prober);
     if (step == PROBE_REQUEST_PING) {
@@ -318,7 +329,8 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
         if (!probe_request_token_url(prober->params, &web->facts.challenge, web->url))
             return -ENAMETOOLONG;
         /*
-         * Without tls_verify the registry alone is trusted unseen, not every server that it names.
+         * Turning tls_verify off applies only to the registry itself, not to other servers that it
+         * names.
          */
         request.verify = !probe_request_is_same_server(prober->params, web->url);
     } else if (step == PROBE_REQUEST_REDIRECT) {

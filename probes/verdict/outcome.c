@@ -89,7 +89,7 @@ void probe_outcome_add_wrong_server(struct probe_verdict *verdict, const struct 
         probe_outcome_add(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
     if (reply->is_html)
         probe_outcome_add(verdict, " with a web page");
-    /* The words of Go's net/http, which MinIO and registries are made with. */
+    /* This message comes from Go's net/http, which MinIO and registries use. */
     if (probe_reply_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
         probe_outcome_add(verdict, ", which wants https");
     probe_outcome_add(verdict, ", not %s", expected);

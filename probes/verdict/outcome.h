@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * outcome - gives a verdict its outcome and its sentence.
+ * verdict/outcome - gives a verdict its outcome and its sentence.
  *
  * Pure. Formats are those of printf(); what they give is added to the sentence. The
  * first three end a judgement, and return true for judges to return.
@@ -33,11 +33,11 @@ __attribute__((format(printf, 3, 4))) bool probe_outcome_unknown(struct probe_ve
 __attribute__((format(printf, 2, 3))) void probe_outcome_add(struct probe_verdict *verdict,
                                                              const char *format, ...);
 
-/* Tell what was found: something else than `expected` answers there. */
+/* Appends a description of a response that comes from another kind of server than `expected`. */
 void probe_outcome_add_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
                                     const char *expected);
 
-/* The same, as a failure. */
+/* Like probe_outcome_add_wrong_server(), but also finishes the verdict as a failure. */
 bool probe_outcome_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
                                 const char *expected);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The answer to one plain request: of an http or a harbor probe. */
+/* Evaluates the probes that request a single HTTP page: http and harbor. */
 #include "probes/verdict/facts.h"
 #include "probes/verdict/outcome.h"
 
@@ -23,7 +23,7 @@ static bool is_status_accepted(const struct probe_params *params, int status)
     return false;
 }
 
-/* "200 to 299 or 401" */
+/* Reports an unexpected status and lists the accepted ones, such as "200 to 299 or 401". */
 static bool fail_with_status(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_params *const params = facts->params;
@@ -86,7 +86,7 @@ bool probe_verdict_page_http(const struct probe_facts *facts, struct probe_verdi
     return evaluate_body(facts, verdict);
 }
 
-/* Harbor's health is always 200: its components say how it is. */
+/* Harbor's health endpoint always returns 200; the real state is in its list of components. */
 bool probe_verdict_page_harbor(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const enum probe_web_body body = facts->web != NULL ? facts->web->body : PROBE_WEB_BODY_NO_JSON;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers without HTTP: of a Redis, an address, a port, a file system, a command. */
+/* Evaluates the non-HTTP probes: tcp, ping, redis, file and exec. */
 #include <errno.h>
 
 #include "probes/prober/redis_reply.h"
@@ -21,8 +21,8 @@ bool probe_verdict_plain_ping(const struct probe_facts *facts, struct probe_verd
 }
 
 /*
- * Some servers repeat in an error what they were sent, the password with it: of an answer to AUTH
- * only the error's name is shown.
+ * Some servers echo the command in an error, including the password. For a reply to AUTH, only the
+ * error's name is therefore shown.
  */
 static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
 {
@@ -36,7 +36,10 @@ static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_
     probe_outcome_add(verdict, "\"%s\"", probe_outcome_sanitize(name).text);
 }
 
-/* A server that is loading, or whose master is gone, answers PING by an error that says so. */
+/*
+ * A server that is loading, or has lost its master, replies to PING with an error that names the
+ * cause.
+ */
 bool probe_verdict_plain_redis(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_redis_reply *const reply = facts->redis;
@@ -49,7 +52,10 @@ bool probe_verdict_plain_redis(const struct probe_facts *facts, struct probe_ver
         probe_outcome_add(verdict,
                           needs_auth ? "asks for credentials: " : "refuses the credentials: ");
     add_redis_reply(reply, verdict);
-    /* Our credentials are missing, wrong or too weak: clients with the right ones may be served. */
+    /*
+     * Our credentials are missing, wrong or lack permissions. Clients with the right ones may still
+     * be served.
+     */
     if (needs_auth ||
         (reply->is_error &&
          (probe_redis_reply_is(reply, "WRONGPASS") || probe_redis_reply_is(reply, "NOPERM") ||
@@ -104,7 +110,7 @@ static bool evaluate_file_error(const struct probe_facts *facts, struct probe_ve
         "");
 }
 
-/* A file that is there can be read. */
+/* Checks for free space and writability. The path exists, so the storage counts as readable. */
 static bool evaluate_free_space(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_file_facts *const file = facts->file;
@@ -150,8 +156,8 @@ static void add_output(const struct probe_exec_result *result, struct probe_verd
 }
 
 /*
- * Status 0 is up, any other one down; but by 126 and 127 a shell or env(1) says that it could not
- * run the program, which tells nothing of what was to be probed.
+ * Status 0 is a success and any other a failure. The exceptions are 126 and 127, by which a shell
+ * or env(1) reports that it could not run the program; they prove nothing about the target.
  */
 static bool evaluate_exit_status(const struct probe_facts *facts, struct probe_verdict *verdict)
 {

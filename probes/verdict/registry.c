@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The answers of a registry: /v2/, a token where it wants one, the read, its debug server's health.
+ * Evaluates the steps of a registry probe: /v2/, a token if required, the read, and the debug
+ * server's health.
  *
  * Source: the distribution specification, "Determining Support", "Pulling manifests", "Token
  * Authentication".
@@ -12,21 +13,22 @@
 #include "probes/verdict/outcome.h"
 
 /*
- * The steps of a pull behind its first manifest: an image of an index, a blob, its redirects.
+ * Evaluates the steps of a pull after the first manifest: an image of an index, a blob, and its
+ * redirects.
  *
- * A failure is only what every client meets. Clients may have other routes and name servers than
- * this node, and pull other images: an obstacle that they may be spared is named in a success.
- * Source: the distribution specification, "Pulling blobs".
+ * Only a problem that every client would hit is a failure. Clients may have other routes and name
+ * servers than this node, and pull other images. A blocker that may not affect them is therefore
+ * reported in a successful verdict. Source: the distribution specification, "Pulling blobs".
  */
 
-#define REDIRECTS_MAX 10 /* as Go's client, which container engines use */
+#define REDIRECTS_MAX 10 /* The limit of Go's HTTP client, which container engines use. */
 
 static bool is_redirect(int status)
 {
     return (status >= 301 && status <= 303) || status == 307 || status == 308;
 }
 
-/* Only the server of a redirect is shown: its query is a signature. */
+/* Shows only the server of a redirect, because its query string contains a signature. */
 static void add_blocker(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (facts->web->redirect.server[0] != '\0') {
@@ -58,7 +60,10 @@ static bool evaluate_redirect(const struct probe_facts *facts, struct probe_verd
     return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "that is the client itself");
 }
 
-/* A store may deny access by the address that asks, and one image may have lost a blob. */
+/*
+ * AccessDenied and NoSuchKey need not affect all clients: the storage may deny access by source
+ * address, and a single image may have lost a blob.
+ */
 static bool evaluate_error_response(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     char code[PROBE_REPLY_VALUE_BYTES];
@@ -88,7 +93,10 @@ static bool evaluate_no_response(const struct probe_facts *facts, struct probe_v
         verdict, "%s", probe_outcome_sanitize(facts->detail[0] ? facts->detail : "no answer").text);
 }
 
-/* For a registry probe that pulls: after its read, after each further step, and on its verdict. */
+/*
+ * For a registry probe with `pull`: called after the read, after each further step, and on the
+ * final verdict.
+ */
 static bool probe_verdict_pull_begin(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const enum probe_json_part part = facts->web->part;
@@ -145,7 +153,7 @@ static const struct probe_web_facts *web_facts_of(const struct probe_facts *fact
     return facts->web != NULL ? facts->web : &no_facts;
 }
 
-/* It is a registry, and answers; its storage was not tested. */
+/* Finishes with a shallow success: the registry responds, but its storage was not tested. */
 static bool succeed_shallow(struct probe_verdict *verdict, const char *reason)
 {
     verdict->shallow = true;
@@ -158,7 +166,7 @@ static bool continue_with(struct probe_verdict *verdict, enum probe_request_step
     return false;
 }
 
-/* "200 in 2 ms", and the error that the body names. */
+/* Appends, for example, "200 in 2 ms", and the error code from the body. */
 static void add_response(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     char code[PROBE_REPLY_VALUE_BYTES];
@@ -170,8 +178,9 @@ static void add_response(const struct probe_facts *facts, struct probe_verdict *
 }
 
 /*
- * An error of its own says that it is there, and that what it needs is not: its storage, or, where
- * /v2/ fails, what its health checks look at. One of a proxy before it does not.
+ * A 5xx with a registry error code shows that the registry runs but a dependency fails: its storage
+ * or, for /v2/, something that its health checks cover. An error from a proxy in front of it does
+ * not show that.
  */
 static bool fail_with_status(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
@@ -200,7 +209,10 @@ static bool evaluate_bearer_challenge(const struct probe_facts *facts,
     return succeed_shallow(verdict, error);
 }
 
-/* 401 of /v2/: how to go on depends on what it asks for, and what we have. */
+/*
+ * Handles a 401 from /v2/. The next step depends on the challenge and on the credentials that we
+ * have.
+ */
 static bool evaluate_challenge(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_web_facts *const web = web_facts_of(facts);
@@ -236,7 +248,7 @@ static bool evaluate_version_check(const struct probe_facts *facts, struct probe
                                 : fail_with_status(facts, verdict);
 }
 
-/* No token: whatever the token server does is not the registry's fault. */
+/* The token request failed. A problem with the token server is not the registry's fault. */
 static bool evaluate_failed_token_request(const struct probe_facts *facts,
                                           struct probe_verdict *verdict)
 {
@@ -251,18 +263,21 @@ static bool evaluate_failed_token_request(const struct probe_facts *facts,
 }
 
 /*
- * A token that is still good, though due for renewal, serves as well; but no time is left after a
- * timeout.
+ * If the renewal fails, a token that is still valid is used. After a timeout, however, no time is
+ * left for the read.
  */
 static bool evaluate_token(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_web_facts *const web = web_facts_of(facts);
     const int status = facts->reply->status;
 
-    verdict->responded = true; /* the registry has */
+    verdict->responded = true; /* The registry itself has responded. */
     if (facts->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
         return continue_with(verdict, PROBE_REQUEST_READ);
-    /* Clients have their own authorities and passwords. */
+    /*
+     * TLS errors and rejected credentials are not blockers, because clients have their own CAs and
+     * passwords.
+     */
     if (facts->params->pull && facts->transfer != PROBE_TRANSFER_TLS &&
         facts->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
         (facts->transfer != PROBE_TRANSFER_DONE || status >= 500))
@@ -279,7 +294,10 @@ static bool evaluate_auth_failure(const struct probe_facts *facts, struct probe_
 {
     const struct probe_web_facts *const web = web_facts_of(facts);
 
-    /* A token that was good may have been taken back, or the registry's keys are new. */
+    /*
+     * Get a new token: the cached one may have been revoked, or the registry's keys may have
+     * changed.
+     */
     if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
         web->challenge.scheme == PROBE_SCHEME_BEARER && !web->token_requested)
         return continue_with(verdict, PROBE_REQUEST_TOKEN);
@@ -291,9 +309,10 @@ static bool evaluate_auth_failure(const struct probe_facts *facts, struct probe_
 }
 
 /*
- * The registry has asked its storage: it found what is read, or says by its own error that there is
- * none. A blob may be had from the storage itself (307), which the registry found it in before it
- * says so. The answer to HEAD has no body, but a header shows that it is the registry's.
+ * Returns true if the response proves that the registry queried its storage: it found the object,
+ * or reports with its own error code that there is none. A 307 for a blob also counts, because the
+ * registry looks the blob up before it redirects. A response to HEAD has no body, so a header must
+ * identify the registry.
  */
 static bool storage_was_queried(const struct probe_facts *facts)
 {
@@ -305,7 +324,7 @@ static bool storage_was_queried(const struct probe_facts *facts)
         return reply->registry_api || reply->content_digest;
     if (reply->status != 404 || is_blob)
         return reply->status == 404 && reply->registry_api;
-    /* The last one is Harbor's, which has looked for the project in its database. */
+    /* NOT_FOUND comes from Harbor, after it has looked up the project in its database. */
     return probe_reply_error_code(reply, code) &&
            (strcmp(code, "MANIFEST_UNKNOWN") == 0 || strcmp(code, "NAME_UNKNOWN") == 0 ||
             strcmp(code, "NOT_FOUND") == 0);
@@ -333,7 +352,7 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
     return fail_with_status(facts, verdict);
 }
 
-/* 200 and {}, or 503 and {"CHECK":"ERROR"}. */
+/* /debug/health returns 200 with {}, or 503 with {"CHECK":"ERROR"}. */
 static bool evaluate_debug_health(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (facts->reply->status == 200 && facts->params->pull)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The answers of an object store: to a read from a bucket and a write to it, and MinIO's health.
+ * Evaluates the object storage probes: reading from and writing to a bucket, and MinIO's health
+ * endpoints.
  *
- * A store that answers that there is no such object has been asked and is readable. A write that
- * times out is UNKNOWN: one silent peer delays all writes of a MinIO that is well otherwise.
- * Sources: the S3 API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's rgw_common.cc.
+ * A "no such key" error proves that the storage is readable. A write that times out is UNKNOWN,
+ * because one unreachable peer delays all writes of an otherwise healthy MinIO. Sources: the S3
+ * API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's rgw_common.cc.
  */
 #include <string.h>
 
@@ -14,7 +15,7 @@
 #include "probes/verdict/facts.h"
 #include "probes/verdict/outcome.h"
 
-/* Error codes in words. */
+/* Explanations of S3 error codes. */
 static const struct {
     const char *code, *description;
 } meanings[] = {
@@ -41,7 +42,7 @@ static const struct {
     {"PermanentRedirect", "the bucket is in another region"},
 };
 
-/* A code may be cut to the room it has. */
+/* A code that fills its buffer may be truncated, so it is also matched as a prefix. */
 static const char *meaning_of(const char *code)
 {
     for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
@@ -51,7 +52,7 @@ static const char *meaning_of(const char *code)
     return "";
 }
 
-/* In the body, or, of an answer to HEAD from MinIO, in a header. */
+/* The error code is in the body or, in MinIO's response to HEAD, in a header. */
 static const char *error_code_of(const struct probe_reply *reply,
                                  char code[PROBE_REPLY_VALUE_BYTES])
 {
@@ -70,7 +71,10 @@ static void add_code(struct probe_verdict *verdict, const char *code)
         probe_outcome_add(verdict, ": %s", meaning);
 }
 
-/* Asked and answered: also that it is not there. HEAD has no body to say which of the two. */
+/*
+ * Returns true if the read succeeded or the object does not exist. A response to HEAD has no body
+ * that distinguishes a missing object from a missing bucket.
+ */
 static bool read_succeeded(const struct probe_params *params, const struct probe_reply *reply,
                            const char *code)
 {
@@ -82,8 +86,9 @@ static bool read_succeeded(const struct probe_params *params, const struct probe
 }
 
 /*
- * Whether a refusal means that the store cannot be read, or written to. Where the registry has other
- * keys, a refusal of the probe's proves nothing. But it has the same clock.
+ * Evaluates an error response, and returns what it implies for reading or writing. If the registry
+ * uses other keys than the probe, rejected keys prove nothing. Clock skew does count, because both
+ * use the same clock.
  */
 static enum probe_ability evaluate_error_response(const struct probe_facts *facts, const char *code,
                                                   struct probe_verdict *verdict)
@@ -102,7 +107,7 @@ static enum probe_ability evaluate_error_response(const struct probe_facts *fact
     return PROBE_ABILITY_NO;
 }
 
-/* Any HTTP server may be on the port; a store says what it is by an error code. */
+/* Any HTTP server may be on the port. S3 storage identifies itself by an error code. */
 static bool is_wrong_server(const struct probe_reply *reply, const char *code)
 {
     return reply->is_html || (reply->status >= 300 && reply->status < 500 && code[0] == '\0');
@@ -128,7 +133,7 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
     return is_ok ? probe_outcome_success(verdict, "") : true;
 }
 
-/* "read 200 in 5 ms, ": the step before, which went well. */
+/* Appends the result of the preceding successful read, such as "read 200 in 5 ms, ". */
 static void add_read_result(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_web_facts *const web = facts->web;
@@ -159,7 +164,10 @@ static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict
         verdict->next_step = PROBE_REQUEST_DELETE;
         return false;
     }
-    /* An object of the operator's own is there for others to see, where the bucket keeps one only. */
+    /*
+     * Delete the object, unless the operator configured this probe and the bucket keeps no old
+     * versions. In that case it stays for others to see.
+     */
     if (reply->status == 200 &&
         (facts->web->version[0] != '\0' || facts->params->keys_of[0] != '\0')) {
         verdict->next_step = PROBE_REQUEST_DELETE;
@@ -190,7 +198,10 @@ static bool evaluate_interrupted_write(const struct probe_facts *facts,
                                  "but the write was cut: whether it happened is unknown");
 }
 
-/* The write has succeeded; that the bucket keeps each version is for people to mend. */
+/*
+ * The write succeeded, so the verdict is a success. If the object cannot be deleted, an operator
+ * has to fix that.
+ */
 static bool evaluate_delete(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
@@ -232,14 +243,14 @@ static bool is_minio(const struct probe_reply *reply)
 }
 
 /*
- * Whether this is a word of MinIO on the question. Other stores have no health pages, and answer them by a
- * refusal or as a bucket that is missing; proxies close them. Some answer whatever is asked by 200, but
- * only who has counted drives knows the quorum.
+ * Returns true if the response really is MinIO's answer to the health check. Other S3 servers have
+ * no health endpoints and respond with a denial or a missing bucket, and proxies may block the
+ * endpoints. Some servers return 200 for everything, but only MinIO reports a quorum.
  */
 static bool is_minio_health_response(const struct probe_reply *reply, enum probe_check check)
 {
     if (reply->status >= 500)
-        return true; /* nobody is served by that */
+        return true; /* Whatever the server is, it serves no clients. */
     if (reply->is_html || reply->status == 401 || reply->status == 403)
         return false;
     if (reply->status == 200 && (check == PROBE_CHECK_LIVE || check == PROBE_CHECK_READY))
@@ -268,8 +279,8 @@ static void add_reason(const struct probe_reply *reply, enum probe_check check,
 }
 
 /*
- * Live and ready are 200 also when the server is not: only then it sends the header with its
- * status.
+ * The live and ready endpoints return 200 even if the server is not ready. Only then does it send
+ * X-Minio-Server-Status.
  */
 bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_verdict *verdict)
 {

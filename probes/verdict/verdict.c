@@ -7,7 +7,10 @@
 #include "probes/verdict/facts.h"
 #include "probes/verdict/outcome.h"
 
-/* A deadline noticed this much of its timeout too late was missed by us, not by the server. */
+/*
+ * If a deadline is noticed more than timeout / STALL_DIVISOR late, reghad stalled and the server is
+ * not to blame.
+ */
 #define STALL_DIVISOR 4
 
 static bool is_cluster_check(const struct probe_params *params)
@@ -23,7 +26,7 @@ static bool evaluate_timeout(const struct probe_facts *facts, struct probe_verdi
         [PROBE_STAGE_CONNECT] = "no connection",
         [PROBE_STAGE_HANDSHAKE] = "connected, but the TLS handshake was not done",
         [PROBE_STAGE_RESPONSE] = "connected, but no answer",
-        [PROBE_STAGE_BODY] = ", but its end did not come", /* behind the status */
+        [PROBE_STAGE_BODY] = ", but its end did not come", /* Appended to the status code. */
         [PROBE_STAGE_ECHO] = "no echo",
         [PROBE_STAGE_COMMAND] = "the command did not end",
         [PROBE_STAGE_FILE] = "its file system did not answer",
@@ -52,7 +55,7 @@ static bool evaluate_timeout(const struct probe_facts *facts, struct probe_verdi
         "");
 }
 
-/* The reason and the words of a transfer that neither succeeded nor timed out. */
+/* Reason and message for a transfer that neither succeeded nor timed out. */
 static const struct {
     enum probe_reason reason;
     const char *text;
@@ -78,7 +81,7 @@ static bool evaluate_failed_transfer(const struct probe_facts *facts, struct pro
 
     if ((params->type == PROBE_TYPE_S3 || params->file.require_space) && !is_local_error)
         verdict->readable = PROBE_ABILITY_NO;
-    /* A debug server that is away says nothing of the registry itself. */
+    /* An unreachable debug server does not mean that the registry itself is down. */
     if (params->type == PROBE_TYPE_REGISTRY && facts->step != PROBE_REQUEST_HEALTH)
         verdict->fault = PROBE_FAULT_SERVER;
     if (params->type == PROBE_TYPE_REGISTRY && facts->step == PROBE_REQUEST_HEALTH)
@@ -92,15 +95,15 @@ static bool evaluate_failed_transfer(const struct probe_facts *facts, struct pro
                           : transfer_errors[facts->transfer].text);
     if (facts->detail[0] != '\0' && facts->transfer != PROBE_TRANSFER_REFUSED)
         probe_outcome_add(verdict, ": %s", probe_outcome_sanitize(facts->detail).text);
-    /* Without descriptors or memory nothing is known of the server. */
+    /* A local error, such as a lack of descriptors or memory, proves nothing about the server. */
     return is_local_error ? probe_outcome_unknown(verdict, reason, "")
                           : probe_outcome_failure(verdict, reason, "");
 }
 
 /*
- * Whether the judge of its type knows better what it means that a transfer broke off: the token
- * server is not the registry, nor is that of a blob, a write that was cut may have happened, a
- * neighbour without echo may answer ARP.
+ * Returns true if the evaluator of the probe type handles this result. Besides completed transfers,
+ * it handles failed ones that need interpretation: the token server or blob server is not the
+ * registry, an interrupted write may have succeeded, and a host that drops pings may answer ARP.
  */
 static bool is_evaluated_by_type(const struct probe_facts *facts)
 {

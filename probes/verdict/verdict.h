@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verdict - the outcome of one attempt, from how its transfer ended and what was answered.
+ * verdict/verdict - computes the outcome of one attempt from the transfer result and the response.
  *
- * Pure. The set hands in the facts that an asker has gathered; verdict_types has a judge for each
- * type of probe. Each returns an outcome and a sentence for people, or the next step, for some need
- * more than one answer: a registry is asked for /v2/, where it wants that for a token, and for a
- * manifest; a store for a read, and a write.
+ * Pure. The probe set passes in the facts that a prober has gathered, and evaluators.h has an
+ * evaluator for each probe type. An evaluator returns either an outcome with a readable message, or
+ * the next step, because some types need several requests. A registry probe requests /v2/, a token
+ * if required, and a manifest; an s3 probe reads and then writes.
  *
- * Why the answers are not taken at face value:
+ * Responses are not taken at face value, for these reasons:
  *
- * - A registry's /v2/ answers while every pull hangs, for it does not ask the storage. Only a real
- *   read proves that it serves; that there is no such manifest is proof, too.
- * - MinIO's live and ready are 200 with all drives gone, so X-Minio-Server-Status is read as well.
- *   Its cluster checks take 10 s while a peer is silent, so their timeout is UNKNOWN, and no
- *   failure.
- * - Another program may have the port: the answer must be one of the server that the probe is for.
- * - An UNKNOWN outcome moves no address. It is given whenever the reason may be on our side: no
- *   descriptor, a late timer, credentials that are refused.
+ * - A registry's /v2/ responds even while every pull hangs, because it does not touch the storage.
+ *   Only a real read proves that the registry works; a "manifest unknown" error is such proof, too.
+ * - MinIO's live and ready endpoints return 200 even with all drives gone, so X-Minio-Server-Status
+ *   is checked as well. Its cluster checks take 10 s while a peer is unreachable, so their timeout
+ *   is UNKNOWN rather than a failure.
+ * - Another program may own the port, so the response must come from the expected kind of server.
+ * - An UNKNOWN outcome never causes a failover. It is used whenever the cause may be local: no free
+ *   descriptor, a late timer, rejected credentials.
  */
 #ifndef PROBES_VERDICT_VERDICT_H
 #define PROBES_VERDICT_VERDICT_H
 
 #include "probes/verdict/facts.h"
 
-/* Returns true with the verdict, or false if step `next` has to be asked first. */
+/* Returns true if the verdict is final, or false if step `next_step` has to run first. */
 bool probe_verdict_evaluate(const struct probe_facts *facts, struct probe_verdict *ret_verdict);
 
 #endif
