@@ -18,7 +18,7 @@ struct start {
     int socket;
 };
 
-/* In the child, as the registry's user. */
+/* Runs in the child, as the registry's user. */
 static void exec_collector(const void *argument)
 {
     const struct start *start = argument;
@@ -62,7 +62,7 @@ static int start_collector(struct registry_collector *collector, struct registry
                                             .execute = exec_collector,
                                             .argument = &start};
 
-    /* reghad asks only when it has given the former one up. */
+    /* reghad requests a collector only after it has abandoned the previous one. */
     registry_runner_kill(&collector->runners[0]);
     registry_runner_kill(&collector->runners[1]);
     struct registry_runner *runner =

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * collector - runs regha-gc in the place of a registry's program, one at a time.
+ * collector - runs regha-gc in a registry's environment, one collector at a time.
  *
- * It gets the user, arguments and environment of the registry's next start, and talks to reghad over
- * the socket that came with the goal. reghad learns of a failed start by the end of that socket.
+ * regha-gc gets the user, arguments and environment that the registry's next start would use. It
+ * talks to reghad over the socket that came with the goal. If the start fails, reghad sees EOF on
+ * that socket.
  */
 #ifndef REGISTRY_LAUNCHER_COLLECTOR_H
 #define REGISTRY_LAUNCHER_COLLECTOR_H
@@ -12,14 +13,15 @@
 #include "registry-launcher/spawn/runner.h"
 
 struct registry_collector {
-    struct registry_runner runners[2]; /* the former collector may not be reaped yet */
-    char name[REGISTRY_NAME_BYTES];    /* of the registry */
+    /* Two, because the previous collector may not be reaped yet. */
+    struct registry_runner runners[2];
+    char name[REGISTRY_NAME_BYTES]; /* Name of the registry. */
 };
 
 void registry_collector_init(struct registry_collector *collector, struct loop *loop);
 void registry_collector_fini(struct registry_collector *collector);
 
-/* `socket` stays the caller's. */
+/* The caller keeps ownership of `socket`. */
 void registry_collector_start(struct registry_collector *collector,
                               struct registry_instance *instance, int socket, struct monotime now);
 

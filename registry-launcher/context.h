@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * context - what the parts of the launcher share: registries, hooks and exec probes.
+ * context - state shared by the launcher's subsystems: registries, hooks and exec probes.
  */
 #ifndef REGISTRY_LAUNCHER_CONTEXT_H
 #define REGISTRY_LAUNCHER_CONTEXT_H
@@ -9,18 +9,20 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/spawn/cgroup.h"
 
-/* Lives longer than they. */
+/* Outlives all subsystems that point to it. */
 struct registry_context {
     struct loop *loop;
-    const char *state_dir;                 /* of state files, and of the notes of hooks */
-    const char *bundle_dir;                /* where registries read their bundles */
-    const char *allowlist_path;            /* root's */
-    struct registry_bus *bus;              /* NULL: systemd is not there */
-    enum registry_backend default_backend; /* what AUTO means here */
+    const char *state_dir;      /* Directory for state files and hook marker files. */
+    const char *bundle_dir;     /* Base directory from which registries read their bundles. */
+    const char *allowlist_path; /* Path of the root-owned allowlist. */
+    struct registry_bus *bus;   /* NULL if systemd is not running. */
+    /* Backend that REGISTRY_BACKEND_AUTO selects on this host. */
+    enum registry_backend default_backend;
     struct registry_cgroups cgroups;
     void *owner;
     /*
-     * Something for reghad to know, in a message of `layout`; `fd` or -1, which stays the caller's.
+     * Sends `value` to reghad as a message of `layout`. `fd` is attached unless it is -1; the
+     * caller keeps ownership of it.
      */
     void (*report)(void *owner, const struct wire_layout *layout, const void *value, int fd);
 };

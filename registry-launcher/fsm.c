@@ -44,14 +44,14 @@ static void begin_drain(struct registry_fsm *fsm, struct monotime deadline, stru
     fsm->handover_time = now;
 }
 
-/* The old process drains on beside the new one. */
+/* Starts the new process while the old one keeps draining. */
 static unsigned hand_over(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
 {
     begin_drain(fsm, deadline, now);
     return REGISTRY_FSM_HAND_OVER | enter_starting(fsm, now);
 }
 
-/* The next process cannot start before this one has ended. */
+/* Shortens the drain, because the next process cannot start until this one has exited. */
 static void shorten_drain(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->deadline = monotime_earlier(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_NS));
@@ -85,7 +85,10 @@ static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
     fsm->deadline = deadline;
 }
 
-/* Not the registry's own fault: the budget is for crashes. */
+/*
+ * Fails and schedules a retry. The failure is not a crash, so it does not count against the restart
+ * budget.
+ */
 static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
 {
     const bool needs_operator =
@@ -95,7 +98,7 @@ static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
                                                        : REGISTRY_FSM_RETRY_NS));
 }
 
-/* A goal while no process lives: BACKOFF, FAILED. */
+/* Handles a goal in BACKOFF or FAILED, where no registry is running. */
 static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
                                        struct monotime now)
 {
@@ -108,15 +111,15 @@ static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
     return 0;
 }
 
-/* A goal while it lives, or is being started. */
+/* Handles a goal in STARTING or RUNNING. */
 static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
                                      bool restart, struct monotime now)
 {
     if (fsm->should_run && !restart)
-        return 0; /* other parameters are shown as drift; they restart nothing by themselves */
+        return 0; /* Changed parameters are shown as drift and do not cause a restart. */
     if (fsm->port_is_held) {
         if (!fsm->should_run)
-            enter_stopped(fsm); /* there is no process yet */
+            enter_stopped(fsm); /* There is no process yet. */
         return 0;
     }
     if (fsm->should_run && goal->can_hand_over && !fsm->is_draining && !fsm->spawning)
@@ -124,14 +127,14 @@ static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct regi
     return enter_stopping(fsm, now);
 }
 
-/* Wanted again while it drains. */
+/* Handles a goal to run the registry while it is still stopping. */
 static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
                                            const struct registry_fsm_goal *goal,
                                            struct monotime now)
 {
     if (goal->can_hand_over && !fsm->is_draining && !fsm->spawning && !fsm->killed)
         return hand_over(fsm, fsm->deadline, now);
-    shorten_drain(fsm, now); /* a start is remembered until it ended */
+    shorten_drain(fsm, now); /* The registry starts again when the old process has exited. */
     return 0;
 }
 
@@ -167,7 +170,7 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
     return actions;
 }
 
-/* Its time to drain is over; a KILL that did not end it is repeated. */
+/* Kills the draining process at its deadline, and repeats SIGKILL until it exits. */
 static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime now)
 {
     if (!fsm->is_draining || !monotime_reached(fsm->drain_deadline, now))
@@ -203,14 +206,14 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     return 0;
 }
 
-/* It ended before it did anything of its own. */
+/* Returns true if the process failed before the registry itself could run. */
 static bool never_ran(const struct registry_fsm *fsm, enum registry_cause cause)
 {
     return fsm->spawning || cause == REGISTRY_CAUSE_PORT_TAKEN ||
            cause == REGISTRY_CAUSE_NO_BINARY || cause == REGISTRY_CAUSE_REFUSED;
 }
 
-/* It is gone, and we had asked for that. */
+/* Handles the exit of a process that the launcher stopped. */
 static unsigned handle_stopped(struct registry_fsm *fsm, struct monotime now)
 {
     enter_stopped(fsm);
@@ -254,7 +257,7 @@ static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_caus
     return 0;
 }
 
-/* The attempt is made again until the draining process has freed the port, or is gone. */
+/* Retries the attempt until the draining process releases the port or exits. */
 static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
 {
     const bool poll_fast =

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * fsm - when a registry is started, stopped and started again.
+ * fsm - state machine that decides when a registry is started, stopped and restarted.
  *
- * Pure. An instance says what happened and when; the machine answers what to do and when to wake
- * it.
+ * Pure. The instance passes in events with their time; the state machine returns actions and a
+ * deadline.
  *
- *     STOPPED -> STARTING -> RUNNING -> STOPPING -> STOPPED  as its goal wants
- *     STARTING or RUNNING -> BACKOFF -> STARTING             it crashed; restart has the wait
- *     any -> FAILED                                          the budget is spent, or it cannot run
+ *     STOPPED -> STARTING -> RUNNING -> STOPPING -> STOPPED  as the goal requires
+ *     STARTING or RUNNING -> BACKOFF -> STARTING             after a crash; see restart.h
+ *     any -> FAILED                                          restart budget spent, or cannot run
  *
- * A start is an attempt until SPAWNED is reported; attempts out of FAILED stay FAILED until then,
- * so that reghad does not count on them.
+ * A start is only an "attempt" until SPAWNED is reported. During an attempt from FAILED the state
+ * stays FAILED, so that reghad does not rely on the registry yet.
  *
- * Restarted without a gap, a registry has two processes for a while: the one that served drains,
- * with a deadline of its own, and frees its port at once; the next one starts as soon as it can
- * bind that. A registry that cannot do so is stopped first. The budget is for crashes: a start that
- * fails by a taken port, a policy or a missing program spends none of it, and is tried again for
- * ever.
+ * During a zero-downtime restart (handover) a registry has two processes. The old one releases its
+ * port at once and drains until its own deadline; the new one starts as soon as it can bind the
+ * port. A registry that does not support this is stopped first. Only crashes count against the
+ * restart budget: a start that fails because of a busy port, the allowlist or a missing binary is
+ * retried indefinitely.
  */
 #ifndef REGISTRY_LAUNCHER_FSM_H
 #define REGISTRY_LAUNCHER_FSM_H
@@ -25,42 +25,47 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/restart.h"
 
-/* A process that lives that long has survived its start. */
+/* A process that stays alive this long counts as successfully started. */
 #define REGISTRY_FSM_MIN_UPTIME_NS (1 * NS_PER_S)
-/* From the attempt to the running program; a user data base that hangs ends here. */
+/* Timeout from the start attempt to exec, for example if the user database hangs. */
 #define REGISTRY_FSM_SPAWN_TIMEOUT_NS (10 * NS_PER_S)
-/* Wanted again while it is stopped: no client is served until that has ended, so it must hurry. */
+/*
+ * Shortened drain timeout if the registry is wanted again while it is stopping, because no client
+ * is served until the old process exits.
+ */
 #define REGISTRY_FSM_SHORT_DRAIN_NS (2 * NS_PER_S)
 /*
- * A draining process frees its port within a millisecond; after a while it is checked less often.
+ * Polling intervals for the port. A draining process normally releases it within a millisecond, so
+ * polling slows down after a while.
  */
 #define REGISTRY_FSM_PORT_POLL_NS       (2 * NS_PER_MS)
 #define REGISTRY_FSM_PORT_SLOW_POLL_NS  (50 * NS_PER_MS)
 #define REGISTRY_FSM_PORT_SLOW_AFTER_NS (200 * NS_PER_MS)
-/* A KILL that did not end it (it waits for a disk) is repeated. */
+/* Interval for repeating SIGKILL if the process does not exit, for example during disk I/O. */
 #define REGISTRY_FSM_KILL_RETRY_NS (1 * NS_PER_S)
-/* The pace at which a start is tried again that failed by no fault of the registry. */
+/* Retry interval for a start that failed for a reason outside the registry. */
 #define REGISTRY_FSM_RETRY_NS (1 * NS_PER_S)
 #define REGISTRY_FSM_REFUSED_RETRY_NS                                                              \
-    (5 * NS_PER_S) /* until an operator changes a policy or a package */
+    (5 * NS_PER_S) /* Used if an operator must fix the allowlist or a package. */
 
 enum registry_fsm_event_kind {
     REGISTRY_FSM_GOAL,
-    REGISTRY_FSM_ADOPTED,      /* found running, started by the launcher before this one */
-    REGISTRY_FSM_SPAWNED,      /* the program runs */
-    REGISTRY_FSM_CANNOT_START, /* the attempt ended before that; `cause` */
-    REGISTRY_FSM_EXITED,       /* `cause` */
-    REGISTRY_FSM_PORT_HELD, /* the attempt was not made: the draining process still has the port */
-    REGISTRY_FSM_DRAINING_FOUND, /* as ADOPTED, of a process that drains; `deadline` */
-    REGISTRY_FSM_DRAINED,        /* the draining process is gone */
+    REGISTRY_FSM_ADOPTED,      /* A process started by the previous launcher was found running. */
+    REGISTRY_FSM_SPAWNED,      /* The registry binary was executed. */
+    REGISTRY_FSM_CANNOT_START, /* The attempt failed before exec; see `cause`. */
+    REGISTRY_FSM_EXITED,       /* The process exited; see `cause`. */
+    /* The attempt was skipped because the draining process still has the port. */
+    REGISTRY_FSM_PORT_HELD,
+    REGISTRY_FSM_DRAINING_FOUND, /* Like ADOPTED, for a draining process; see `deadline`. */
+    REGISTRY_FSM_DRAINED,        /* The draining process has exited. */
     REGISTRY_FSM_TIMER,
 };
 
 struct registry_fsm_goal {
     bool should_run;
-    bool changed;       /* other parameters or another bundle than before */
-    bool is_first;      /* of its sender: the serial is noted, and restarts nothing */
-    bool can_hand_over; /* the process that serves now may drain beside the next one */
+    bool changed;  /* The parameters or the bundle differ from the previous goal. */
+    bool is_first; /* First goal from this sender: its serial is recorded but causes no restart. */
+    bool can_hand_over; /* The serving process may drain while its successor starts. */
     uint32_t restart_serial;
     int64_t drain_ns;
     struct registry_restart restart;
@@ -68,48 +73,54 @@ struct registry_fsm_goal {
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
-    struct registry_fsm_goal goal; /* only of GOAL */
-    enum registry_cause cause;     /* only of CANNOT_START and EXITED */
-    struct monotime deadline;      /* only of DRAINING_FOUND */
+    struct registry_fsm_goal goal; /* Only for GOAL. */
+    enum registry_cause cause;     /* Only for CANNOT_START and EXITED. */
+    struct monotime deadline;      /* Only for DRAINING_FOUND. */
 };
 
-/* Work for the caller, in the order of the bits. */
+/* Actions that the caller performs, lowest bit first. */
 enum registry_fsm_action {
-    REGISTRY_FSM_CAPTURE = 1 << 0, /* read its files anew */
+    REGISTRY_FSM_CAPTURE = 1 << 0, /* Capture the registry's files again. */
     REGISTRY_FSM_KILL_DRAINING = 1 << 1,
-    REGISTRY_FSM_TERM = 1 << 2,      /* answered by EXITED, also where there is no process yet */
-    REGISTRY_FSM_HAND_OVER = 1 << 3, /* from now on the process is the draining one */
+    /* The caller reports EXITED afterward, even if there was no process yet. */
+    REGISTRY_FSM_TERM = 1 << 2,
+    REGISTRY_FSM_HAND_OVER = 1 << 3, /* The serving process becomes the draining process. */
     REGISTRY_FSM_KILL = 1 << 4,
-    REGISTRY_FSM_SPAWN = 1 << 5, /* answered by SPAWNED, CANNOT_START, EXITED or PORT_HELD */
+    /* The caller reports SPAWNED, CANNOT_START, EXITED or PORT_HELD afterward. */
+    REGISTRY_FSM_SPAWN = 1 << 5,
 };
 
 struct registry_fsm {
     enum registry_state state;
-    bool should_run;   /* as wanted */
-    bool spawning;     /* an attempt is under way */
-    bool killed;       /* our KILL was sent */
-    bool port_is_held; /* by the draining process: the next attempt waits for it */
+    bool should_run;   /* The goal is to run the registry. */
+    bool spawning;     /* A start attempt is in progress. */
+    bool killed;       /* The launcher has sent SIGKILL. */
+    bool port_is_held; /* The next attempt waits for the draining process to release the port. */
     struct monotime handover_time;
-    bool is_draining; /* a process before this one drains */
+    bool is_draining; /* A previous process is still draining. */
     bool draining_killed;
     struct monotime drain_deadline;
     uint32_t restart_serial;
     int64_t drain_ns;
     struct registry_restart restart;
     struct registry_restart_history history;
-    enum registry_cause cause; /* of the last end or failed attempt, as it is to be counted */
-    struct monotime deadline;  /* of the present state */
+    /* Cause of the last exit or failed attempt, as counted in the metrics. */
+    enum registry_cause cause;
+    struct monotime deadline; /* Deadline of the current state. */
 };
 
 void registry_fsm_init(struct registry_fsm *fsm);
 
-/* When TIMER is due. */
+/* Returns the time at which the TIMER event is due. */
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm);
 
-/* No process of it is left, neither serving nor draining. */
+/* Returns true if the registry is stopped and no process is draining. */
 bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm);
 
-/* Handle one event; returns the set of enum registry_fsm_action. An early TIMER does nothing. */
+/*
+ * Handles one event and returns a bit set of enum registry_fsm_action. A TIMER event before the
+ * deadline is ignored.
+ */
 unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm_event *event,
                              struct monotime now);
 

@@ -7,7 +7,7 @@
 #include "base/monotime.h"
 #include "base/registry_environment.h"
 
-/* A longer drain is most likely a wrong unit of time. */
+/* A longer drain time most likely has the wrong unit. */
 #define DRAIN_MAX_NS   (3600 * NS_PER_S)
 #define TIMEOUT_MAX_NS (3600 * NS_PER_S)
 
@@ -135,7 +135,7 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     return NULL;
 }
 
-/* Printable: it becomes a variable of the environment. */
+/* The text must be printable ASCII because it becomes an environment variable. */
 static bool is_printable(const char *text)
 {
     while (*text >= ' ' && *text <= '~')
@@ -143,7 +143,10 @@ static bool is_printable(const char *text)
     return *text == '\0';
 }
 
-/* NONE and STOP are states of both; the others belong to a virtual router or to a registry. */
+/*
+ * NONE and STOP are valid for both kinds of hook; every other state belongs to either virtual
+ * routers or registries.
+ */
 static bool is_valid_state(const struct registry_hook_goal *goal, unsigned state)
 {
     const bool is_common = state == REGISTRY_HOOK_NONE || state == REGISTRY_HOOK_STOP;

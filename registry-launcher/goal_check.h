@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goal_check - whether goals make sense, and their lists of texts.
+ * goal_check - validates goals and splits their string lists.
  *
- * Pure. Goals come from another process, so they are not trusted: names become those of files and
- * units, and arguments and environments of programs are made from the rest.
+ * Pure. Goals come from another process and are untrusted. Their names become file and unit names,
+ * and the other members become program arguments and environments. A "list" is a sequence of
+ * NUL-terminated strings in one buffer.
  */
 #ifndef REGISTRY_LAUNCHER_GOAL_CHECK_H
 #define REGISTRY_LAUNCHER_GOAL_CHECK_H
@@ -14,30 +15,38 @@
 #include "base/registry_environment.h"
 #include "registry-launcher/message.h"
 
-/* NULL: it makes sense; else what is wrong, in words. */
+/* These return NULL if the goal is valid, otherwise an error message. */
 const char *registry_goal_check_registry(const struct registry_goal *goal);
 const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
 const char *registry_goal_check_exec(const struct registry_exec_goal *goal);
 
 /*
- * Letters, digits, '.', '_', '-', the first one a letter or a digit: fit for a file and a unit.
+ * Returns true if `name` is safe as a file and unit name: letters, digits, '.', '_' and '-',
+ * starting with a letter or digit.
  */
 bool registry_goal_check_name(const char *name);
 
-/* Points `texts` at the texts of `list`, behind the last one NULL; returns their number. */
+/*
+ * Fills `strings` with pointers to the entries of `list`, followed by NULL. Returns the number of
+ * entries.
+ */
 size_t registry_goal_check_split(const char *list, size_t list_bytes,
                                  const char *strings[REGISTRY_GOAL_STRINGS_MAX + 1]);
 
 /*
- * A program that runs containers. If it is killed, the container runs on and keeps the port, until
- * the next start (run --replace) removes it: so a taken port is no reason not to start.
+ * Returns true for a container engine. If that program is killed, its container keeps running and
+ * holds the port until the next start (run --replace) removes it, so a busy port must not block the
+ * start.
  */
 bool registry_goal_check_is_container(const char *program);
 
-/* At most `most` texts, each of which ends inside the list and is not empty. */
+/*
+ * Returns true if `list` has at most `max_count` non-empty strings, each terminated within the
+ * buffer.
+ */
 bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max_count);
 
-/* The same, and each an absolute path. */
+/* Like registry_goal_check_is_list(), and every string must be an absolute path. */
 bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count);
 
 #endif

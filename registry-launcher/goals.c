@@ -7,12 +7,12 @@
 #include "base/os/process.h"
 #include "registry-launcher/collector.h"
 
-#define PEERS_MAX         8 /* reghad, and people who look */
+#define PEERS_MAX         8 /* Maximum connections: reghad and diagnostic clients. */
 #define STATE_INTERVAL_NS (1 * NS_PER_S)
 
 struct peer {
-    struct channel_peer *peer; /* NULL: free */
-    bool has_sent_goals;       /* its first set of goals has come */
+    struct channel_peer *peer; /* NULL if the slot is free. */
+    bool has_sent_goals;       /* The peer has sent its first set of goals. */
 };
 
 struct registry_goals {
@@ -34,7 +34,10 @@ static struct peer *find_peer(struct registry_goals *goals, const struct channel
     return NULL;
 }
 
-/* A peer that is cut while it is sent to connects again, and gets all of it. */
+/*
+ * Sends the complete state to a new peer. If a send fails, the peer is disconnected, reconnects and
+ * gets everything again.
+ */
 static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct registry_goals *goals = owner;
@@ -59,7 +62,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
         (void)channel_send(peer, &registry_message_hook_status, hook, -1);
 }
 
-/* The values of one kind; returns their number. */
+/* Collects the values of all messages with `layout`. Returns their number. */
 static size_t filter_messages(const struct channel_goals *received,
                               const struct wire_layout *layout, const void **values,
                               size_t capacity)
@@ -82,7 +85,7 @@ static void start_collector(struct registry_goals *goals, const struct channel_m
         registry_collector_start(&goals->collector, instance, message->fd, now);
 }
 
-/* Messages that are not part of the set. */
+/* Handles the one-shot messages, which are not part of the desired state. */
 static void handle_one_shot(struct registry_goals *goals, struct channel_message *message,
                             struct monotime now)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - the launcher's side of the channel to reghad: takes its goals, reports what goes on.
+ * goals - the launcher's end of the channel to reghad: receives goals and sends status reports.
  */
 #ifndef REGISTRY_LAUNCHER_GOALS_H
 #define REGISTRY_LAUNCHER_GOALS_H
@@ -13,10 +13,10 @@
 struct registry_goals;
 
 struct registry_goals_params {
-    const char *path; /* of the socket */
-    uid_t user;       /* may connect, besides root and the launcher's own */
-    gid_t group;      /* of the socket */
-    /* To these the goals go. */
+    const char *path; /* Path of the socket. */
+    uid_t user;       /* User that may connect, in addition to root and the launcher's user. */
+    gid_t group;      /* Group that owns the socket. */
+    /* Subsystems that receive the goals. */
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
@@ -26,7 +26,7 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
                         struct registry_goals **ret_goals, struct err *err);
 void registry_goals_close(struct registry_goals *goals);
 
-/* To everyone connected, with `fd` or -1. */
+/* Sends a message to all connected clients. `fd` is attached unless it is -1. */
 void registry_goals_broadcast(struct registry_goals *goals, const struct wire_layout *layout,
                               const void *value, int fd);
 

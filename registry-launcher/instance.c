@@ -11,9 +11,7 @@
 
 static const struct registry_backend_exit unknown_exit = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
 
-/*
- * `end` goes with the events that a process or an attempt to start one has ended; else it is NULL.
- */
+/* `exit_info` is set for EXITED and CANNOT_START events and is NULL otherwise. */
 static void dispatch_event(struct registry_instance *instance,
                            const struct registry_fsm_event *event,
                            const struct registry_backend_exit *exit_info, struct monotime now);
@@ -25,7 +23,7 @@ static enum registry_backend effective_backend(const struct registry_instance *i
                : (enum registry_backend)instance->goal.params.backend;
 }
 
-/* The state for the next launcher. Returns 0 or a negative errno. */
+/* Writes the state file for the next launcher. Returns 0 or a negative errno. */
 static int save_state(struct registry_instance *instance, struct err *err)
 {
     memcpy(instance->saved.cgroup, instance->pair.serving->cgroup, sizeof(instance->saved.cgroup));
@@ -34,7 +32,10 @@ static int save_state(struct registry_instance *instance, struct err *err)
                                      &instance->goal, err);
 }
 
-/* If there is a process. Without the file, in a full /run, the next launcher cannot adopt it. */
+/*
+ * Saves the state if there is a process. If that fails, for example because /run is full, the next
+ * launcher cannot adopt the process.
+ */
 static void try_save_state(struct registry_instance *instance)
 {
     const bool has_process = instance->saved.pid != 0 || instance->saved.draining.pid != 0;
@@ -46,7 +47,7 @@ static void try_save_state(struct registry_instance *instance)
                     "registry=%s reason=\"%s\"", instance->status.name, err.text);
 }
 
-/* The process has ended, or drains from now on. */
+/* Clears the record of the serving process after it has exited or begun to drain. */
 static void clear_process(struct registry_instance *instance)
 {
     instance->waits_for_bundle = false;
@@ -72,7 +73,10 @@ static void fail_start(struct registry_instance *instance, enum registry_cause c
     dispatch_exit(instance, &(struct registry_backend_exit){cause, 0, reason, true}, now);
 }
 
-/* Note the bundle for status and state file. False: it is not ready yet, or never will be. */
+/*
+ * Selects the bundle and records it for the status and the state file. Returns false if it is not
+ * ready yet or has failed.
+ */
 static bool choose_bundle(struct registry_instance *instance, struct monotime now)
 {
     char digest[REGISTRY_DIGEST_BYTES];
@@ -91,7 +95,10 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
     return true;
 }
 
-/* False: the draining process has it, or another program. The attempt has ended then. */
+/*
+ * Returns false, and ends the start attempt, if the draining process or another program has the
+ * port.
+ */
 static bool is_port_free(struct registry_instance *instance, struct monotime now)
 {
     static const struct registry_fsm_event held = {.kind = REGISTRY_FSM_PORT_HELD};
@@ -106,7 +113,7 @@ static bool is_port_free(struct registry_instance *instance, struct monotime now
     return false;
 }
 
-/* Begin what was chosen. Returns 0 or a negative errno. */
+/* Starts the registry with the configured backend. Returns 0 or a negative errno. */
 static int start_backend(struct registry_instance *instance,
                          const struct registry_backend_start *start, struct monotime now,
                          struct err *err)
@@ -120,7 +127,7 @@ static int start_backend(struct registry_instance *instance,
     instance->saved.no_cache = instance->goal.no_cache;
     if (instance->saved.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_pair_start(&instance->pair, &context->cgroups, start, err);
-    const int r = save_state(instance, err); /* where the unit finds its goal */
+    const int r = save_state(instance, err); /* The unit reads its goal from the state file. */
     return r < 0 ? r
                  : registry_unit_start(&instance->unit, context->bus, instance->status.name, err);
 }
@@ -138,7 +145,7 @@ static void spawn(struct registry_instance *instance, struct monotime now)
     struct registry_program_failure failure;
     struct err err;
 
-    instance->waits_for_bundle = false; /* this is the attempt that waited */
+    instance->waits_for_bundle = false; /* This attempt replaces any that was waiting. */
     if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
                                   &allowed, &err) < 0)
         fail_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
@@ -150,8 +157,8 @@ static void spawn(struct registry_instance *instance, struct monotime now)
 }
 
 /*
- * The launcher before this one had asked systemd to start the unit. It may run by now and have the
- * port, so systemd is asked again, which changes nothing then.
+ * Resumes a unit start that the previous launcher requested. The unit may already be running and
+ * own the port, so skip the checks and repeat the request, which is idempotent.
  */
 static void resume_unit_start(struct registry_instance *instance, struct monotime now)
 {
@@ -163,7 +170,7 @@ static void resume_unit_start(struct registry_instance *instance, struct monotim
         fail_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
 }
 
-/* It was asked to end, so that neither its status nor its signal is a crash. */
+/* The draining process was stopped on purpose, so its exit never counts as a crash. */
 static void handle_drained(void *owner, const struct registry_backend_exit *exit_info,
                            struct monotime now)
 {
@@ -182,7 +189,7 @@ static void handle_drained(void *owner, const struct registry_backend_exit *exit
     dispatch_event(instance, &drained, NULL, now);
 }
 
-/* The process that has served drains on, until a deadline; the next one takes its place. */
+/* Lets the serving process drain until its deadline, making way for the next process. */
 static void hand_over(struct registry_instance *instance, struct monotime now)
 {
     struct registry_state_file *saved = &instance->saved;
@@ -286,7 +293,7 @@ static void handle_exited(void *owner, const struct registry_backend_exit *exit_
     struct registry_instance *instance = owner;
     struct registry_backend_exit adjusted = *exit_info;
 
-    /* Another program took the port after it was found free, and before the registry bound it. */
+    /* Another program bound the port between the launcher's check and the registry's bind. */
     if (exit_info->cause == REGISTRY_CAUSE_EXITED && instance->fsm.state == REGISTRY_STARTING &&
         registry_port_is_taken(&instance->port)) {
         adjusted.cause = REGISTRY_CAUSE_PORT_TAKEN;
@@ -300,7 +307,9 @@ static const struct registry_backend_events draining_events = {.exited = handle_
 static const struct registry_backend_events events = {
     .forked = handle_forked, .spawned = handle_spawned, .exited = handle_exited};
 
-/* A start waited for this, or the bundle of the next one can be put into its folder now. */
+/*
+ * Resumes a start that was waiting for its bundle, or else prepares the bundle for the next start.
+ */
 static void continue_start(void *owner, struct monotime now)
 {
     struct registry_instance *instance = owner;
@@ -359,7 +368,10 @@ void registry_instance_init(struct registry_instance *instance,
     loop_timer_init(&instance->timer, "registry", handle_timer, instance);
 }
 
-/* All but whether it is to run, and in which mode. Unused bytes of lists and texts do not count. */
+/*
+ * Encodes the goal's parameters and bundle for comparison, without the run flag and modes. Encoding
+ * ignores the unused bytes of lists and strings.
+ */
 static int encode_for_compare(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
 {
     struct registry_goal relevant = {.params = goal->params};
@@ -417,7 +429,7 @@ void registry_instance_drop(struct registry_instance *instance, struct monotime 
     instance->wanted = false;
     apply_goal(instance, &goal, false, now);
     registry_capture_stop(&instance->capture);
-    instance->has_goal = false; /* if it comes back, its files are read anew */
+    instance->has_goal = false; /* If the registry is added again, its files are captured again. */
 }
 
 static int adopt_process(struct registry_instance *instance)
@@ -471,14 +483,14 @@ void registry_instance_adopt(struct registry_instance *instance,
         dispatch_event(instance, &adopted, NULL, now);
     } else if (saved->pid != 0) {
         clear_process(instance);
-        if (goal.run) { /* it ended while no launcher ran: its saved goal starts it again */
+        if (goal.run) { /* It exited while no launcher was running; the saved goal restarts it. */
             instance->fsm.cause = unknown_exit.cause;
             registry_report_exit(instance, &unknown_exit);
         }
     }
     if (!saved->has_goal) {
         registry_report_status(instance);
-        return; /* reghad's next goal has its parameters */
+        return; /* The parameters arrive with reghad's next goal. */
     }
     apply_goal(instance, &goal, true, now);
     registry_capture_refresh(&instance->capture, now);

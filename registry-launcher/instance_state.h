@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * instance_state - all that the launcher knows of one registry.
+ * instance_state - the launcher's complete state for one registry.
  */
 #ifndef REGISTRY_LAUNCHER_INSTANCE_STATE_H
 #define REGISTRY_LAUNCHER_INSTANCE_STATE_H
@@ -15,18 +15,19 @@
 struct registry_instance {
     const struct registry_context *context;
     struct registry_goal goal;
-    bool wanted;           /* it is in the set of goals */
-    bool has_goal;         /* a goal has come */
-    bool was_starting;     /* the launcher before this one had asked for its unit when it ended */
-    bool waits_for_bundle; /* for its bundle to be in its folder */
+    bool wanted;           /* The registry is in the current set of goals. */
+    bool has_goal;         /* A goal has been received. */
+    bool was_starting;     /* The previous launcher exited while it was starting the unit. */
+    bool waits_for_bundle; /* A start is waiting for its bundle to be written. */
     struct registry_fsm fsm;
     struct registry_process_pair pair;
     struct registry_unit unit;
     struct registry_capture capture;
     struct registry_bundle_choice bundle;
     struct registry_port port;
-    struct monotime next_startable_check; /* when a registry that is stopped is looked at next */
-    struct loop_timer timer;              /* the state machine's */
+    /* Time of the next check whether the stopped registry could start. */
+    struct monotime next_startable_check;
+    struct loop_timer timer; /* Timer for the state machine's deadline. */
     struct registry_state_file saved;
     struct registry_status status;
     struct registry_status last_sent;

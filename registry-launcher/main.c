@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-launcher - starts, stops and supervises registries, as reghad wants.
+ * regha-launcher - starts, stops and supervises registries on behalf of reghad.
  *
- * SIGTERM and SIGINT: every registry is drained and stopped, then the launcher ends; but if systemd
- * only restarts its unit, they run on. SIGUSR2: it ends, and they run on. So they do if it is
- * killed; the next launcher adopts them.
+ * On SIGTERM or SIGINT the launcher drains and stops all registries and then exits, unless systemd
+ * is only restarting its unit. In that case, on SIGUSR2, and if the launcher is killed, the
+ * registries keep running and the next launcher adopts them.
  */
 #include <errno.h>
 #include <grp.h>
@@ -29,10 +29,11 @@
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervise.h"
 
-#define PROGRAM                  "regha-launcher"
-#define STATE_DIR                PROCESS_RUNTIME_DIR "/launcher"
-#define STALL_NS                 (20 * NS_PER_MS)
-#define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S) /* of systemd, whether it restarts our unit */
+#define PROGRAM   "regha-launcher"
+#define STATE_DIR PROCESS_RUNTIME_DIR "/launcher"
+#define STALL_NS  (20 * NS_PER_MS)
+/* Timeout for the query whether systemd is restarting this unit. */
+#define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
 
 struct launcher {
     struct registry_context context;
@@ -40,11 +41,12 @@ struct launcher {
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
-    struct registry_goals *goals;          /* NULL while it starts */
-    struct loop_timer restart_query_timer; /* of systemd, whether it restarts us */
+    struct registry_goals *goals; /* NULL during startup. */
+    /* Times out the query whether systemd is restarting this unit. */
+    struct loop_timer restart_query_timer;
     bool stopping;
-    bool registries_stopped; /* all registries */
-    bool shutdown_decided;   /* whether the registries are stopped or left */
+    bool registries_stopped; /* All registries have stopped. */
+    bool shutdown_decided;   /* It is settled whether the registries are stopped or left running. */
 };
 
 static void show_status(struct launcher *launcher)
@@ -55,7 +57,10 @@ static void show_status(struct launcher *launcher)
     service_status(&launcher->service, "%s", text);
 }
 
-/* Each hook has its deadline, so that they do not hold up the end for ever. */
+/*
+ * Exits once all registries and hooks have finished. Hooks have timeouts, so they cannot delay this
+ * forever.
+ */
 static void exit_if_done(struct launcher *launcher)
 {
     if (launcher->registries_stopped && registry_hooks_are_idle(launcher->hooks))
@@ -74,7 +79,8 @@ static void handle_report(void *owner, const struct wire_layout *layout, const v
 {
     struct launcher *launcher = owner;
 
-    if (launcher->goals != NULL) { /* else the first to connect gets all of it */
+    /* During startup there are no clients; they get the full state on connect. */
+    if (launcher->goals != NULL) {
         registry_goals_broadcast(launcher->goals, layout, value, fd);
         if (layout == &registry_message_status)
             show_status(launcher);
@@ -104,7 +110,7 @@ static void handle_restart_reply(void *owner, bool restart, struct monotime now)
     struct launcher *launcher = owner;
 
     if (launcher->shutdown_decided)
-        return; /* too late */
+        return; /* The reply came after the timeout. */
     if (restart)
         exit_keeping_registries(launcher);
     else
@@ -163,7 +169,7 @@ static int open_goals(struct launcher *launcher, struct err *err)
     return r;
 }
 
-/* Adopts what runs before reghad can connect. */
+/* Adopts running registries before reghad can connect. */
 static int start_launcher(struct launcher *launcher, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR2, 0};
@@ -218,7 +224,8 @@ static int run(void)
         log_err("cannot start", "reason=\"libsodium does not work here\"");
         return status;
     }
-    process_raise_file_limit(); /* a program that runs needs two, and at a failover there are many */
+    /* Each running program needs two descriptors, and a failover runs many. */
+    process_raise_file_limit();
     if (confine(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
@@ -230,7 +237,7 @@ static int run(void)
     return status;
 }
 
-/* In the unit of a registry: become it. Comes back only with a failure. */
+/* Implements --exec: executes the registry inside its unit. Returns only on failure. */
 static int exec_registry(const char *instance)
 {
     char name[REGISTRY_NAME_BYTES];
@@ -262,12 +269,16 @@ static int exec_registry(const char *instance)
                                                      .no_purging = goal.no_purging,
                                                      .no_cache = goal.no_cache};
 
-        /* The stream of the second unit bears its name, and not the registry's. */
+        /*
+         * The journal stream of the second unit carries the unit's name instead of the registry's,
+         * so it is replaced.
+         */
         registry_program_exec(&start, !is_second, &failure);
     }
     fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM, name, failure.detail);
+    /* A failed write is harmless: the error was also printed above. */
     if (report_fd >= 0)
-        (void)!write(report_fd, &failure, sizeof(failure)); /* the line above says it, too */
+        (void)!write(report_fd, &failure, sizeof(failure));
     return REGISTRY_UNIT_EXEC_FAILED;
 }
 

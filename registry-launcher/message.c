@@ -10,7 +10,7 @@
         type, version, sizeof(struct owner), fields, name                                          \
     }
 
-/* Members of the params inside a goal: their places are counted from the goal. */
+/* Wire fields for members of goal.params, with offsets relative to the goal. */
 #define PARAMS_INT(name)  WIRE_INT(registry_goal, params.name)
 #define PARAMS_LIST(name) WIRE_BLOCK(registry_goal, params.name, params.name##_bytes)
 
@@ -34,7 +34,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOOL(registry_goal, readonly),
     WIRE_BOOL(registry_goal, no_purging),
     WIRE_TEXT(registry_goal, bundle),
-    /* From here on fields that the launchers before did not know, whose state files have a goal. */
+    /* Fields added later. State files written by older launchers contain a goal without them. */
     WIRE_TEXT(registry_goal, params.debug),
     WIRE_TEXT(registry_goal, params.certificate),
     WIRE_BOOL(registry_goal, no_cache),
@@ -44,7 +44,9 @@ static const struct wire_field goal_fields[] = {
 const struct wire_layout registry_message_goal =
     LAYOUT(registry_goal, REGISTRY_MESSAGE_GOAL, 3, goal_fields, "registry goal");
 
-/* A field each: the layouts know lists of structs only, and an array of numbers is none. */
+/*
+ * One wire field per counter, because wire layouts support arrays of structs but not of integers.
+ */
 #define EXITS(cause) WIRE_INT(registry_status, exits[cause])
 
 static const struct wire_field status_fields[] = {

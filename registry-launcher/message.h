@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the goals of regha-launcher, and its reports.
+ * message - the goals that regha-launcher receives and the reports that it sends.
  *
- * reghad sends one registry_goal per registry. Users and programs are not in the goal but in the
- * local policy, a file of root's, so that a reghad that was broken into cannot run programs of its
- * choice.
+ * reghad sends one registry_goal per registry. Users and permitted programs come from a root-owned
+ * allowlist (the "local policy" in messages and the manual), not from the goal, so that a
+ * compromised reghad cannot run arbitrary programs.
  */
 #ifndef REGISTRY_LAUNCHER_MESSAGE_H
 #define REGISTRY_LAUNCHER_MESSAGE_H
@@ -15,155 +15,167 @@
 #include "registry-launcher/params.h"
 
 /*
- * Written by root before the launcher starts: "NAME USER BINARY", a line each; '#' comments.
- * "@hook USER PROGRAM" and "@exec USER PROGRAM" allow a hook and the command of a probe.
+ * The allowlist, written by root before the launcher starts. Each line is "NAME USER BINARY", and
+ * '#' starts a comment. "@hook USER PROGRAM" allows a hook and "@exec USER PROGRAM" allows a probe
+ * command.
  */
 #define REGISTRY_ALLOWLIST_PATH "/run/regha/policy"
 
 enum registry_state {
     REGISTRY_STOPPED,
-    REGISTRY_STARTING, /* spawned; not yet known to have survived its first second */
+    REGISTRY_STARTING, /* Spawned, but not yet up for one second. */
     REGISTRY_RUNNING,
-    REGISTRY_STOPPING, /* TERM sent, draining */
-    REGISTRY_BACKOFF,  /* died, waits for its next start */
-    REGISTRY_FAILED,   /* budget spent, or it cannot be started; `detail` has the reason */
+    REGISTRY_STOPPING, /* SIGTERM was sent and the process is draining. */
+    REGISTRY_BACKOFF,  /* Crashed and waiting for its restart. */
+    REGISTRY_FAILED,   /* Restart budget spent, or cannot start; `detail` has the reason. */
     REGISTRY_STATES,
 };
 
-/* Why it ended or could not start; label `cause` of regha_registry_exits_total. */
+/*
+ * Why a registry exited or could not start. Used as the label `cause` of
+ * regha_registry_exits_total.
+ */
 enum registry_cause {
     REGISTRY_CAUSE_NONE,
-    REGISTRY_CAUSE_ASKED,      /* ended after our TERM, in time */
-    REGISTRY_CAUSE_KILLED,     /* did not end in time: our KILL */
-    REGISTRY_CAUSE_EXITED,     /* by itself, with a status */
-    REGISTRY_CAUSE_SIGNALLED,  /* by a signal that regha did not send */
-    REGISTRY_CAUSE_OOM,        /* by the kernel, out of memory */
-    REGISTRY_CAUSE_NO_BINARY,  /* exec failed */
-    REGISTRY_CAUSE_PORT_TAKEN, /* another program listens there */
-    REGISTRY_CAUSE_REFUSED,    /* the local policy does not allow it */
-    REGISTRY_CAUSE_UNKNOWN,    /* gone, and the kernel does not say how */
+    REGISTRY_CAUSE_ASKED,      /* Exited in time after the launcher's SIGTERM. */
+    REGISTRY_CAUSE_KILLED,     /* Killed by the launcher after the drain timeout. */
+    REGISTRY_CAUSE_EXITED,     /* Exited on its own with an exit status. */
+    REGISTRY_CAUSE_SIGNALLED,  /* Killed by a signal that regha did not send. */
+    REGISTRY_CAUSE_OOM,        /* Killed by the OOM killer. */
+    REGISTRY_CAUSE_NO_BINARY,  /* execve() failed. */
+    REGISTRY_CAUSE_PORT_TAKEN, /* Another program listens on the port. */
+    REGISTRY_CAUSE_REFUSED,    /* Not permitted by the allowlist. */
+    REGISTRY_CAUSE_UNKNOWN,    /* Exited, but the exit status is not available. */
     REGISTRY_CAUSES,
 };
 
 struct registry_goal {
     struct registry_params params;
     bool run;
-    uint32_t restart_serial; /* another number than before: restart it, forget its failures */
-    /* The mode of the next start, no part of its identity. */
+    uint32_t restart_serial; /* A new value restarts the registry and resets its crash history. */
+    /* Modes for the next start; they do not affect the bundle digest. */
     bool readonly;
-    bool no_purging;                    /* another node purges uploads */
-    bool no_cache;                      /* start without the blob descriptor cache */
-    char bundle[REGISTRY_DIGEST_BYTES]; /* to be started; "": its own files, as they are */
+    bool no_purging; /* Disables upload purging because another node does it. */
+    bool no_cache;   /* start without the blob descriptor cache */
+    /* Digest of the bundle to start; "" uses the local files. */
+    char bundle[REGISTRY_DIGEST_BYTES];
 };
 
 struct registry_status {
     char name[REGISTRY_NAME_BYTES];
     uint8_t state;
-    uint8_t backend;      /* the one in use, never AUTO */
-    bool run;             /* as wanted */
-    bool readonly;        /* as it was started; false without a process */
-    bool no_purging;      /* as it was started */
+    uint8_t backend;      /* Backend in use; never AUTO. */
+    bool run;             /* The goal is to run the registry. */
+    bool readonly;        /* The process was started read-only; false if there is none. */
+    bool no_purging;      /* The process was started with upload purging disabled. */
     bool no_cache;        /* the process was started without the blob descriptor cache */
-    int64_t pid;          /* 0: none */
-    int64_t draining_pid; /* of the one before, which drains beside it; 0: none */
-    int64_t started_ns;   /* CLOCK_MONOTONIC; 0: never */
+    int64_t pid;          /* 0 if there is no process. */
+    int64_t draining_pid; /* PID of the previous process while it drains, or 0. */
+    int64_t started_ns;   /* CLOCK_MONOTONIC; 0 if never started. */
     uint32_t starts;
     uint32_t exits[REGISTRY_CAUSES];
-    uint8_t cause;                      /* of the last end */
-    int32_t code;                       /* exit status or signal of the last end */
-    char detail[192];                   /* one sentence about the last end or refusal, "" if none */
-    char digest[REGISTRY_DIGEST_BYTES]; /* of what the running process was started with */
-    char captured_digest[REGISTRY_DIGEST_BYTES]; /* of what a start would use; "" if unknown */
+    uint8_t cause;                      /* Cause of the last exit. */
+    int32_t code;                       /* Exit status or signal of the last exit. */
+    char detail[192];                   /* Describes the last exit or failed start; "" if none. */
+    char digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that the running process uses. */
+    /* Digest of the local files as last captured; "" if unknown. */
+    char captured_digest[REGISTRY_DIGEST_BYTES];
     char binary_digest
-        [REGISTRY_DIGEST_BYTES]; /* of the program a start would run; "": not read yet */
-    char capture_error[192];     /* why it cannot be read, "" if it can */
-    char bundle_error[192]; /* why the bundle to be started is not in its folder, "" if it is */
-    uint32_t read_serial;   /* of the last registry_read_goal that was done */
-    int64_t certificate_expiry_s; /* since 1970; 0: it has none, or it cannot be read */
+        [REGISTRY_DIGEST_BYTES];  /* Digest of the registry binary on disk; "" if not read yet. */
+    char capture_error[192];      /* Why the local files cannot be read; "" if they can. */
+    char bundle_error[192];       /* Why the bundle could not be written to disk; "" if it was. */
+    uint32_t read_serial;         /* Serial of the last completed registry_read_goal. */
+    int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
 
-/* A goal by itself: read the files of this registry now; what is new comes before read_serial. */
+/*
+ * One-shot request to capture this registry's files now. A changed bundle is sent before the status
+ * with the new read_serial.
+ */
 struct registry_read_goal {
     char name[REGISTRY_NAME_BYTES];
-    uint32_t serial; /* greater than any before */
+    uint32_t serial; /* Must be greater than all previous serials. */
 };
 
-/* A goal by itself: run regha-gc for it, with the socket that comes along. */
+/* One-shot request to run regha-gc for this registry, connected to the attached socket. */
 struct registry_collect_goal {
     char name[REGISTRY_NAME_BYTES];
 };
 
 /*
- * A bundle (base/bundle.h): all that decides how a registry behaves. Its bytes are in the sealed
- * memory file that comes with the message. The launcher sends what it captured from the files here,
- * on connect and whenever that changed; reghad sends the bundle that a goal names, if that is
- * another one.
+ * Describes a bundle (base/bundle.h), which holds everything that determines a registry's behavior.
+ * The content is in the sealed memfd attached to the message. The launcher sends its capture of the
+ * local files on connect and after every change. reghad sends the bundle that a goal names if it
+ * differs from that capture.
  */
 struct registry_bundle {
     char name[REGISTRY_NAME_BYTES];
     char path
-        [REGISTRY_PATH_BYTES]; /* of the configuration that it was captured from; "": from reghad */
+        [REGISTRY_PATH_BYTES]; /* Path of the captured configuration file; "" if sent by reghad. */
     char digest[REGISTRY_DIGEST_BYTES];
     uint32_t bundle_bytes;
 };
 
-#define REGISTRY_CONFIG_BYTES_MAX (1024 * 1024) /* of the configuration alone */
+#define REGISTRY_CONFIG_BYTES_MAX (1024 * 1024) /* Maximum size of the configuration file. */
 
-/* Hooks and the commands of probes: the local policy says which may run, and as which user. */
+/* Hooks and probe commands. The allowlist determines which may run and as which user. */
 
-/* Those of a virtual router have keepalived's names; behind them come the states of a registry. */
+/*
+ * States passed to hooks: first those of a virtual router, with keepalived's names, then those of a
+ * registry.
+ */
 enum registry_hook_state {
-    REGISTRY_HOOK_NONE, /* not known yet: no program runs */
+    REGISTRY_HOOK_NONE, /* State not known yet; no program runs. */
     REGISTRY_HOOK_MASTER,
     REGISTRY_HOOK_BACKUP,
     REGISTRY_HOOK_FAULT,
     REGISTRY_HOOK_STOP,
-    REGISTRY_HOOK_REGISTRY, /* the first of enum registry_state */
+    REGISTRY_HOOK_REGISTRY, /* Offset at which the values of enum registry_state begin. */
     REGISTRY_HOOK_STATES = REGISTRY_HOOK_REGISTRY + REGISTRY_STATES,
 };
 
 struct registry_hook_goal {
-    char name[REGISTRY_HOOK_NAME_BYTES]; /* of the virtual router, or of the registry */
-    uint8_t vrid;                        /* of a registry: of the one that it follows */
+    char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the virtual router or registry. */
+    uint8_t vrid; /* For a registry, the VRID of the router that it follows. */
     bool is_registry;
     uint8_t state;
     uint8_t previous_state;
     uint8_t priority;
-    int64_t since_ns; /* CLOCK_MONOTONIC; with the state the identity of the change */
+    int64_t since_ns; /* CLOCK_MONOTONIC; identifies the change together with `state`. */
     int64_t timeout_ns;
     char node[REGISTRY_HOOK_NAME_BYTES];
     char interface[16];
     char reason[REGISTRY_HOOK_NAME_BYTES];
-    char addresses[REGISTRY_HOOK_TEXT_BYTES]; /* separated by blanks */
+    char addresses[REGISTRY_HOOK_TEXT_BYTES]; /* Separated by spaces. */
     uint16_t programs_bytes;
-    char programs[REGISTRY_LIST_BYTES]; /* absolute paths, as in a registry_goal */
+    char programs[REGISTRY_LIST_BYTES]; /* NUL-separated list of absolute paths. */
 };
 
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     bool is_registry;
-    uint8_t state;    /* the last one told, or being told */
-    int64_t since_ns; /* the same */
+    uint8_t state;    /* State being delivered, or the last one delivered. */
+    int64_t since_ns; /* Time of the change to `state`. */
     bool running;
     uint32_t runs;
-    uint32_t failures;  /* of those: another status than 0, out of time, not to be started */
-    uint32_t coalesced; /* changes that were dropped, for a newer one came */
-    char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* about the last failure; "": none */
+    uint32_t failures;  /* Runs that exited nonzero, timed out or could not start. */
+    uint32_t coalesced; /* Changes dropped because a newer one arrived. */
+    char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
 };
 
 struct registry_exec_goal {
-    char name[REGISTRY_HOOK_NAME_BYTES]; /* of the probe */
-    uint32_t serial;                     /* another number: another attempt */
+    char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the probe. */
+    uint32_t serial;                     /* A new serial requests a new attempt. */
     int64_t timeout_ns;
     uint16_t argv_bytes;
     char argv[REGISTRY_LIST_BYTES];
 };
 
 enum registry_exec_outcome {
-    REGISTRY_EXEC_OUTCOME_STATUS, /* with `code` */
-    REGISTRY_EXEC_OUTCOME_SIGNAL, /* `code` is the signal */
+    REGISTRY_EXEC_OUTCOME_STATUS, /* The command exited; `code` is its exit status. */
+    REGISTRY_EXEC_OUTCOME_SIGNAL, /* The command was killed; `code` is the signal. */
     REGISTRY_EXEC_OUTCOME_TIMEOUT,
-    REGISTRY_EXEC_OUTCOME_REFUSED, /* the policy does not allow it, or it cannot be executed */
+    REGISTRY_EXEC_OUTCOME_REFUSED, /* The command is not in the allowlist or cannot be executed. */
     REGISTRY_EXEC_OUTCOMES,
 };
 
@@ -172,7 +184,7 @@ struct registry_exec_status {
     uint32_t serial;
     uint8_t outcome;
     int32_t code;
-    char output[REGISTRY_HOOK_OUTPUT_BYTES]; /* the first line of its output */
+    char output[REGISTRY_HOOK_OUTPUT_BYTES]; /* First line of the command's output. */
 };
 
 enum registry_message_type {
@@ -196,8 +208,8 @@ extern const struct wire_layout registry_message_exec_goal;
 extern const struct wire_layout registry_message_exec_status;
 extern const struct wire_layout registry_message_read_goal, registry_message_collect_goal;
 
-const char *registry_message_state_name(enum registry_state state); /* "running" */
-const char *registry_message_cause_name(enum registry_cause cause); /* "port-taken" */
-const char *registry_message_hook_name(unsigned state);             /* "MASTER", "running" */
+const char *registry_message_state_name(enum registry_state state); /* For example "running". */
+const char *registry_message_cause_name(enum registry_cause cause); /* For example "port-taken". */
+const char *registry_message_hook_name(unsigned state); /* For example "MASTER" or "running". */
 
 #endif

@@ -28,8 +28,8 @@ static void describe_exit(const struct registry_backend_exit *exit_info,
     switch (exit_info->cause) {
     case REGISTRY_CAUSE_ASKED:
         /*
-         * docker-registry and Distribution: http.draintimeout was over, and a client still
-         * connected.
+         * docker-registry and Distribution exit with 1 if a client is still connected after
+         * http.draintimeout.
          */
         snprintf(text, PART_BYTES, "ended as asked%s",
                  exit_info->code == 1 ? ", still busy at the end of its own drain" : "");
@@ -102,7 +102,7 @@ void registry_report_exit(struct registry_instance *instance,
     status->code = exit_info->code;
     registry_report_format_exit(&classified, status->capture_error, &instance->fsm, status->detail);
     if (strcmp(previous_detail, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
-        return; /* each attempt ends in the same way */
+        return; /* Do not log the same failure for every retry. */
     if (was_requested)
         log_info("the registry ended as asked", "registry=%s", status->name);
     else
@@ -159,7 +159,7 @@ void registry_report_port_owner(void *owner, struct monotime now)
     registry_report_status(instance);
 }
 
-/* The reason that would end a start now; NULL: nothing that can be known before it. */
+/* Returns the reason why a start would fail now, or NULL if none is known in advance. */
 static const char *find_blocker(struct registry_instance *instance, struct monotime now,
                                 enum registry_cause *ret_cause)
 {

@@ -16,7 +16,7 @@ static void drop_expired(struct registry_restart_history *history, int64_t windo
     memmove(history->times, history->times + expired, history->count * sizeof(history->times[0]));
 }
 
-/* Before the restart that follows `former` others: 0, first, 2 * first, 4 * first ... max. */
+/* Returns the delay after `previous_count` restarts: 0, first, 2 * first, 4 * first, up to max. */
 static int64_t back_off_ns(const struct registry_restart *params, size_t previous_count)
 {
     int64_t wait_ns = params->first_ns;

@@ -18,7 +18,7 @@ struct registry_supervise {
     size_t count;
     struct loop_timer tick;
     void *owner;
-    void (*stopped)(void *owner); /* NULL: not asked to stop */
+    void (*stopped)(void *owner); /* NULL until a stop is requested. */
 };
 
 struct registry_instance *registry_supervise_find(const struct registry_supervise *supervise,
@@ -46,7 +46,7 @@ static struct registry_instance *add_instance(struct registry_supervise *supervi
     return instance;
 }
 
-/* Forget those that are not wanted and have ended. */
+/* Frees instances that are no longer wanted and have stopped. */
 static void remove_unwanted(struct registry_supervise *supervise)
 {
     size_t kept = 0;
@@ -84,7 +84,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
         supervise->stopped(supervise->owner);
         return;
     }
-    /* Faster while the launcher waits for its end. */
+    /* Poll faster during shutdown. */
     (void)loop_timer_set(supervise->context->loop, timer,
                          monotime_add(now, stopping ? TICK_NS / 50 : TICK_NS));
 }
@@ -179,7 +179,7 @@ void registry_supervise_set_goals(struct registry_supervise *supervise,
 {
     if (supervise->stopped != NULL)
         return;
-    /* First stop those that are not wanted: another one may wait for their port. */
+    /* Stop removed registries first, because a new one may need their port. */
     for (size_t i = 0; i < supervise->count && !set->partial; i++)
         if (supervise->instances[i]->wanted &&
             !has_goal(set, supervise->instances[i]->goal.params.name))

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * supervise - all registries of this host: those in the set of goals, and those on their way out.
+ * supervise - manages all registries on this host, including removed ones that are still stopping.
  *
- * Begins with what the launcher before this one left running. Without new goals nothing changes: a
- * registry is kept as it was wanted last, also while reghad is away.
+ * At startup it adopts the registries that the previous launcher left running. Each registry stays
+ * in its last requested state until a new goal arrives, even while reghad is not running.
  */
 #ifndef REGISTRY_LAUNCHER_SUPERVISE_H
 #define REGISTRY_LAUNCHER_SUPERVISE_H
@@ -12,14 +12,14 @@
 
 struct registry_supervise;
 
-/* Adopts what runs. Returns 0 or a negative errno. */
+/* Creates the supervisor and adopts running registries. Returns 0 or a negative errno. */
 int registry_supervise_new(const struct registry_context *context,
                            struct registry_supervise **ret_supervise, struct err *err);
 void registry_supervise_free(struct registry_supervise *supervise);
 
 /*
- * The set of goals; `partial`: only these objects, the others stay. `first`: of a new sender. A
- * goal that makes no sense is logged and passed over, its registry stays as it is.
+ * A set of goals. With `partial`, registries that are not listed stay unchanged. `is_first` marks
+ * the first set from a new sender. An invalid goal is logged and ignored.
  */
 struct registry_supervise_set {
     const struct registry_goal *const *goals;
@@ -31,11 +31,13 @@ struct registry_supervise_set {
 void registry_supervise_set_goals(struct registry_supervise *supervise,
                                   const struct registry_supervise_set *set, struct monotime now);
 
-/* NULL: there is none. */
+/* Returns NULL if there is no such registry. */
 struct registry_instance *registry_supervise_find(const struct registry_supervise *supervise,
                                                   const char *name);
 
-/* Stop every registry; stopped() is called once, when none is left. No goal counts from now on. */
+/*
+ * Stops all registries and ignores further goals. stopped() is called once, when all have exited.
+ */
 void registry_supervise_stop(struct registry_supervise *supervise, void *owner,
                              void (*stopped)(void *owner), struct monotime now);
 
@@ -43,7 +45,7 @@ size_t registry_supervise_count(const struct registry_supervise *supervise);
 const struct registry_instance *registry_supervise_at(const struct registry_supervise *supervise,
                                                       size_t i);
 
-/* "2 running, 1 stopped" for a status line. */
+/* Formats a status line such as "2 running, 1 stopped". */
 void registry_supervise_summary(const struct registry_supervise *supervise, char *text,
                                 size_t size_bytes);
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backend - what the two ways of running a registry have in common: exec (a child) and unit
- * (systemd).
+ * backend/backend - interface shared by the two ways to run a registry: exec (a child process) and
+ * unit (a systemd unit).
  *
- * Both are told to start, to TERM and to KILL, and answer with these events.
+ * Both backends can start the registry and send it SIGTERM and SIGKILL. They report the outcome
+ * through struct registry_backend_events.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_BACKEND_H
 #define REGISTRY_LAUNCHER_BACKEND_BACKEND_H
@@ -15,28 +16,34 @@
 
 #define REGISTRY_BACKEND_DETAIL_BYTES 192
 
-/* How it ended, as far as the backend knows; ASKED and KILLED are found by the state machine. */
+/*
+ * How the registry exited, as far as the backend can determine. The causes ASKED and KILLED are
+ * assigned by the state machine instead.
+ */
 struct registry_backend_exit {
     enum registry_cause cause;
     int code;
-    const char *detail; /* a sentence that says more than cause and code, or "" */
-    bool never_started; /* it did not get to its program */
+    const char *detail; /* Details beyond `cause` and `code`, or "". */
+    bool never_started; /* The process failed before it executed the registry binary. */
 };
 
 struct registry_backend_events {
-    /* There is a process, held back where that is possible: note it, so that it can be adopted. */
+    /*
+     * A process exists, and is paused before exec if the backend can do that. The callee saves its
+     * PID so that a restarted launcher can adopt it.
+     */
     void (*forked)(void *owner, const struct registry_process *process);
-    /* It has become its program. */
+    /* The process has executed the registry binary. */
     void (*spawned)(void *owner, struct monotime now);
     void (*exited)(void *owner, const struct registry_backend_exit *exit_info, struct monotime now);
 };
 
-/* The program to be started; lives during the call. */
+/* Describes the registry to start. The pointers need to be valid only during the call. */
 struct registry_backend_start {
     const struct registry_params *params;
     const struct registry_allowlist_entry *allowed;
-    const char *bundle_dir; /* of bundles */
-    const char *digest;     /* of the bundle there; "": none, the goal itself is started */
+    const char *bundle_dir; /* Base directory of all bundles. */
+    const char *digest;     /* Bundle to run; "" runs the goal's own command and files. */
     bool readonly, no_purging, no_cache;
 };
 

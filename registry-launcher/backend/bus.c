@@ -26,8 +26,8 @@
     "(systemctl reload dbus)"
 
 /*
- * An instance that no registry has, because it is longer than their names may be: what is asked about it
- * changes nothing.
+ * Unit instance for the permission check. It is longer than any valid registry name, so calls on it
+ * affect no registry.
  */
 #define DUMMY_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
 _Static_assert(sizeof(DUMMY_INSTANCE) > REGISTRY_NAME_BYTES, "a registry may have this name");
@@ -41,12 +41,12 @@ enum slot {
 
 struct registry_bus {
     struct loop *loop;
-    sd_bus *bus; /* NULL: to be connected again */
+    sd_bus *bus; /* NULL while disconnected. */
     struct loop_io io;
     struct loop_timer timer;
     struct registry_bus_watch *watches;
-    bool is_denied;    /* units are not ours to start */
-    void *reply_owner; /* of the restart */
+    bool is_denied;    /* The launcher may not start units. */
+    void *reply_owner; /* User data for on_reply() of the restart query. */
     void (*on_reply)(void *owner, bool restart, struct monotime now);
 };
 
@@ -67,7 +67,7 @@ static void disconnect(struct registry_bus *bus, struct monotime now)
     set_timer(bus, monotime_add(now, RECONNECT_NS));
 }
 
-/* Wait for the events that sd-bus needs now, and for the next of its own deadlines. */
+/* Waits for the I/O events that sd-bus currently needs and for its next timeout. */
 static void update_events(struct registry_bus *bus, struct monotime now)
 {
     uint64_t until_us = UINT64_MAX;
@@ -79,19 +79,20 @@ static void update_events(struct registry_bus *bus, struct monotime now)
         disconnect(bus, now);
         return;
     }
+    /* sd-bus also uses CLOCK_MONOTONIC. */
     if (sd_bus_get_timeout(bus->bus, &until_us) >= 0 && until_us < INT64_MAX / 1000)
-        set_timer(bus, (struct monotime){(int64_t)until_us * 1000}); /* CLOCK_MONOTONIC */
+        set_timer(bus, (struct monotime){(int64_t)until_us * 1000});
     else
         loop_timer_cancel(bus->loop, &bus->timer);
 }
 
-/* A call was queued: write it, and learn what to wait for. */
+/* Schedules an immediate dispatch, which sends queued calls and updates the awaited events. */
 static void schedule_dispatch(struct registry_bus *bus)
 {
     set_timer(bus, (struct monotime){0});
 }
 
-/* The call that it belongs to was queued; one that is replaced is not answered any more. */
+/* Stores the slot of a queued call. This cancels the callback of the call that it replaces. */
 static void store_slot(struct registry_bus_watch *watch, enum slot which, sd_bus_slot *slot)
 {
     (void)sd_bus_slot_unref(watch->slots[which]);
@@ -138,7 +139,7 @@ static int read_property(sd_bus_message *message, const char *name, struct regis
     return r;
 }
 
-/* a{sv}, of the properties of a unit or a service. */
+/* Parses the a{sv} properties of a unit or service. */
 static int read_properties(sd_bus_message *message, struct registry_bus_unit *unit)
 {
     const char *name;
@@ -163,7 +164,7 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
     if (sd_bus_message_read(message, "s", &interface) < 0 ||
         read_properties(message, &watch->state) < 0)
         return 0;
-    /* systemd sends those of the service first, then those of the unit. */
+    /* systemd signals the Service properties first and the Unit properties last. */
     if (strcmp(interface, UNIT) == 0)
         watch->changed(watch->owner, monotime_now());
     return 0;
@@ -210,7 +211,7 @@ static int get_all_properties(struct registry_bus_watch *watch, const char *inte
 
 void registry_bus_query_unit(struct registry_bus_watch *watch)
 {
-    /* Without a connection it is asked when there is one again. */
+    /* If the bus is disconnected, the query is repeated after the reconnect. */
     if (watch->bus != NULL)
         (void)get_all_properties(watch, UNIT, handle_unit);
 }
@@ -232,7 +233,10 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     dispatch(io->owner, now);
 }
 
-/* Only a late answer says nothing: a polkitd that is masked or cannot run is an error of another name. */
+/*
+ * Every error except a timeout counts as denied, because a masked or broken polkitd produces errors
+ * with other names.
+ */
 static int handle_permission(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     struct registry_bus *bus = owner;
@@ -245,7 +249,10 @@ static int handle_permission(sd_bus_message *message, void *owner, sd_bus_error 
     return 0;
 }
 
-/* By a call that needs the same permission as a start, and does nothing to a unit that never ran. */
+/*
+ * Checks the permission with ResetFailed, which needs the same permission as a start and has no
+ * effect on a unit that never ran.
+ */
 static void check_permission(struct registry_bus *bus)
 {
     char *path = NULL;
@@ -262,7 +269,7 @@ const char *registry_bus_permission_error(struct registry_bus *bus)
     if (bus == NULL || !bus->is_denied)
         return NULL;
     if (bus->bus != NULL) {
-        check_permission(bus); /* somebody may have mended it */
+        check_permission(bus); /* The operator may have fixed the problem. */
         schedule_dispatch(bus);
     }
     return DENIED_MESSAGE;
@@ -272,7 +279,7 @@ static int connect_bus(struct registry_bus *bus)
 {
     int r = sd_bus_open_system(&bus->bus);
 
-    if (r >= 0) /* else systemd sends no signals of its units */
+    if (r >= 0) /* systemd sends unit signals only to subscribers. */
         r = sd_bus_call_method_async(bus->bus, NULL, SERVICE, MANAGER_PATH, MANAGER, "Subscribe",
                                      NULL, NULL, NULL);
     if (r < 0) {
@@ -385,7 +392,7 @@ void registry_bus_unwatch(struct registry_bus_watch *watch)
     watch->bus = NULL;
 }
 
-/* polkit's answer, or systemd's where there is no polkit that could answer. */
+/* Recognizes a denial by polkit, or by systemd if polkit is not available. */
 static bool is_access_denied(const sd_bus_error *reply_error)
 {
     return sd_bus_error_has_name(reply_error, SD_BUS_ERROR_ACCESS_DENIED) ||

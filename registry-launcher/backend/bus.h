@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bus - systemd, asked over the system bus: the only file that knows sd-bus.
+ * backend/bus - talks to systemd over the system bus; the only module that uses sd-bus.
  *
- * One connection for all registries. Each registry that runs as a unit (unit.c) owns a watch: it
- * says which unit, and is called when systemd has queued a start or stop, and when properties of
- * the unit have changed. systemd sends those as signals; a watch may ask for them, too, for signals
- * are lost with the connection.
+ * All registries share one connection. Each registry that runs as a unit (backend/unit.c) owns a
+ * watch, whose callbacks run when systemd has queued a start or stop and when the unit's properties
+ * change. systemd signals such changes, but signals are lost with the connection, so a watch can
+ * also query the properties.
  *
- * Every call is asynchronous, for systemd may be busy. A lost connection is
- * made again each second; then all watches are asked about.
+ * All calls are asynchronous because systemd may be busy. A lost connection is retried every
+ * second, and all watches are refreshed after a reconnect.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_BUS_H
 #define REGISTRY_LAUNCHER_BACKEND_BUS_H
@@ -23,60 +23,66 @@ struct registry_bus;
 /* Properties of a unit, see org.freedesktop.systemd1(5). */
 struct registry_bus_unit {
     char active_state[16];
-    bool has_job; /* something is asked of it and not done yet */
+    bool has_job; /* A start or stop job is pending. */
     uint32_t main_pid;
-    int32_t main_code; /* CLD_EXITED ...; 0: has not ended yet */
+    int32_t main_code; /* CLD_EXITED etc.; 0 if the main process has not exited. */
     int32_t main_status;
     char result[24];
 };
 
-/* One unit that is watched; memory of the caller. */
+/* Watch on one unit. The caller owns the memory. */
 struct registry_bus_watch {
     struct registry_bus *bus;
     char unit[sizeof("regha-registry@:2.service") + REGISTRY_NAME_BYTES];
-    char path[160]; /* its object */
+    char path[160]; /* D-Bus object path of the unit. */
     void *owner;
-    /* It changed, or was asked for. */
+    /* Called when the properties have changed or a query has completed. */
     void (*changed)(void *owner, struct monotime now);
-    /* The start or stop asked for last; `error` in words, or NULL: it is queued. */
+    /*
+     * Called with the result of the last start or stop request; `error` is NULL if the job was
+     * queued.
+     */
     void (*queued)(void *owner, const char *error, struct monotime now);
     struct registry_bus_unit state;
-    void *slots[3]; /* of sd-bus */
+    void *slots[3]; /* sd_bus_slot pointers. */
     struct registry_bus_watch *next;
 };
 
-/* Whether systemd runs here at all; whether it runs us as the unit regha-launcher.service. */
+/* Check whether systemd is running, and whether this process runs in regha-launcher.service. */
 bool registry_bus_has_systemd(void);
 bool registry_bus_in_launcher_unit(void);
 
-/* Returns 0 or a negative errno; the connection itself is made behind the scenes. */
+/* Returns 0 or a negative errno. The connection is established in the background. */
 int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct err *err);
-void registry_bus_close(struct registry_bus *bus); /* NULL is fine */
+void registry_bus_close(struct registry_bus *bus); /* Accepts NULL. */
 
 /* Watch regha-registry@INSTANCE.service. */
 int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watch,
                        const char *instance);
 void registry_bus_unwatch(struct registry_bus_watch *watch);
 
-/* Ask how it is; changed() follows. */
+/* Queries the unit's properties; changed() is called when they arrive. */
 void registry_bus_query_unit(struct registry_bus_watch *watch);
 
-/* queued() follows. Return 0, or a negative errno: there is no connection. */
+/*
+ * Request a start or stop; queued() reports the result. Return 0, or a negative errno if there is
+ * no connection.
+ */
 int registry_bus_start_unit(struct registry_bus_watch *watch);
 int registry_bus_stop_unit(struct registry_bus_watch *watch);
 
 /*
- * Why no unit can be started here, for people; NULL: one can, as far as it is known. It is asked for with
- * each connection, and again with each call while it is refused.
+ * Returns a message if the launcher lacks permission to start units, otherwise NULL. The permission
+ * is checked on every connect, and again on every call while it is denied.
  */
-const char *registry_bus_permission_error(struct registry_bus *bus); /* NULL is fine */
+const char *registry_bus_permission_error(struct registry_bus *bus); /* Accepts NULL. */
 
-/* KILL to all processes of the unit; no answer is awaited. */
+/* Sends SIGKILL to all processes of the unit without waiting for a reply. */
 void registry_bus_kill_unit(struct registry_bus_watch *watch);
 
 /*
- * Whether systemd is only restarting our own unit. answered() comes once, with false if systemd
- * does not say.
+ * Queries whether systemd is restarting the launcher's own unit rather than stopping it. on_reply()
+ * is called once, with false if the query fails.
  */
 void registry_bus_query_restart(struct registry_bus *bus, void *owner,
                                 void (*on_reply)(void *owner, bool restart, struct monotime now));

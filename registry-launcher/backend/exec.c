@@ -9,7 +9,7 @@
 
 #include "base/cleanup.h"
 
-/* The parent of an adopted process reaps it at once; after this long it never will. */
+/* The parent of an adopted process normally reaps it at once. Give up after this many retries. */
 #define REAP_ATTEMPTS_MAX 20
 #define REAP_RETRY_NS     (5 * NS_PER_MS)
 
@@ -19,7 +19,10 @@ struct child {
     int socket;
 };
 
-/* In the child. The socket closes on exec, by which the launcher sees that the program runs. */
+/*
+ * Runs in the child. The socket closes on exec, which shows the launcher that the registry binary
+ * is running.
+ */
 static int child_main(void *argument)
 {
     const struct child *child = argument;
@@ -27,8 +30,8 @@ static int child_main(void *argument)
     char go_byte;
 
     if (recv(child->socket, &go_byte, sizeof(go_byte), 0) != sizeof(go_byte))
-        return 1; /* the launcher died before it saved our number */
-    /* Without a cgroup its process group must do. */
+        return 1; /* The launcher died before it saved this PID. */
+    /* If this fails, the process group serves as the fallback. */
     (void)registry_cgroup_join(child->cgroup);
     registry_program_exec(child->start, false, &failure);
     (void)send(child->socket, &failure, sizeof(failure), MSG_NOSIGNAL);
@@ -43,7 +46,10 @@ static void close_start_socket(struct registry_exec *exec)
     exec->start_io.fd = -1;
 }
 
-/* Kill the processes that it left behind, while its number cannot be another's. */
+/*
+ * Kills the processes that the registry left behind. Call this before reaping, while the PID cannot
+ * be reused.
+ */
 static void kill_leftovers(struct registry_exec *exec)
 {
     registry_process_signal_group(&exec->process, SIGKILL);
@@ -58,7 +64,7 @@ static struct registry_backend_exit classify_exit(const struct registry_exec *ex
     if (!exit_info->known)
         return result;
     result.cause = exit_info->signalled ? REGISTRY_CAUSE_SIGNALLED : REGISTRY_CAUSE_EXITED;
-    /* The kernel kills for want of memory with KILL, and counts it before. */
+    /* The OOM killer increments its counter and then sends SIGKILL. */
     if (exit_info->signalled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
         registry_cgroup_oom_kills() != exec->oom_kills_baseline)
         result.cause = REGISTRY_CAUSE_OOM;
@@ -85,7 +91,7 @@ static void report_exit(struct registry_exec *exec, const struct registry_proces
 static void reap(struct registry_exec *exec, struct monotime now)
 {
     struct registry_process_exit exit_info = {.known = false};
-    /* Reaping frees the pidfd's number, which the loop must not watch any more. */
+    /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(exec->loop, &exec->exit_io);
     const int r = registry_process_reap(&exec->process, &exit_info);
 
@@ -112,7 +118,7 @@ static void handle_start(struct loop_io *io, unsigned events, struct monotime no
     close_start_socket(exec);
     if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_CAUSES) {
         failure.detail[sizeof(failure.detail) - 1] = '\0';
-        exec->failure = failure; /* reported when it has ended */
+        exec->failure = failure; /* Reported when the process has exited. */
         return;
     }
     exec->events->spawned(exec->owner, now);
@@ -154,7 +160,7 @@ static int watch_process(struct registry_exec *exec)
     return loop_io_start(exec->loop, &exec->exit_io, LOOP_READ);
 }
 
-/* The child is there and waits: note it, watch it, let it go. */
+/* Starts watching the paused child, has its PID saved and then lets it continue. */
 static int release_child(struct registry_exec *exec, struct err *err)
 {
     int r = watch_process(exec);
@@ -211,7 +217,7 @@ bool registry_exec_term(struct registry_exec *exec)
 {
     if (exec->process.pid == 0)
         return false;
-    /* One that has ended already reports itself. */
+    /* If the process has already exited, its pidfd reports that. */
     (void)registry_process_signal(&exec->process, SIGTERM);
     return true;
 }

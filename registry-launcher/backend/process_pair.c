@@ -17,7 +17,7 @@ void registry_process_pair_init(struct registry_process_pair *pair, struct loop 
     pair->draining_events = draining_events;
 }
 
-/* The one that does not serve. */
+/* Returns the index of the slot that is not serving. */
 static size_t other_index(const struct registry_process_pair *pair)
 {
     return pair->serving == &pair->execs[0];
@@ -102,7 +102,10 @@ void registry_process_pair_tick(struct registry_process_pair *pair, bool stopped
         struct registry_exec *const exec = &pair->execs[i];
 
         registry_exec_sample_oom_kills(exec);
-        /* A cgroup may not have been empty yet when its main process had ended. */
+        /*
+         * Retry the removal, because the cgroup may not have been empty when its main process
+         * exited.
+         */
         if (exec->cgroup[0] == '\0' || exec == pair->draining ||
             (exec == pair->serving && !stopped))
             continue;

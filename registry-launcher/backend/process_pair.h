@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * process_pair - the two processes that a registry may have: one that serves and one that drains.
+ * backend/process_pair - the two processes that a registry can have: one serving and one draining.
  *
- * At a hand-over the serving process drains on in its own cgroup, while the next one is started
- * beside it. There is never a third: a draining process has a deadline, kept by the state machine.
+ * During a handover the old process drains in its own cgroup while the new one starts. There is
+ * never a third process; the state machine enforces a deadline on the draining one.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_PROCESS_PAIR_H
 #define REGISTRY_LAUNCHER_BACKEND_PROCESS_PAIR_H
@@ -14,46 +14,51 @@
 struct registry_process_pair {
     struct registry_exec execs[2];
     struct registry_exec *serving;
-    struct registry_exec *draining; /* NULL: none; the handler of its end sets that */
+    struct registry_exec *draining; /* NULL if none; the owner's exit handler resets it. */
     const struct registry_backend_events *draining_events;
 };
 
-/* `draining_events`: only ended() is called, once the draining process is gone. */
+/* Of `draining_events`, only exited() is called, when the draining process is gone. */
 void registry_process_pair_init(struct registry_process_pair *pair, struct loop *loop,
                                 const struct registry_backend_events *events,
                                 const struct registry_backend_events *draining_events, void *owner);
 
 /*
- * Suffix for the cgroup of the next serving process: never that of the draining one, which may have
- * been adopted with either. "" or a suffix that no name of a registry has.
+ * Returns the cgroup suffix for the next serving process. It differs from that of the draining
+ * process, which may have been adopted with either suffix. It is "" or a string that no registry
+ * name can end with.
  */
 const char *registry_process_pair_suffix(const struct registry_process_pair *pair);
 
-/* Start the serving process, as registry_exec_start(). */
+/* Starts the serving process; see registry_exec_start(). */
 int registry_process_pair_start(struct registry_process_pair *pair,
                                 const struct registry_cgroups *cgroups,
                                 const struct registry_backend_start *start, struct err *err);
 
-/* The serving process, which TERM was sent to, drains; there is no serving one then. */
+/* Turns the serving process, which has received SIGTERM, into the draining one. */
 void registry_process_pair_hand_over(struct registry_process_pair *pair);
 
 /*
- * `process`, of a unit, drains; it is ours from now on. With a negative errno it is killed, for its
- * end would not be seen.
+ * Takes ownership of a unit's `process` as the draining process. On error the process is killed,
+ * because its exit could not be detected.
  */
 int registry_process_pair_drain_unit(struct registry_process_pair *pair,
                                      struct registry_process *process);
 
 /*
- * One that drained already when the launcher before this one ended. Returns 0 or a negative errno.
+ * Adopts a process that was already draining under the previous launcher. Returns 0 or a negative
+ * errno.
  */
 int registry_process_pair_adopt(struct registry_process_pair *pair,
                                 const struct registry_draining *draining);
 
-/* Once a second; `stopped`: nothing is to run, so that an empty cgroup may go. */
+/*
+ * Call this once per second. If `stopped` is set, the serving process's empty cgroup is removed
+ * too.
+ */
 void registry_process_pair_tick(struct registry_process_pair *pair, bool stopped);
 
-/* Let them run on without us. */
+/* Stops watching both processes and leaves them running. */
 void registry_process_pair_detach(struct registry_process_pair *pair);
 
 #endif

@@ -44,7 +44,10 @@ bool registry_program_is_allowed(const struct registry_backend_start *start,
     return false;
 }
 
-/* $JOURNAL_STREAM names the stream we were given; stderr may have been redirected since. */
+/*
+ * Returns true if stderr is still the stream that $JOURNAL_STREAM names; it may have been
+ * redirected.
+ */
 static bool stderr_is_journal(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -66,10 +69,10 @@ static int open_journal_stream(const char *name)
 }
 
 /*
- * In the child, as the registry's user, which the journal notes: /dev/null on 0; on 1 and 2 a
- * stream of its own, under "regha-registry-NAME", where the launcher's stderr is one of the
- * journal, else the launcher's stderr. Both outlive the launcher: a registry whose log pipe lost
- * its reader would die of SIGPIPE at the next request.
+ * Connects stdin to /dev/null. If the launcher logs to the journal, stdout and stderr get their own
+ * stream named "regha-registry-NAME"; otherwise they use the launcher's stderr. Both outlive the
+ * launcher, unlike a pipe, which would kill the registry with SIGPIPE at its next request. Runs as
+ * the registry's user, because the journal records that user.
  */
 static int open_output(const char *name, struct err *err)
 {
@@ -87,7 +90,10 @@ static int open_output(const char *name, struct err *err)
     return 0;
 }
 
-/* Without a folder of its own {bundle} means nothing but the configuration where it is edited. */
+/*
+ * Builds argv without a bundle directory. The only supported use of {bundle} is then the
+ * configuration file, which maps to its original path.
+ */
 static bool arguments_from_goal(const struct registry_params *params,
                                 struct registry_bundle_dir_program *program, struct err *err)
 {
@@ -103,11 +109,14 @@ static bool arguments_from_goal(const struct registry_params *params,
     return true;
 }
 
-/* Command and environment: those of the bundle where there is one, else those of the goal. */
+/*
+ * Builds the command line and environment from the bundle if there is one, otherwise from the goal.
+ */
 static bool build_program(const struct registry_backend_start *start,
                           struct registry_bundle_dir_program *program, struct err *err)
 {
-    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1]; /* this process does it once */
+    /* Static is safe: a process calls this only once. */
+    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
     if (start->digest[0] == '\0')
@@ -119,7 +128,7 @@ static bool build_program(const struct registry_backend_start *start,
            registry_bundle_dir_program(path, start->digest, program, err) == 0;
 }
 
-/* Added to the environment of any bundle. */
+/* Adds the variables for the start modes, which are independent of the bundle. */
 static bool add_modes(const struct registry_backend_start *start,
                       struct registry_environment *environment, struct err *err)
 {
@@ -134,8 +143,8 @@ static bool add_modes(const struct registry_backend_start *start,
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "its environment %s",
                       registry_environment_file_strerror(result));
-    else if (!registry_environment_has_prefix(environment,
-                                              REGISTRY_ENVIRONMENT_OTEL_PREFIX)) /* if it fits */
+    /* Best effort; the list may be full. */
+    else if (!registry_environment_has_prefix(environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX))
         (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACES);
     return result == REGISTRY_ENVIRONMENT_OK;
 }

@@ -17,10 +17,10 @@
 #include "registry-launcher/spawn/process.h"
 
 #define SUFFIX ".state"
-/* For a registry that is to end before its goal is known again. */
+/* Drain timeout for a registry that must stop before its goal is known again. */
 #define DEFAULT_DRAIN_NS (30 * NS_PER_S)
 
-/* Read by the launchers of all versions: a field may be added at the end, and none be changed. */
+/* All launcher versions read this layout: only append fields, never change them. */
 static const struct wire_field state_fields[] = {
     WIRE_TEXT(registry_state_file, boot_id),
     WIRE_UPTO(registry_state_file, pid, INT32_MAX),
@@ -49,7 +49,7 @@ static const struct wire_layout state_layout = {
     .name = "state of a registry",
 };
 
-/* The file: each message with its length before it. */
+/* Content of the file: wire messages, each prefixed with its 16-bit length. */
 struct state_buffer {
     uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES)];
     size_t length_bytes;
@@ -208,7 +208,7 @@ void registry_state_file_remove(const char *dir, const char *name)
         (void)unlink(path);
 }
 
-/* "NAME.state" with the name of a registry. */
+/* Extracts the registry name from "NAME.state". Returns false for other files. */
 static bool parse_name(const char *file, char name[REGISTRY_NAME_BYTES])
 {
     const size_t length = strlen(file);

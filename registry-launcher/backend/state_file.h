@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state_file - what the next launcher must know to go on with a registry where this one was killed.
+ * backend/state_file - persists what a restarted launcher needs to adopt a running registry.
  *
- * NAME.state in the launcher's runtime folder, 0600, for it holds the registry's environment. First
- * the process, by number and start time, then the goal. A launcher of any version finds the process
- * by it; for a goal of another version it waits until reghad sends one. The unit of a registry
- * (regha-launcher --exec NAME) reads its goal there, too.
+ * The file is NAME.state in the launcher's runtime directory, with mode 0600 because it contains
+ * the registry's environment. It holds the process (PID and start time) followed by the goal. Every
+ * launcher version can read the process; if the goal is from another version, the launcher waits
+ * for reghad to send a new one. A registry's unit (regha-launcher --exec NAME) also reads its goal
+ * from this file.
  *
- * The boot it was written in only says whether a registry that is gone is to be started again: a
- * container may show another boot in each mount namespace.
+ * The boot ID only decides whether a registry that is gone is restarted. It does not identify the
+ * process, because a container may show a different boot ID in each mount namespace.
  */
 #ifndef REGISTRY_LAUNCHER_BACKEND_STATE_FILE_H
 #define REGISTRY_LAUNCHER_BACKEND_STATE_FILE_H
@@ -17,37 +18,38 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/spawn/cgroup.h"
 
-#define REGISTRY_STATE_FILES_MAX 64 /* registries of one host */
+#define REGISTRY_STATE_FILES_MAX 64 /* Maximum number of registries on one host. */
 
 struct registry_state_file {
-    char boot_id[40]; /* set when it is written */
-    int64_t pid;      /* 0: none, or a start of its unit is under way */
+    char boot_id[40]; /* Set by registry_state_file_write(). */
+    int64_t pid;      /* 0 if there is no process or the unit is still starting. */
     uint64_t start_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, no_purging, no_cache; /* as it was started */
-    char digest[REGISTRY_DIGEST_BYTES];  /* of what it was started with */
-    char bundle[REGISTRY_DIGEST_BYTES];  /* whose folder it is started from; "": from none */
+    bool readonly, no_purging, no_cache; /* Modes that the process was started with. */
+    /* Digest of the configuration that the process was started with. */
+    char digest[REGISTRY_DIGEST_BYTES];
+    char bundle[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle directory in use; "" if none. */
     char cgroup[REGISTRY_CGROUP_BYTES];
     struct registry_draining {
-        int64_t pid; /* 0: none */
+        int64_t pid; /* 0 if no process is draining. */
         uint64_t start_ticks;
-        int64_t deadline_ns; /* CLOCK_MONOTONIC: its KILL */
+        int64_t deadline_ns; /* CLOCK_MONOTONIC time at which SIGKILL is sent. */
         char cgroup[REGISTRY_CGROUP_BYTES];
-    } draining;       /* the process before this one */
-    bool second_unit; /* of systemd: it is, or is started as, NAME:2 */
-    /* Not in the file, but known when it was read. */
+    } draining;       /* The previous process, while it drains. */
+    bool second_unit; /* The registry runs, or is starting, as the systemd instance NAME:2. */
+    /* Not stored in the file; set by registry_state_file_read(). */
     bool has_goal;
     bool is_other_boot;
 };
 
-/* Replaces the former file in one step. Returns 0 or a negative errno. */
+/* Replaces the file atomically. Returns 0 or a negative errno. */
 int registry_state_file_write(const char *dir, struct registry_state_file *state,
                               const struct registry_goal *goal, struct err *err);
 
 /*
- * -ENOENT: there is none. The goal makes sense; without one (`has_goal`) it only says the
- * registry's name, and that it ran.
+ * Returns -ENOENT if there is no file. The returned goal is validated. If `has_goal` is false, it
+ * is a placeholder with the registry's name and `run` set.
  */
 int registry_state_file_read(const char *dir, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,
@@ -55,11 +57,11 @@ int registry_state_file_read(const char *dir, const char *name,
 
 void registry_state_file_remove(const char *dir, const char *name);
 
-/* The names that have a file, at most REGISTRY_STATE_FILES_MAX. */
+/* Lists the registries that have a state file, up to REGISTRY_STATE_FILES_MAX. */
 size_t registry_state_file_list(const char *dir,
                                 char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES]);
 
-/* Is the process there, or the one that drains? */
+/* Returns true if the serving or the draining process is alive. */
 bool registry_state_file_is_alive(const struct registry_state_file *state);
 
 #endif

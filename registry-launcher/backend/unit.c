@@ -14,11 +14,15 @@
 #include "registry-launcher/goal_check.h"
 
 #define POLL_INTERVAL_NS (500 * NS_PER_MS)
-#define START_RETRY_NS   (50 * NS_PER_MS) /* while the bus is not connected, as at our own start */
-/* Checks after the main process has ended: systemd may still wait for others of the unit. */
+/* Used while the bus is not connected, as during launcher startup. */
+#define START_RETRY_NS (50 * NS_PER_MS)
+/*
+ * Polls after the main process has exited; systemd may still be waiting for other processes of the
+ * unit.
+ */
 #define POLLS_BEFORE_KILL 2
 #define EXIT_POLLS_MAX    10
-/* Checks until a start is given up that systemd does not report on. */
+/* Polls after which a start fails if systemd has reported no result. */
 #define START_POLLS_MAX 60
 
 static int report_path(char path[PATH_MAX], const char *dir, const char *name)
@@ -39,7 +43,7 @@ int registry_unit_open_report(const char *dir, const char *name)
     return fd < 0 ? -errno : fd;
 }
 
-/* Why the unit did not become the registry; false: it left no report. */
+/* Reads and deletes the unit's failure report. Returns false if there is none. */
 static bool consume_report(const struct registry_unit *unit,
                            struct registry_program_failure *ret_failure)
 {
@@ -84,7 +88,7 @@ static int request_start(struct registry_unit *unit)
     const int r = registry_bus_start_unit(&unit->watch);
 
     unit->start_sent = r == 0;
-    return r == -ENOTCONN ? 0 : r; /* a check asks again */
+    return r == -ENOTCONN ? 0 : r; /* The next poll retries the request. */
 }
 
 static struct registry_backend_exit classify_exit(const struct registry_bus_unit *state)
@@ -109,7 +113,7 @@ static void fail_start(struct registry_unit *unit, const char *reason, struct mo
     unit->events->exited(unit->owner, &exit_info, now);
 }
 
-/* The unit is down, or systemd does not say more. */
+/* Reports the exit, once the unit is down or systemd has stopped responding. */
 static void report_exit(struct registry_unit *unit, struct registry_backend_exit exit_info,
                         struct monotime now)
 {
@@ -134,7 +138,7 @@ static bool is_down(const struct registry_bus_unit *state)
            strcmp(state->active_state, "failed") == 0;
 }
 
-/* Its pidfd reports its end at once. */
+/* Watches the pidfd, which reports the exit without delay. */
 static int watch_process(struct registry_unit *unit, const struct registry_process *process,
                          struct monotime now)
 {
@@ -149,9 +153,9 @@ static void handle_running(struct registry_unit *unit, struct monotime now)
     struct registry_process process;
 
     if (registry_process_find_any((pid_t)unit->watch.state.main_pid, &process) < 0)
-        return; /* ended already: systemd reports that next */
+        return; /* The process has already exited; systemd reports that next. */
     if (watch_process(unit, &process, now) < 0) {
-        registry_unit_kill(unit); /* its end would not be seen */
+        registry_unit_kill(unit); /* Its exit could not be detected. */
         return;
     }
     unit->events->forked(unit->owner, &unit->process);
@@ -163,7 +167,7 @@ static void handle_changed(void *owner, struct monotime now)
     struct registry_unit *unit = owner;
     const struct registry_bus_unit *state = &unit->watch.state;
 
-    /* Until its job is done the properties may be those of the unit's last run. */
+    /* Until the start job completes, the properties may describe the unit's previous run. */
     if (unit->phase == REGISTRY_UNIT_STARTING && state->main_pid != 0 &&
         strcmp(state->active_state, "active") == 0)
         handle_running(unit, now);
@@ -258,7 +262,7 @@ int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, co
         return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
     int r = watch_unit(unit, bus, name);
     if (r == 0) {
-        (void)consume_report(unit, &stale_report); /* of a former start */
+        (void)consume_report(unit, &stale_report); /* Discard the report of a previous start. */
         unit->start_queued = false;
         r = request_start(unit);
         enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());
@@ -283,7 +287,7 @@ int registry_unit_adopt(struct registry_unit *unit, struct registry_bus *bus, co
 bool registry_unit_term(struct registry_unit *unit)
 {
     if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent)
-        registry_unit_detach(unit); /* systemd was not asked yet, and will not be */
+        registry_unit_detach(unit); /* The start request was not sent yet, so just cancel it. */
     if (unit->phase == REGISTRY_UNIT_IDLE)
         return false;
     if (unit->process.pid != 0)

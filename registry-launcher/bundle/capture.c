@@ -24,7 +24,7 @@
 #define REFRESH_INTERVAL_NS (10 * NS_PER_S)
 #define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
 
-/* In the child: it ends soon, and the memory of what it has read with it. */
+/* Runs in the short-lived child, so the buffers are never freed. */
 static int read_file(const struct registry_capture *capture, const char *path, size_t max_bytes,
                      struct file *ret_file, struct err *err)
 {
@@ -58,8 +58,8 @@ static int capture_config(const struct registry_capture *capture, struct bundle 
 }
 
 /*
- * A file that is not there decides, too: the registry may make it by itself (htpasswd). So does a
- * folder, which Debian's sample configuration names in that place.
+ * A missing file is recorded too, because the registry may create it (htpasswd). So is a directory,
+ * which Debian's sample configuration names in that place.
  */
 static int capture_file(const struct registry_capture *capture, struct bundle *bundle,
                         const char *path, struct err *err)
@@ -107,7 +107,9 @@ static int capture_arguments(const struct registry_capture *capture, struct bund
     return r;
 }
 
-/* The name is the text up to '=', which the check of goals and lines has seen there. */
+/*
+ * Splits `text` at '='. The validation of goals and environment lines guarantees that there is one.
+ */
 static int capture_variable(struct bundle *bundle, const char *text, struct err *err)
 {
     const char *value = strchr(text, '=');
@@ -116,7 +118,7 @@ static int capture_variable(struct bundle *bundle, const char *text, struct err 
     if (name == NULL)
         return err_set(err, EINVAL, "its environment is no list of NAME=value");
     const struct bundle_item item = {BUNDLE_ENVIRONMENT, name, value + 1, strlen(value + 1)};
-    return add_item(bundle, &item, err); /* the child ends soon, and the name with it */
+    return add_item(bundle, &item, err); /* `name` is not freed because the child exits soon. */
 }
 
 static int capture_environment(const struct registry_capture *capture, struct bundle *bundle,
@@ -132,7 +134,7 @@ static int capture_environment(const struct registry_capture *capture, struct bu
     return r;
 }
 
-/* Returns the sealed bundle or a negative errno. */
+/* Returns a sealed memfd with the bundle, or a negative errno. */
 static int capture_bundle(const struct registry_capture *capture,
                           struct registry_capture_result *result, struct err *err)
 {
@@ -201,7 +203,10 @@ static void read_binary(const char *path, const struct registry_binary *cached,
         digest_file(fd, ret_binary);
 }
 
-/* It may be this node's own, and so in no bundle. */
+/*
+ * Returns the certificate's expiry time. The certificate is read separately because it may be
+ * specific to this node and not in the bundle.
+ */
 static int64_t read_certificate_expiry(const char *path)
 {
     struct file file;
@@ -209,10 +214,11 @@ static int64_t read_certificate_expiry(const char *path)
 
     if (path[0] == '\0' || file_read(path, BUNDLE_BYTES_MAX, &file, &err) < 0)
         return 0;
-    return certificate_expiry(file.bytes, file.length_bytes); /* the child ends soon, and frees */
+    /* `file` is not freed because the child exits soon. */
+    return certificate_expiry(file.bytes, file.length_bytes);
 }
 
-/* In the child. */
+/* Runs in the helper process. */
 static void capture_in_child(const void *argument, int socket)
 {
     const struct registry_capture *capture = argument;
@@ -234,7 +240,10 @@ static void capture_in_child(const void *argument, int socket)
     registry_helper_send(socket, &result, sizeof(result), sealed_fd);
 }
 
-/* Take an answer of the child, checked, for that runs as another user. */
+/*
+ * Parses and validates the helper's reply, which is untrusted because the helper runs as another
+ * user.
+ */
 static void parse_reply(struct registry_helper_reply *reply, const char *user,
                         struct registry_capture_result *result)
 {
@@ -302,7 +311,7 @@ static void fail_capture(struct registry_capture *capture, const char *error, st
     finish_capture(capture, &result, true, now);
 }
 
-/* The policy names the user, and root may have changed it since. */
+/* Rereads the user from the allowlist each time, because root may have changed it. */
 static void start_capture(struct registry_capture *capture, bool hash_binary, struct monotime now)
 {
     struct registry_allowlist_entry allowed;
@@ -330,7 +339,7 @@ static void handle_reply(void *owner, struct registry_helper_reply *reply, struc
 
 static void schedule_refresh(struct registry_capture *capture, int64_t wait_ns, struct monotime now)
 {
-    /* Without memory for a timer the next start reads them. */
+    /* If the timer cannot be allocated, the next start captures the files. */
     (void)loop_timer_set(capture->context->loop, &capture->timer, monotime_add(now, wait_ns));
 }
 
@@ -338,7 +347,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_capture *capture = timer->owner;
 
-    /* A child that hangs is not joined by another one. */
+    /* Do not start a second helper while one hangs. */
     if (!registry_helper_is_busy(&capture->helper))
         start_capture(capture, true, now);
     schedule_refresh(capture, REFRESH_INTERVAL_NS, now);

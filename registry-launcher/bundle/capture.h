@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * files - captures the files of a registry, and keeps that up to date.
+ * bundle/capture - reads a registry's configuration files into a bundle and keeps that bundle up to
+ * date.
  *
- * regha itself may not read them, for they hold the store's keys, and must not hang where they do.
- * So a child reads them as the registry's user: regular files only, bounded in size and time. It
- * puts all that decides how the registry behaves into a bundle (base/bundle) in sealed memory; the
- * digest of that is the registry's identity. reghad compares it with the other nodes' and reads the
- * configuration in it, and the registry is started with it, unless the cluster has agreed on
- * another one (bundle_choice).
+ * regha itself may not read these files, because they contain the storage credentials, and it must
+ * not block on them. A helper process therefore reads them as the registry's user: regular files
+ * only, with limits on size and time. It packs everything that determines the registry's behavior
+ * into a bundle (base/bundle) in a sealed memfd, whose digest identifies the configuration. reghad
+ * compares the digest with other nodes and parses the configuration from the bundle. The registry
+ * is started with this bundle unless the cluster has committed another one (bundle/choice).
  *
- * The program is no part of it, for packages are upgraded node by node: only its digest is
- * reported.
+ * The registry binary is not part of the bundle, because packages are upgraded node by node. Only
+ * its digest is reported.
  *
- * Files are captured at each start, when the goal changes, every ten seconds, and when reghad asks
- * for it; one child at a time. The last good bundle is kept while the files cannot be read.
+ * A capture runs at each start, when the goal changes, every ten seconds and when reghad requests
+ * one, with one helper at a time. The last good bundle is kept while the files are unreadable.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_CAPTURE_H
 #define REGISTRY_LAUNCHER_BUNDLE_CAPTURE_H
@@ -24,52 +25,61 @@
 
 #define REGISTRY_CAPTURE_ERROR_BYTES 192
 
-/* A program as it was read, and its digest; "": it was not. */
+/*
+ * File identity and digest of the registry binary. The digest is "" if the binary has not been
+ * read.
+ */
 struct registry_binary {
     uint64_t device, inode, size_bytes;
-    int64_t ctime_ns; /* st_ctim: a file that is replaced or written has another one */
+    int64_t ctime_ns; /* st_ctim, which changes when the file is replaced or written. */
     char digest[REGISTRY_DIGEST_BYTES];
 };
 
 struct registry_capture_result {
-    char error[REGISTRY_CAPTURE_ERROR_BYTES]; /* "": it worked, and the rest is set */
+    /* "" on success; only then are the other members valid. */
+    char error[REGISTRY_CAPTURE_ERROR_BYTES];
     char digest[REGISTRY_DIGEST_BYTES];
     uint32_t bundle_bytes;
     struct registry_binary binary;
-    int64_t certificate_expiry_s; /* since 1970; 0: there is none */
-    int bundle_fd;                /* sealed; the caller's. -1 with an error */
+    /* Certificate expiry as Unix time; 0 if there is no certificate. */
+    int64_t certificate_expiry_s;
+    int bundle_fd; /* Sealed memfd, owned by the caller; -1 on error. */
 };
 
 struct registry_capture {
     const struct registry_context *context;
-    const struct registry_params *params; /* the owner's, always the newest */
+    const struct registry_params *params; /* Points to the owner's current parameters. */
     void *owner;
-    /* `is_fresh`: what was read is not older than the last registry_files_read(). */
+    /* `is_fresh` is true if this capture began after the last registry_capture_refresh(). */
     void (*changed)(void *owner, bool is_fresh, struct monotime now);
-    char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* as whom they are read */
+    char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* User that reads the files. */
     struct registry_helper helper;
     struct loop_timer timer;
-    bool hash_binary;          /* no start waits for this child: it reads the program, too */
-    bool refresh_pending;      /* asked for while one was reading */
-    uint32_t requested_serial; /* of registry_files_ask() */
-    uint32_t read_serial;      /* the same, once that is done */
-    struct registry_capture_result last; /* the newest, good or not; without a descriptor */
-    struct registry_bundle captured;     /* the last good one */
-    int bundle_fd;                       /* its bytes; -1: none yet */
-    bool bundle_changed;                 /* set with changed(): another descriptor */
+    bool hash_binary;          /* No start waits for this capture, so it also hashes the binary. */
+    bool refresh_pending;      /* Another capture was requested while one was running. */
+    uint32_t requested_serial; /* Serial of the last registry_capture_request(). */
+    uint32_t read_serial;      /* Serial of the last completed request. */
+    /* Latest result, successful or not, without its file descriptor. */
+    struct registry_capture_result last;
+    struct registry_bundle captured; /* Last successfully captured bundle. */
+    int bundle_fd;                   /* Content of `captured`; -1 if there is none yet. */
+    bool bundle_changed;             /* Valid during changed(): `bundle_fd` was replaced. */
 };
 
 void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,
                            const struct registry_params *params, void *owner);
 
-/* Read now, and from now on every so often. */
+/* Captures the files now and then periodically. */
 void registry_capture_refresh(struct registry_capture *capture, struct monotime now);
 
-/* The same for reghad, which waits until `read_serial` is this one. */
+/*
+ * Like registry_capture_refresh(), on behalf of reghad, which waits until `read_serial` equals
+ * `serial`.
+ */
 void registry_capture_request(struct registry_capture *capture, uint32_t serial,
                               struct monotime now);
 
-/* No more reading. */
+/* Cancels the running capture and the periodic ones. */
 void registry_capture_stop(struct registry_capture *capture);
 
 void registry_capture_fini(struct registry_capture *capture);

@@ -23,7 +23,9 @@ static void record_failure(struct registry_bundle_choice *choice, const char *di
     snprintf(choice->error, sizeof(choice->error), "%s", error);
 }
 
-/* The memory file with a bundle's bytes; -1: there is none, but it may still be in its folder. */
+/*
+ * Returns the memfd with the bundle's content, or -1. Even then the bundle may already be on disk.
+ */
 static int find_content_fd(const struct registry_bundle_choice *choice, const char *digest)
 {
     if (choice->received_fd >= 0 && strcmp(choice->received.digest, digest) == 0)
@@ -39,7 +41,10 @@ static void handle_done(void *owner, struct registry_helper_reply *reply, struct
     registry_bundle_dir_parse_reply(reply, error);
     if (error[0] != '\0' && !choice->had_content &&
         find_content_fd(choice, choice->writing_digest) >= 0) {
-        /* Its bytes came while only the folder was looked for: they are written next. */
+        /*
+         * The content arrived while the helper only checked for the directory. The next attempt
+         * writes it.
+         */
     } else if (error[0] != '\0') {
         record_failure(choice, choice->writing_digest, error);
     } else {
@@ -50,7 +55,7 @@ static void handle_done(void *owner, struct registry_helper_reply *reply, struct
     choice->done(choice->owner, now);
 }
 
-/* The former child is gone: what was asked for meanwhile may be written. */
+/* The previous helper process is gone, so a bundle requested in the meantime can be written now. */
 static void handle_idle(void *owner, struct monotime now)
 {
     struct registry_bundle_choice *choice = owner;
@@ -127,11 +132,11 @@ static int start_write(struct registry_bundle_choice *choice, int content_fd, st
     if (r == 0)
         r = registry_bundle_dir_start(&choice->helper, &job, now, err);
     if (bytes != NULL)
-        (void)munmap(bytes, job.length_bytes); /* the child has its own */
+        (void)munmap(bytes, job.length_bytes); /* The child has its own mapping. */
     return r;
 }
 
-/* Begins to write it, if nothing else is being written. */
+/* Starts writing the bundle unless another write is in progress. */
 static void write_bundle(struct registry_bundle_choice *choice, const char *digest,
                          struct monotime now)
 {
@@ -148,7 +153,10 @@ static void write_bundle(struct registry_bundle_choice *choice, const char *dige
     choice->writing_digest[0] = '\0';
 }
 
-/* While the files cannot be read, the bundle that was written last is started. */
+/*
+ * Returns the digest of the bundle to start. While the local files are unreadable, that is the
+ * bundle written last.
+ */
 static const char *find_digest(const struct registry_bundle_choice *choice)
 {
     const struct registry_capture_result *last = &choice->capture->last;
@@ -159,13 +167,13 @@ static const char *find_digest(const struct registry_bundle_choice *choice)
                                                              : choice->written_digest;
 }
 
-/* It could not be written. */
+/* Decides how to proceed after the bundle could not be written. */
 static enum registry_bundle_choice_state
 state_after_failure(const struct registry_bundle_choice *choice, const char *digest)
 {
     if (strcmp(choice->capture->last.digest, digest) == 0)
         return REGISTRY_BUNDLE_USE_ORIGINALS;
-    /* reghad sends it, unless it has. */
+    /* If the content is missing, reghad will send it. */
     return find_content_fd(choice, digest) < 0 ? REGISTRY_BUNDLE_WAIT : REGISTRY_BUNDLE_FAILED;
 }
 
@@ -178,13 +186,14 @@ registry_bundle_choice_select(struct registry_bundle_choice *choice, struct mono
     snprintf(digest, sizeof(digest), "%s", find_digest(choice));
     memcpy(ret_digest, digest, sizeof(digest));
     if (choice->goal->bundle[0] == '\0' && !choice->capture->helper.replied)
-        return REGISTRY_BUNDLE_WAIT; /* its files are being read */
+        return REGISTRY_BUNDLE_WAIT; /* The local files are still being read. */
     if (digest[0] == '\0')
         return REGISTRY_BUNDLE_USE_ORIGINALS;
     if (strcmp(choice->written_digest, digest) == 0)
         return REGISTRY_BUNDLE_READY;
+    /* The last attempt failed only because the content was missing. */
     if (!choice->had_content && find_content_fd(choice, digest) >= 0)
-        choice->failed_digest[0] = '\0'; /* only its bytes were missing */
+        choice->failed_digest[0] = '\0';
     if (strcmp(choice->failed_digest, digest) != 0)
         write_bundle(choice, digest, now);
     return strcmp(choice->failed_digest, digest) == 0 ? state_after_failure(choice, digest)

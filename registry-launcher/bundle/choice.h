@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_choice - which bundle a registry is started with, and whether it is in its folder yet.
+ * bundle/choice - selects the bundle to start a registry with and installs it on disk.
  *
- * The cluster agrees on a bundle, and the goal names it. If this node's own files are that bundle,
- * their capture is used; else reghad sends the bytes along. Until the cluster has agreed on any,
- * the goal names none, and the files of this node are started as captured.
+ * The goal names the bundle that the cluster has committed. If this node's own files have the same
+ * digest, their capture is used; otherwise reghad sends the bundle's content. Until the cluster has
+ * committed a bundle, the goal names none and this node's captured files are used.
  *
- * The bundle is put into its folder as soon as it is known, so that a start need not wait.
+ * The bundle is written to its directory as soon as it is known, so that a start does not have to
+ * wait for it.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_CHOICE_H
 #define REGISTRY_LAUNCHER_BUNDLE_CHOICE_H
@@ -16,18 +17,25 @@
 
 struct registry_bundle_choice {
     const struct registry_context *context;
-    const struct registry_goal *goal;       /* the owner's, always the newest */
-    const struct registry_capture *capture; /* the same */
+    const struct registry_goal *goal;       /* Points to the owner's current goal. */
+    const struct registry_capture *capture; /* Points to the owner's capture of the local files. */
     void *owner;
     void (*done)(void *owner, struct monotime now);
     struct registry_helper helper;
-    struct registry_bundle received;            /* by reghad */
-    int received_fd;                            /* sealed; -1: none */
-    char writing_digest[REGISTRY_DIGEST_BYTES]; /* being written; "": none */
-    bool had_content; /* the last attempt to write one; else it only looked for the folder */
-    char written_digest[REGISTRY_DIGEST_BYTES];     /* the last one that is in its folder */
-    char failed_digest[REGISTRY_DIGEST_BYTES];      /* could not be written */
-    char started_digests[2][REGISTRY_DIGEST_BYTES]; /* the last two: one may still drain */
+    struct registry_bundle received; /* Last bundle received from reghad. */
+    int received_fd;                 /* Sealed memfd with the received bundle; -1 if none. */
+    /* Digest of the bundle being written; "" if none. */
+    char writing_digest[REGISTRY_DIGEST_BYTES];
+    /*
+     * The last write attempt had the bundle's content; if false, it only checked whether the
+     * directory exists.
+     */
+    bool had_content;
+    /* Digest of the last bundle written successfully. */
+    char written_digest[REGISTRY_DIGEST_BYTES];
+    char failed_digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
+    /* Digests of the last two starts; the older process may still be draining. */
+    char started_digests[2][REGISTRY_DIGEST_BYTES];
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
 
@@ -36,29 +44,37 @@ void registry_bundle_choice_init(struct registry_bundle_choice *choice,
                                  const struct registry_goal *goal,
                                  const struct registry_capture *capture, void *owner);
 
-/* A bundle from reghad, in sealed memory; takes the descriptor, and refuses what is not sealed. */
+/*
+ * Stores a bundle received from reghad. Takes ownership of `fd`, and rejects it unless it is a
+ * sealed memfd.
+ */
 void registry_bundle_choice_receive(struct registry_bundle_choice *choice,
                                     const struct registry_bundle *bundle, int fd);
 
 enum registry_bundle_choice_state {
-    REGISTRY_BUNDLE_READY,         /* in its folder */
-    REGISTRY_BUNDLE_WAIT,          /* until done() is called, files change or a bundle is given */
-    REGISTRY_BUNDLE_USE_ORIGINALS, /* there is no folder, and the files where they are edited are as good */
-    REGISTRY_BUNDLE_FAILED, /* it is another bundle than the files, and cannot be written */
+    REGISTRY_BUNDLE_READY, /* The bundle is in its directory. */
+    /* Try again after done() is called, the local files change or a bundle arrives. */
+    REGISTRY_BUNDLE_WAIT,
+    /* There is no bundle directory, but the original files are equivalent. */
+    REGISTRY_BUNDLE_USE_ORIGINALS,
+    REGISTRY_BUNDLE_FAILED, /* The bundle differs from the local files and cannot be written. */
 };
 
 /*
- * The bundle that a start would use now; begins to write it. `ret_digest` is "" with PLAIN as long
- * as the files could not be read.
+ * Determines the bundle that a start would use now, and starts writing it if necessary. With
+ * REGISTRY_BUNDLE_USE_ORIGINALS, `ret_digest` is "" if the local files could not be read yet.
  */
 enum registry_bundle_choice_state
 registry_bundle_choice_select(struct registry_bundle_choice *choice, struct monotime now,
                               char ret_digest[REGISTRY_DIGEST_BYTES]);
 
-/* A registry was started, or found, with this bundle: its folder stays while it may be in use. */
+/*
+ * Records that a registry was started or adopted with this bundle, so that its directory is kept
+ * while it may be in use.
+ */
 void registry_bundle_choice_keep(struct registry_bundle_choice *choice, const char *digest);
 
-/* Try again what could not be written. */
+/* Allows another attempt to write a bundle that failed. */
 void registry_bundle_choice_retry(struct registry_bundle_choice *choice);
 
 void registry_bundle_choice_fini(struct registry_bundle_choice *choice);

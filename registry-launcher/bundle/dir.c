@@ -16,9 +16,10 @@
 #include "registry-launcher/bundle/paths.h"
 #include "registry-launcher/spawn/child.h"
 
-#define ENCODED_BUNDLE_FILE "bundle" /* its bytes, beside its files */
+#define ENCODED_BUNDLE_FILE "bundle" /* The encoded bundle, stored next to its extracted files. */
 #define TEMP_DIR_NAME       ".new"
-#define PATH_GROWTH_BYTES   (256 * 1024) /* of paths that are longer in the folder than they were */
+/* Extra space, because paths grow when they are rewritten into the bundle directory. */
+#define PATH_GROWTH_BYTES (256 * 1024)
 
 struct report {
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
@@ -34,8 +35,8 @@ int registry_bundle_dir_path(const char *base_dir, const char *name, const char 
 }
 
 /*
- * In the child, still as the launcher: make NAME, in which the registry's group may write. A folder
- * gets the group of the process that makes it, so this needs no capability to change owners.
+ * Runs in the child, still as the launcher's user. Creates BASE/NAME, writable by the registry's
+ * group. A new directory gets the group of its creator, so CAP_CHOWN is not needed.
  */
 static void create_parent_dir(const void *argument)
 {
@@ -46,7 +47,7 @@ static void create_parent_dir(const void *argument)
 
     if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
         registry_child_group(job->user, &gid, &err) < 0 || setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
-        return; /* the work fails then, and reports why */
+        return; /* The write then fails and reports the reason. */
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return;
     CLEANUP(cleanup_close)
@@ -89,7 +90,7 @@ static int write_config(int dir_fd, const char *path, const struct bundle *bundl
     return r;
 }
 
-/* `path` is its name once it is whole. */
+/* `path` is the final name of the directory, after the rename. */
 static int write_files(int dir_fd, const char *path, const struct registry_bundle_dir_job *job,
                        const struct bundle *bundle)
 {
@@ -105,7 +106,7 @@ static int write_files(int dir_fd, const char *path, const struct registry_bundl
     return r < 0 ? r : write_file(dir_fd, ENCODED_BUNDLE_FILE, job->bytes, job->length_bytes);
 }
 
-/* A folder of ours with files in it. */
+/* Removes a bundle directory and its files; not recursive. */
 static void remove_dir(int parent_fd, const char *name)
 {
     const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -124,8 +125,8 @@ static void remove_dir(int parent_fd, const char *name)
 }
 
 /*
- * Rename a folder that could not be removed: it belongs to the user of a former policy, or the
- * registry made folders in it.
+ * Renames a directory that could not be removed, because it belongs to a previously configured user
+ * or the registry created subdirectories in it.
  */
 static void move_aside(int parent_fd, const char *name)
 {
@@ -135,7 +136,7 @@ static void move_aside(int parent_fd, const char *name)
     (void)renameat(parent_fd, name, parent_fd, new_name);
 }
 
-/* All folders but the one that was just written and those in use. */
+/* Removes all bundle directories except the new one and those in use. */
 static void remove_unused_dirs(const struct registry_bundle_dir_job *job, int parent_fd)
 {
     const int fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -152,7 +153,9 @@ static void remove_unused_dirs(const struct registry_bundle_dir_job *job, int pa
     (void)closedir(entries);
 }
 
-/* It was written before, is whole, and belongs to this user alone. */
+/*
+ * Returns true if the directory already holds the complete bundle and only this user can access it.
+ */
 static bool is_installed(const char *path, const char *digest)
 {
     struct registry_bundle_dir_program program;
@@ -247,7 +250,7 @@ void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
     memcpy(ret_error, report.error, sizeof(report.error));
 }
 
-/* The program. */
+/* Builds the argument and environment strings in one buffer. */
 
 struct writer {
     struct registry_bundle_paths rewrite;
@@ -255,7 +258,7 @@ struct writer {
     size_t left_bytes;
 };
 
-/* Appends one more text; NULL: no room. */
+/* Appends a string with its paths rewritten. Returns NULL if the buffer is full. */
 static const char *write_text(struct writer *writer, const char *text, size_t length_bytes)
 {
     char *const start = writer->next;

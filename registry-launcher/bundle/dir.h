@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_dir - the folder in which a registry reads its bundle: FOLDER/NAME/DIGEST.
+ * bundle/dir - the directory from which a registry reads its bundle: BASE/NAME/DIGEST.
  *
- * A child writes it as the registry's user, to whom alone it belongs, and only if the bytes have
- * that digest. The process that is about to become the registry reads its command and environment
- * there.
+ * A helper process running as the registry's user verifies the digest and writes the directory,
+ * which only that user can access. The process that is about to execute the registry reads its
+ * command line and environment from there.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_DIR_H
 #define REGISTRY_LAUNCHER_BUNDLE_DIR_H
@@ -17,40 +17,43 @@
 #define REGISTRY_BUNDLE_DIR_ERROR_BYTES 192
 #define REGISTRY_BUNDLE_DIR_PATH_BYTES  192
 
-/* The bytes live during registry_bundle_dir_start(). */
+/* The pointers need to be valid only during registry_bundle_dir_start(). */
 struct registry_bundle_dir_job {
-    const char *base_dir; /* of the launcher, for all registries */
+    const char *base_dir; /* Base directory, shared by all registries. */
     const char *name;
     const char *user;
     const char *digest;
-    const char *keep_digests[2]; /* digests whose folders stay, too; "": none */
-    const void *bytes;           /* NULL: it may be there from before */
+    const char *keep_digests[2]; /* Digests whose directories must not be removed; "" if unused. */
+    const void *bytes; /* Content of the bundle; NULL only checks for an existing directory. */
     size_t length_bytes;
 };
 
-/* It is written in a child; its answer is for registry_bundle_dir_read(). */
+/*
+ * Starts writing the bundle in a helper process. Pass the helper's reply to
+ * registry_bundle_dir_parse_reply().
+ */
 int registry_bundle_dir_start(struct registry_helper *helper,
                               const struct registry_bundle_dir_job *job, struct monotime now,
                               struct err *err);
 
-/* "": it is there; else why not. */
+/* Sets `ret_error` to "" if the bundle is in place, otherwise to the reason why not. */
 void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
                                      char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES]);
 
 int registry_bundle_dir_path(const char *base_dir, const char *name, const char *digest,
                              char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES]);
 
-/* A command and an environment, with the texts they point to. */
+/* A command line and an environment, with the buffer that holds their strings. */
 struct registry_bundle_dir_program {
     char *strings;
-    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1]; /* ended by NULL */
+    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1]; /* NULL-terminated. */
     size_t argc;
     struct registry_environment environment;
 };
 
 /*
- * As the registry's user: what the bundle in `path`, which must have this digest, is started with.
- * Returns 0 or a negative errno and why.
+ * Loads the command line and environment from the bundle in `path`, which must match `digest`. Call
+ * this as the registry's user. Returns 0, or a negative errno with a message in `err`.
  */
 int registry_bundle_dir_program(const char *path, const char *digest,
                                 struct registry_bundle_dir_program *ret_program, struct err *err);

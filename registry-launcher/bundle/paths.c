@@ -12,7 +12,7 @@ static bool is_letter_or_digit(char byte)
            (byte >= '0' && byte <= '9');
 }
 
-/* Fit for a name that needs no quotes in YAML, and may stand in a path. */
+/* Returns true for characters that are safe in a path and need no quoting in YAML. */
 static bool is_safe_char(char byte)
 {
     return is_letter_or_digit(byte) || byte == '.' || byte == '_' || byte == '-';
@@ -41,7 +41,7 @@ static bool starts_with(const char *text, size_t left_bytes, const char *prefix,
     return *ret_length <= left_bytes && memcmp(text, prefix, *ret_length) == 0;
 }
 
-/* The item whose path stands at `text` as a whole; BUNDLE_ITEMS_MAX: none. */
+/* Returns the index of the item whose complete path starts at `text`, or BUNDLE_ITEMS_MAX. */
 static size_t find_path(const struct bundle *bundle, const char *text, size_t left_bytes,
                         size_t *ret_length)
 {
@@ -56,7 +56,10 @@ static size_t find_path(const struct bundle *bundle, const char *text, size_t le
     return BUNDLE_ITEMS_MAX;
 }
 
-/* Returns how many bytes of `text` it took; 0: nothing to replace stands there. */
+/*
+ * Replaces a path or placeholder at the start of `text`. Returns the number of bytes consumed, or 0
+ * if there is none.
+ */
 static size_t replace_path(const struct registry_bundle_paths *paths, const char *text,
                            size_t left_bytes, struct strbuf *output)
 {

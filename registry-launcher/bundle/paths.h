@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_paths - the paths of a bundle's files in its folder, put into the texts that name them.
+ * bundle/paths - rewrites file paths in a text so that they point into the bundle directory.
  *
- * Pure. "{bundle}" stands for the folder. A path of a file that the bundle holds, or holds to be
- * absent, is replaced by the one in the folder wherever it stands as a whole: so a configuration
- * that names its files where they are edited reads them as the cluster agreed on them.
+ * Pure. "{bundle}" expands to the directory. If the bundle contains a file, or records it as
+ * absent, every complete occurrence of its path is replaced by the path in the directory. A
+ * configuration that refers to the original files therefore reads the versions that the cluster
+ * committed.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_PATHS_H
 #define REGISTRY_LAUNCHER_BUNDLE_PATHS_H
@@ -16,18 +17,18 @@
 
 struct registry_bundle_paths {
     const struct bundle *bundle;
-    const char *dir; /* absolute, without special bytes */
-    bool
-        expand_placeholder; /* {bundle} counts: in arguments and environment, not in a configuration */
+    const char *dir; /* Absolute path without special characters. */
+    /* Expand "{bundle}": true for arguments and environment, false for the configuration. */
+    bool expand_placeholder;
 };
 
-/* The name in the folder of item `at`, a FILE or ABSENT: "3-htpasswd". */
+/* Returns the file name in the bundle directory for a FILE or ABSENT item, such as "3-htpasswd". */
 void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
                                 char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES]);
 
 /*
- * `text` with what stands for paths replaced, and a NUL behind it. Returns its length, or -EMSGSIZE
- * if that needs more than `size_bytes`.
+ * Copies `text` with its paths rewritten and NUL-terminates the result. Returns the length, or
+ * -EMSGSIZE if `size_bytes` is too small.
  */
 int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
                                       size_t length_bytes, char *resolved, size_t size_bytes);

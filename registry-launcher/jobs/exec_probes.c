@@ -14,9 +14,9 @@
 struct command {
     struct registry_exec_probes *probes;
     bool wanted;
-    bool is_pending; /* `goal` is to be run */
+    bool is_pending; /* `goal` is waiting to be run. */
     struct registry_exec_goal goal;
-    uint32_t serial; /* of the one that runs */
+    uint32_t serial; /* Serial of the running attempt. */
     struct registry_runner runner;
 };
 
@@ -39,7 +39,7 @@ static void report_status(const struct registry_exec_probes *probes, const char 
     probes->context->report(probes->context->owner, &registry_message_exec_status, status, -1);
 }
 
-/* The attempt was not made, so its result is unknown. */
+/* Reports that the attempt was not made, so its result is unknown. */
 static void report_refused(const struct registry_exec_probes *probes,
                            const struct registry_exec_goal *goal, const char *output)
 {
@@ -111,7 +111,7 @@ static struct command *add_command(struct registry_exec_probes *probes,
         return NULL;
     command->probes = probes;
     command->goal = *goal;
-    command->serial = ~goal->serial; /* any other than the one that is asked for */
+    command->serial = ~goal->serial; /* Any value that differs from the requested serial. */
     registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
     command->runner.done = handle_done;
     probes->commands[probes->count++] = command;
@@ -138,8 +138,8 @@ static void free_command(struct command *command)
 }
 
 /*
- * A command that hangs in the kernel does not end by SIGKILL, and is not waited for: the next set
- * after its end forgets it.
+ * Removes probes that are no longer wanted. A command in uninterruptible sleep survives SIGKILL and
+ * is not waited for; the first goal update after its exit removes it.
  */
 static void remove_unwanted(struct registry_exec_probes *probes)
 {
@@ -174,7 +174,7 @@ void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
 {
     for (size_t i = 0; i < probes->count && !partial; i++)
         probes->commands[i]->wanted = has_goal(goals, count, probes->commands[i]->goal.name);
-    remove_unwanted(probes); /* there is room for those that come in their place */
+    remove_unwanted(probes); /* Frees slots for new probes. */
     for (size_t i = 0; i < count; i++) {
         const char *problem = registry_goal_check_exec(goals[i]);
         if (problem != NULL) {

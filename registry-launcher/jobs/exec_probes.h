@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * exec_probes - runs the commands of exec probes: once for each attempt that reghad asks for.
+ * jobs/exec_probes - runs the command of an exec probe once for each attempt that reghad requests.
  *
- * One at a time per probe, with its deadline; an attempt that is asked for meanwhile follows, and
- * of several the newest. Nothing is kept over a restart: the next attempt comes soon.
+ * Each probe runs one command at a time, with a timeout. If further attempts are requested
+ * meanwhile, only the newest one runs afterward. No state survives a restart, because the next
+ * attempt follows soon.
  */
 #ifndef REGISTRY_LAUNCHER_JOBS_EXEC_PROBES_H
 #define REGISTRY_LAUNCHER_JOBS_EXEC_PROBES_H
@@ -17,7 +18,10 @@ int registry_exec_probes_new(const struct registry_context *context,
                              struct registry_exec_probes **ret_probes, struct err *err);
 void registry_exec_probes_free(struct registry_exec_probes *probes);
 
-/* The attempts; unless `partial`, a probe that is not in it is forgotten. */
+/*
+ * Applies the requested attempts. Unless `partial` is set, probes that are not in `goals` are
+ * removed.
+ */
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     const struct registry_exec_goal *const *goals, size_t count,
                                     bool partial, struct monotime now);

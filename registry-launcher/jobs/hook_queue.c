@@ -17,7 +17,9 @@ void registry_hook_queue_push(struct registry_hook_queue *queue, struct registry
 {
     if (is_same_change(&queue->latest, &change))
         return;
-    /* A change that waits is dropped; of one that is being told the remaining programs are. */
+    /*
+     * A waiting change is dropped. A change that is being delivered skips its remaining programs.
+     */
     if (!is_same_change(&queue->latest, &queue->current))
         queue->coalesced++;
     queue->latest = change;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hook_queue - which of the hooks of a virtual router or registry is to run, and for which change.
+ * jobs/hook_queue - decides which hook program of a virtual router or registry runs next, and for
+ * which state change.
  *
- * Pure. One at a time, in the order of the list. The newest change wins: changes between it and the
- * one that is being told are dropped, and counted. A change that all programs were told is not told
- * again after a restart of the launcher.
+ * Pure. Programs run one at a time, in list order. The newest change wins: changes between it and
+ * the one being delivered are dropped and counted. A change that was delivered to all programs is
+ * not delivered again after the launcher restarts.
  */
 #ifndef REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H
 #define REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H
@@ -13,23 +14,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A change is the new state and its time. */
+/* A state change, identified by the new state and its time. */
 struct registry_hook_change {
-    uint8_t state; /* 0: none */
+    uint8_t state; /* 0 if there is no change. */
     int64_t since_ns;
 };
 
 struct registry_hook_queue {
-    struct registry_hook_change latest;  /* the newest */
-    struct registry_hook_change current; /* being told, or told to the end */
-    size_t program_count;                /* of the list, for this change */
-    size_t program_index;                /* the program that runs, or is next */
+    struct registry_hook_change latest; /* The newest change. */
+    /* The change being delivered, or the last one delivered. */
+    struct registry_hook_change current;
+    size_t program_count; /* Number of programs to run for `current`. */
+    size_t program_index; /* Index of the running or next program. */
     bool is_running;
-    bool is_done; /* all programs were told `told` */
+    bool is_done; /* `current` has been delivered to all programs. */
     uint32_t coalesced;
 };
 
-/* `told`: by the launcher before this one, or none. */
+/* `current` is the last change that the previous launcher delivered, or zero. */
 void registry_hook_queue_init(struct registry_hook_queue *queue,
                               struct registry_hook_change current);
 
@@ -37,16 +39,16 @@ void registry_hook_queue_push(struct registry_hook_queue *queue,
                               struct registry_hook_change change);
 
 /*
- * True: program `ret_at`, of `programs`, is to run for queue->told, and counts as running from then
- * on. Call it when a change is wanted or a program has ended.
+ * Returns true if the program at `ret_index` should run for queue->current, and marks it as
+ * running. Call this after a push and after a program has exited.
  */
 bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_count,
                               size_t *ret_index);
 
-/* The program that ran has ended, or could not be started. */
+/* Records that the running program has exited or could not be started. */
 void registry_hook_queue_exited(struct registry_hook_queue *queue);
 
-/* Nothing runs and nothing is to. */
+/* Returns true if no program is running or pending. */
 bool registry_hook_queue_is_idle(const struct registry_hook_queue *queue);
 
 #endif

@@ -18,18 +18,18 @@
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/spawn/runner.h"
 
-#define LINES_MAX     8 /* of one program's output in the journal */
+#define LINES_MAX     8 /* Maximum output lines logged per program run. */
 #define VARIABLES_MAX 16
 #define VARIABLE_SIZE 640
 
 struct hook {
     struct registry_hooks *hooks;
-    bool wanted;                       /* else forgotten once its programs were told STOP */
-    struct registry_hook_goal goal;    /* the newest */
-    struct registry_hook_goal current; /* the one of queue.told */
+    bool wanted;                       /* If false, the hook is removed after STOP is delivered. */
+    struct registry_hook_goal goal;    /* The newest goal. */
+    struct registry_hook_goal current; /* The goal that belongs to queue.current. */
     struct registry_hook_queue queue;
     struct registry_runner runner;
-    const char *program; /* that runs, in `told` */
+    const char *program; /* The running program; points into `current`. */
     struct registry_hook_status status;
 };
 
@@ -49,7 +49,10 @@ static int marker_path(const struct hook *hook, char path[PATH_MAX])
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-/* Without a note that can be read a change may be told twice, no more. */
+/*
+ * Reads the last delivered change. If the marker file is unreadable, the worst case is that a
+ * change is delivered twice.
+ */
 static struct registry_hook_change read_marker(const struct hook *hook)
 {
     char path[PATH_MAX], text[64];
@@ -114,7 +117,7 @@ static void record_failure(struct hook *hook, const char *reason)
                 registry_message_hook_name(hook->queue.current.state), hook->program, reason);
 }
 
-/* A few lines: a hook with more output should have a log of its own. */
+/* Logs only the first few lines; a hook with more output should have its own log. */
 static void log_output(const struct hook *hook, const struct registry_runner_exit *exit_info)
 {
     const char *line = exit_info->output;
@@ -141,7 +144,7 @@ static void free_hook(struct hook *hook)
     free(hook);
 }
 
-/* Forget those that are not wanted any more, once their programs were told STOP. */
+/* Removes hooks that are no longer wanted, once STOP has been delivered. */
 static void remove_unwanted(struct registry_hooks *hooks)
 {
     size_t kept = 0;
@@ -175,7 +178,7 @@ static void handle_done(void *owner, const struct registry_runner_exit *exit_inf
     }
     registry_hook_queue_exited(&hook->queue);
     run_next_program(hook, now);
-    remove_unwanted(hook->hooks); /* and `hook` may be gone */
+    remove_unwanted(hook->hooks); /* This may free `hook`. */
 }
 
 struct variables {
@@ -213,7 +216,7 @@ static void set_variables(struct variables *variables, const struct hook *hook)
     add_variable(variables, "REGHA_NODE=%s", goal->node);
 }
 
-/* keepalived's four arguments. */
+/* Starts the current program with the same four arguments as a keepalived notify script. */
 static int start_program(struct hook *hook, struct monotime now, struct err *err)
 {
     const struct registry_context *context = hook->hooks->context;
@@ -305,9 +308,9 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
 }
 
 /*
- * No change: a new reghad does not know which states were told, and sends the present one; a
- * regha-vrrp that resumes after a restart dates its state anew. Another process of a registry is a
- * change.
+ * Returns true if the goal only repeats the current state. That happens when a restarted reghad
+ * sends the current state, and when a restarted regha-vrrp gives its state a new timestamp. A new
+ * registry process does count as a change.
  */
 static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
 {
@@ -323,7 +326,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
     hook->wanted = true;
     if (goal->state == REGISTRY_HOOK_NONE)
         return;
-    if (is_repeated_state(hook, goal)) { /* a reload may have changed its programs */
+    if (is_repeated_state(hook, goal)) { /* A reload may have changed the list of programs. */
         hook->goal = *goal;
         hook->goal.previous_state = previous_state;
         return;
@@ -334,7 +337,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
     run_next_program(hook, now);
 }
 
-/* Programs that were never told a state need not be told STOP. */
+/* Delivers STOP, unless the programs never received a state. */
 static void stop_hook(struct hook *hook, struct monotime now)
 {
     hook->wanted = false;

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hooks - runs the operator's programs when a virtual router or a registry has changed its state.
+ * jobs/hooks - runs the operator's programs when a virtual router or registry changes state.
  *
- * reghad sends a goal for each of them with its state, and a list of programs. A state that is
- * another one than the last one told is a change. For each virtual router or registry the programs
- * run one after the other (hook_queue), as the users that root's policy names, each with a
- * deadline; the next failover does not wait for them, only the launcher's own end does. A change
- * that was told to all programs is noted in the launcher's folder, so that the next launcher does
- * not tell it again.
+ * For each virtual router and registry, reghad sends a goal with the current state and a list of
+ * programs. If the state differs from the last one delivered, the programs run in sequence
+ * (jobs/hook_queue), each with a timeout and as the user that the allowlist names. A failover never
+ * waits for hooks; only the launcher's shutdown does. Once a change is delivered to all programs,
+ * it is recorded in a marker file so that the next launcher does not deliver it again.
  */
 #ifndef REGISTRY_LAUNCHER_JOBS_HOOKS_H
 #define REGISTRY_LAUNCHER_JOBS_HOOKS_H
@@ -21,17 +20,20 @@ int registry_hooks_new(const struct registry_context *context, struct registry_h
                        struct err *err);
 void registry_hooks_free(struct registry_hooks *hooks);
 
-/* The states now; unless `partial`, the programs of one that is not among them are told STOP. */
+/*
+ * Applies the current states. Unless `partial` is set, hooks that are missing from `goals` run with
+ * STOP and are removed.
+ */
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,
                               bool partial, struct monotime now);
 
-/* Tell all programs STOP. */
+/* Runs all hooks with the state STOP. */
 void registry_hooks_stop(struct registry_hooks *hooks, struct monotime now);
 
 bool registry_hooks_are_idle(const struct registry_hooks *hooks);
 
-/* One after the other, from 0; NULL after the last. */
+/* Returns the status of the hook at index `i`, or NULL past the last one. */
 const struct registry_hook_status *registry_hooks_status(const struct registry_hooks *hooks,
                                                          size_t i);
 

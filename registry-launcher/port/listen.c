@@ -30,7 +30,7 @@ bool registry_listen_parse(const char *text, struct registry_listen *ret_listen)
         length--;
     if (length == 0 || length > sizeof(listen.host) || !parse_port(text + length, &listen.port))
         return false;
-    length--; /* the colon */
+    length--; /* Drop the colon. */
     if (length >= 2 && text[0] == '[' && text[length - 1] == ']') {
         text++;
         length -= 2;

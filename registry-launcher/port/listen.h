@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * listen - the address a registry will bind, as its configuration writes it.
+ * port/listen - parses the listen address from a registry's configuration.
  *
- * Pure. ":5000", "127.0.0.1:5000", "[::1]:5000", "localhost:5000". Other names are not resolved:
- * that may wait, and only the registry knows how.
+ * Pure. Accepts ":5000", "127.0.0.1:5000", "[::1]:5000" and "localhost:5000". Other host names are
+ * not resolved, because that may block and the registry may resolve them differently.
  */
 #ifndef REGISTRY_LAUNCHER_PORT_LISTEN_H
 #define REGISTRY_LAUNCHER_PORT_LISTEN_H
@@ -14,11 +14,11 @@
 #include "registry-launcher/params.h"
 
 struct registry_listen {
-    char host[REGISTRY_LISTEN_BYTES]; /* without brackets; "" for all */
+    char host[REGISTRY_LISTEN_BYTES]; /* Without brackets; "" is the wildcard address. */
     uint16_t port;
 };
 
-/* False: there is no port in it. */
+/* Returns false if `text` has no valid port. */
 bool registry_listen_parse(const char *text, struct registry_listen *ret_listen);
 
 #endif

@@ -29,11 +29,10 @@
 #include "registry-launcher/spawn/allowlist.h"
 
 /*
- * which program listens on a port: its socket, user, unit and process.
+ * Finds the socket, user, unit and process that listen on a port.
  *
- * Reads much and may take long, so it is called in a helper's child, as the registry's user. A
- * process of another user is found by the cgroup of its socket only. Source: sock_diag(7),
- * cgroups(7).
+ * The search may be slow, so it runs in a helper process as the registry's user. A process of
+ * another user can be found only through the cgroup of its socket. See sock_diag(7) and cgroups(7).
  */
 
 #define REPLY_BYTES    32768
@@ -45,10 +44,10 @@ struct port_owner {
     bool found;
     uint32_t inode;
     uid_t user;
-    uint64_t cgroup; /* its number, which is the inode of its folder; 0: unknown */
+    uint64_t cgroup; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
     char cgroup_dir[PATH_MAX];
     char unit[UNIT_BYTES];
-    pid_t pid; /* 0: unknown */
+    pid_t pid; /* 0 if unknown. */
     char name[NAME_BYTES];
 };
 
@@ -91,7 +90,7 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
     }
 }
 
-/* One datagram of the dump; false: it was the last one. */
+/* Parses one datagram of the dump. Returns false after the last one. */
 static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
                        struct nlmsghdr *header, ssize_t length)
 {
@@ -137,7 +136,7 @@ static void find_socket(struct port_owner *owner, const struct registry_listen *
     }
 }
 
-/* The number of a cgroup is the inode of its folder. */
+/* Finds the cgroup's directory by its inode, which equals the cgroup ID. */
 static void find_cgroup_dir(struct port_owner *owner, char *root)
 {
     char *const roots[] = {root, NULL};
@@ -163,7 +162,10 @@ static void copy_printable(char *to, size_t size_bytes, const char *from)
     to[i] = '\0';
 }
 
-/* "/system.slice/docker-registry.service": the last part that names a unit. */
+/*
+ * Finds the unit from the last component of the cgroup path, as in
+ * "/system.slice/docker-registry.service".
+ */
 static void find_unit(struct port_owner *owner)
 {
     char hybrid[] = "/sys/fs/cgroup/unified", unified[] = "/sys/fs/cgroup";
@@ -261,7 +263,10 @@ static void describe_owner(const struct port_owner *owner, uint16_t port, char *
         snprintf(description, size_bytes, "port %u is taken", port);
 }
 
-/* "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", and less. */
+/*
+ * Writes "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", omitting the
+ * parts that are unknown.
+ */
 static void registry_port_owner_find(const struct registry_listen *listen, char *ret_description,
                                      size_t size_bytes)
 {
@@ -282,7 +287,7 @@ static void registry_port_owner_find(const struct registry_listen *listen, char 
 
 /* The port check. */
 
-/* It reads all of /proc, and the owner of a port rarely changes. */
+/* The search is rate-limited because it scans all of /proc and a port's owner rarely changes. */
 #define SEARCH_INTERVAL_NS (10 * NS_PER_S)
 #define SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
 
@@ -294,7 +299,7 @@ union socket_address {
     struct sockaddr_in6 ipv6;
 };
 
-/* Returns the length, or 0: the host is a name. */
+/* Returns the length of the address, or 0 if `host` is not an IP address. */
 static socklen_t to_socket_address(const char *host, uint16_t port,
                                    union socket_address *ret_address)
 {
@@ -326,7 +331,9 @@ static int try_bind(const char *host, uint16_t port)
         return -EINVAL;
     CLEANUP(cleanup_close)
     int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    /* As the registry binds it: a connection in TIME_WAIT does not keep it from that. */
+    /*
+     * Use SO_REUSEADDR like the registry, so that connections in TIME_WAIT do not block the bind.
+     */
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         bind(fd, &address.any, length) < 0)
         return -errno;
@@ -335,7 +342,8 @@ static int try_bind(const char *host, uint16_t port)
 
 bool registry_port_is_bound(const struct registry_listen *listen)
 {
-    const bool is_wildcard = listen->host[0] == '\0'; /* of both families, where there are two */
+    /* The wildcard covers both address families if IPv6 is available. */
+    const bool is_wildcard = listen->host[0] == '\0';
     int r = try_bind(is_wildcard ? "::" : listen->host, listen->port);
 
     if (is_wildcard && (r == -EAFNOSUPPORT || r == -EADDRNOTAVAIL))
@@ -343,7 +351,10 @@ bool registry_port_is_bound(const struct registry_listen *listen)
     return r == -EADDRINUSE;
 }
 
-/* A registry that drains closes the port of its clients at once, and that of its debug server last. */
+/*
+ * Checks both ports, because a draining registry closes its client port at once but its debug port
+ * last.
+ */
 bool registry_port_is_taken(struct registry_port *port)
 {
     for (size_t i = 0; i < LISTEN_COUNT; i++) {
@@ -355,7 +366,7 @@ bool registry_port_is_taken(struct registry_port *port)
     return false;
 }
 
-/* In the child. */
+/* Runs in the helper process. */
 static void search_in_child(const void *argument, int socket)
 {
     char description[REGISTRY_PORT_DESCRIPTION_BYTES];
@@ -372,7 +383,7 @@ static void handle_found(void *owner, struct registry_helper_reply *reply, struc
         snprintf(port->description, sizeof(port->description), "%.*s", (int)reply->length_bytes,
                  (const char *)reply->bytes);
     else
-        port->next_search = now; /* with the next attempt */
+        port->next_search = now; /* Search again at the next start attempt. */
     port->found(port->owner, now);
 }
 

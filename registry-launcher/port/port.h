@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * port - the ports that a registry will bind: whether they are free, and whose one is if not.
+ * port/port - checks whether a registry's ports are free, and finds the owner of one that is not.
  *
- * Taken is what bind(2) says, so it is exact in this network namespace. The owner is looked for by
- * a child running as the registry's user (port_owner): by sock_diag(7) its socket and user, by the
- * socket's cgroup its unit, in /proc what that user may see.
+ * The check uses bind(2), so it is exact within this network namespace. A helper process running as
+ * the registry's user searches for the owner: sock_diag(7) gives the socket and its user, the
+ * socket's cgroup gives the unit, and /proc gives the process if that user may see it.
  */
 #ifndef REGISTRY_LAUNCHER_PORT_PORT_H
 #define REGISTRY_LAUNCHER_PORT_PORT_H
@@ -17,13 +17,16 @@
 
 struct registry_port {
     const struct registry_context *context;
-    const char *name; /* of the registry */
+    const char *name; /* Name of the registry. */
     void *owner;
-    void (*found)(void *owner, struct monotime now); /* `words` are up to date */
-    struct registry_listen listens[2];   /* clients', debug; port 0: unknown, and counts as free */
-    struct registry_listen busy_address; /* the first one that was found taken, for the search */
-    char description
-        [REGISTRY_PORT_DESCRIPTION_BYTES]; /* whose it was, as found last; "": not taken */
+    /* Called when `description` has been updated. */
+    void (*found)(void *owner, struct monotime now);
+    /* Client and debug address. Port 0 is unknown and counts as free. */
+    struct registry_listen listens[2];
+    /* First address found in use; the search looks for its owner. */
+    struct registry_listen busy_address;
+    /* Last known owner of the port, as a message; "" if the port is free. */
+    char description[REGISTRY_PORT_DESCRIPTION_BYTES];
     struct monotime next_search;
     struct registry_helper helper;
 };
@@ -31,22 +34,27 @@ struct registry_port {
 void registry_port_init(struct registry_port *port, const struct registry_context *context,
                         const char *name, void *owner);
 
-/* The ports of these parameters; none is checked for a program that runs containers. */
+/*
+ * Sets the ports to check from `params`. No port is checked if the program is a container engine.
+ */
 void registry_port_set(struct registry_port *port, const struct registry_params *params);
 
-/* Whether any of them is. */
+/* Returns true if any of the ports is in use. */
 bool registry_port_is_taken(struct registry_port *port);
 
-/* A host that is a name, or an address of another host, counts as free: the registry will fail. */
+/*
+ * Returns true if the address is in use. A host name or non-local address counts as free and is
+ * left for the registry to fail on.
+ */
 bool registry_port_is_bound(const struct registry_listen *listen);
 
 /*
- * "port 5000 is taken by docker-registry (pid 123, docker-registry.service)". Says what is known,
- * and begins to search for more; found() follows.
+ * Returns what is known so far, such as "port 5000 is taken by docker-registry (pid 123,
+ * docker-registry.service)". Also starts a search for details, which calls found().
  */
 const char *registry_port_describe_owner(struct registry_port *port, struct monotime now);
 
-/* It is free, or the registry's own. */
+/* Clears the recorded owner, because the port is free or belongs to the registry. */
 void registry_port_clear_owner(struct registry_port *port, struct monotime now);
 
 #endif

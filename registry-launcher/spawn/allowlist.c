@@ -30,7 +30,10 @@ static int result_to_error(enum registry_allowlist_result result, size_t line, c
     return err_set(err, EACCES, "the local policy %s cannot be understood", path);
 }
 
-/* Returns the length, one byte more than a policy may have at most, or a negative errno. */
+/*
+ * Returns the length or a negative errno. Reads one byte more than the size limit so that an
+ * oversized file is detected.
+ */
 static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1],
                          struct err *err)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy - reads the local policy from its file, which only root may write.
+ * spawn/allowlist - loads the allowlist (the "local policy"), a file that only root may write.
  *
- * Read anew each time: root may have changed it, and it is small.
+ * The file is read on every lookup, because it is small and root may have changed it.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H
 #define REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_H
@@ -11,8 +11,9 @@
 #include "registry-launcher/spawn/allowlist_parse.h"
 
 /*
- * As which user the registry `name` runs, or `program` if the name is REGISTRY_POLICY_HOOK or _EXEC
- * (else it is NULL). Returns 0, or a negative errno with a sentence.
+ * Looks up the user and binary for the registry `name`. If `name` is REGISTRY_ALLOWLIST_HOOK or
+ * REGISTRY_ALLOWLIST_EXEC, looks up `program`, which is otherwise NULL. Returns 0, or a negative
+ * errno with a message in `err`.
  */
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,
                               struct registry_allowlist_entry *ret_entry, struct err *err);

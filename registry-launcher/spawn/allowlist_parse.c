@@ -18,7 +18,7 @@ enum token_index {
 
 struct line {
     struct token tokens[TOKEN_COUNT];
-    size_t count; /* WORDS + 1: too many */
+    size_t count; /* Number of tokens found. */
 };
 
 static bool is_blank(char byte)
@@ -26,13 +26,13 @@ static bool is_blank(char byte)
     return byte == ' ' || byte == '\t';
 }
 
-/* Printable ASCII: no name or path needs more. */
+/* Only printable ASCII is allowed; names and paths need nothing else. */
 static bool is_token_char(char byte)
 {
     return byte > ' ' && byte < 0x7f;
 }
 
-/* Splits at blanks; false: a byte that no policy has. */
+/* Splits a line at whitespace. Returns false for an invalid character or too many tokens. */
 static bool split_line(const char *text, size_t length_bytes, struct line *ret_line)
 {
     bool in_token = false;
@@ -87,7 +87,7 @@ static bool matches_query(const struct line *line, const struct registry_allowli
            (query->program == NULL || token_equals(&line->tokens[TOKEN_BINARY], query->program));
 }
 
-/* One line; adds to `found` if it answers what is asked. */
+/* Parses one line and increments `match_count` if it matches `query`. */
 static enum registry_allowlist_result read_line(const struct token *text,
                                                 const struct registry_allowlist_query *query,
                                                 struct registry_allowlist_entry *entry,

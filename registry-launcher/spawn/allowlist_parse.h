@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy_file - what this host allows: which registry runs as which user, and which other programs.
+ * spawn/allowlist_parse - parses the allowlist, which lists the programs that the launcher may run
+ * and their users.
  *
- * Pure. Lines of "NAME USER BINARY"; '#' begins a comment. Hooks and the commands of probes have no
- * names of their own: "@hook USER PROGRAM" and "@exec USER PROGRAM" allow one program each. One
- * wrong line refuses the whole file: nothing is started by a policy that was misread.
+ * Pure. Each line is "NAME USER BINARY", and '#' starts a comment. Hooks and probe commands have no
+ * names: "@hook USER PROGRAM" and "@exec USER PROGRAM" allow one program each. A single invalid
+ * line rejects the whole file, so that nothing is started from a misread allowlist.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_PARSE_H
 #define REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_PARSE_H
@@ -14,30 +15,31 @@
 #include "registry-launcher/params.h"
 
 #define REGISTRY_ALLOWLIST_FILE_BYTES (64 * 1024)
-#define REGISTRY_ALLOWLIST_USER_BYTES 33 /* as useradd(8) allows */
+#define REGISTRY_ALLOWLIST_USER_BYTES 33 /* The limit of useradd(8), plus a NUL. */
 
 struct registry_allowlist_entry {
     char user[REGISTRY_ALLOWLIST_USER_BYTES];
-    char binary[REGISTRY_PATH_BYTES]; /* absolute */
+    char binary[REGISTRY_PATH_BYTES]; /* Absolute path. */
 };
 
 enum registry_allowlist_result {
     REGISTRY_ALLOWLIST_FOUND,
     REGISTRY_ALLOWLIST_NO_SUCH_NAME,
-    REGISTRY_ALLOWLIST_TOO_LONG,  /* the file */
-    REGISTRY_ALLOWLIST_BAD_LINE,  /* not three words, or one too long, or with control bytes */
-    REGISTRY_ALLOWLIST_BAD_PATH,  /* BINARY is not absolute */
-    REGISTRY_ALLOWLIST_DUPLICATE, /* two lines for one NAME */
+    REGISTRY_ALLOWLIST_TOO_LONG, /* The file exceeds the size limit. */
+    /* Not three fields, a field is too long, or it has control characters. */
+    REGISTRY_ALLOWLIST_BAD_LINE,
+    REGISTRY_ALLOWLIST_BAD_PATH,  /* BINARY is not an absolute path. */
+    REGISTRY_ALLOWLIST_DUPLICATE, /* Two lines have the same NAME. */
 };
 
 struct registry_allowlist_query {
-    const char *name;    /* of a registry; REGISTRY_POLICY_HOOK, REGISTRY_POLICY_EXEC */
-    const char *program; /* NULL: whichever the name has */
+    const char *name;    /* A registry name, REGISTRY_ALLOWLIST_HOOK or REGISTRY_ALLOWLIST_EXEC. */
+    const char *program; /* NULL matches any program. */
 };
 
 /*
- * Find the line of the policy in `text` that answers what is asked. Unless FOUND, `ret_policy` is
- * untouched; `ret_line` is then where the mistake is, counted from 1, or 0.
+ * Finds the line in `text` that matches `query`. Unless the result is FOUND, `ret_entry` is
+ * unchanged and `ret_line` is the 1-based line of the error, or 0.
  */
 enum registry_allowlist_result
 registry_allowlist_parse_find(const char *text, size_t length_bytes,

@@ -18,7 +18,10 @@ static void close_file(FILE **file)
         fclose(*file);
 }
 
-/* The mount point of cgroup2: proc(5), mountinfo: field 5, and the type behind " - ". */
+/*
+ * Finds the cgroup2 mount point. In mountinfo it is field 5, and the file system type follows " -
+ * "; see proc(5).
+ */
 static bool find_mount(char mount[REGISTRY_CGROUP_BYTES])
 {
     char line[LINE_BYTES], type[32];
@@ -47,7 +50,7 @@ static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_BYTES])
     return false;
 }
 
-/* Joins path and file; false if that is too long. */
+/* Concatenates `dir` and `file`. Returns false if the result is too long. */
 static bool join_path(char *to, size_t size_bytes, const char *dir, const char *file)
 {
     return (size_t)snprintf(to, size_bytes, "%s%s", dir, file) < size_bytes;
@@ -60,10 +63,13 @@ void registry_cgroup_find(struct registry_cgroups *cgroups)
 
     cgroups->dir[0] = '\0';
     if (!find_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
-        return; /* the root cgroup is not the launcher's own */
+        return; /* The root cgroup is not delegated to the launcher. */
     if (!join_path(cgroups->dir, sizeof(cgroups->dir), mount, own_cgroup))
         cgroups->dir[0] = '\0';
-    /* Moving a process needs the right to write here, too: cgroup-v2.rst, "Delegation". */
+    /*
+     * Moving a process also needs write access to this cgroup.procs; see "Delegation" in
+     * cgroup-v2.rst.
+     */
     if (!join_path(procs, sizeof(procs), cgroups->dir, "/cgroup.procs") ||
         access(cgroups->dir, W_OK) < 0 || access(procs, W_OK) < 0)
         cgroups->dir[0] = '\0';

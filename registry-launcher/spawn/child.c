@@ -22,15 +22,19 @@
 #define PASSWD_BUFFER_BYTES 16384
 #define IOPRIO_PROCESS      1
 
-/* The launcher's low score is not for what it starts. Raising one's own needs no privilege. */
+/*
+ * Children must not inherit the launcher's low OOM score. A process can raise its own score without
+ * privileges.
+ */
 static void reset_oom_score(void)
 {
-    /* A process that cannot be dumped does not own its files in /proc. */
+    /* A process that is not dumpable does not own its files in /proc. */
     (void)prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    /* If the write is not permitted, the launcher did not lower the score either. */
     if (fd >= 0)
-        (void)!write(fd, "0", 1); /* where it may not be changed, the launcher did not set it */
+        (void)!write(fd, "0", 1);
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 }
 
@@ -44,7 +48,10 @@ static void reset_scheduling(void)
     (void)prctl(PR_SET_TIMERSLACK, 0, 0, 0, 0);
 }
 
-/* These the launcher's unit may have set. Its RLIMIT_CORE 0 stays, for a core holds secrets. */
+/*
+ * Resets limits that the launcher's unit may have raised. RLIMIT_CORE stays 0 because a core dump
+ * would contain secrets.
+ */
 static void reset_limits(void)
 {
     const struct rlimit none = {0, 0};
@@ -56,7 +63,7 @@ static void reset_limits(void)
 int registry_child_reset(struct err *err)
 {
     loop_signals_reset();
-    /* A unit has made it a leader already. */
+    /* EPERM: in a systemd unit the process is already a session leader. */
     if (setsid() < 0 && errno != EPERM)
         return err_errno(err, "cannot make a session");
     reset_oom_score();
@@ -87,8 +94,8 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
 }
 
 /*
- * A file with capabilities could fill the other sets, but for no_new_privs, which comes first. So a
- * unit need not give us CAP_SETPCAP for this second lock.
+ * no_new_privs is set first and already keeps file capabilities from taking effect. Emptying the
+ * bounding set is a second safeguard, so the unit does not have to grant CAP_SETPCAP.
  */
 static int empty_bounding_set(struct err *err)
 {
@@ -98,7 +105,7 @@ static int empty_bounding_set(struct err *err)
         const int in_set = prctl(PR_CAPBSET_READ, capability, 0, 0, 0);
 
         if (in_set < 0)
-            break; /* beyond the last one */
+            break; /* Past the last capability of this kernel. */
         if (in_set == 1 && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 && errno != EPERM)
             return err_errno(err, "cannot empty the capability bounding set");
     }
@@ -152,7 +159,7 @@ void registry_child_close_from(unsigned first)
     (void)close_range(first, ~0U, 0);
 }
 
-/* execve(2) takes them without const, but writes nothing. */
+/* execve(2) declares its lists without const but does not modify them. */
 static char *const *as_writable(const char *const *texts)
 {
     const union {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * child - what a child of the launcher gives up between fork and exec.
+ * spawn/child - drops privileges and inherited state in a child of the launcher, between fork and
+ * exec.
  *
- * Only a child calls these, so they may wait: for the user data base, for the journal. The user
- * comes from the root-owned policy; uid 0 is refused, whatever its name. Source: capabilities(7),
- * credentials(7).
+ * These functions run only in a child, so they may block on the user database or the journal. The
+ * user comes from the root-owned allowlist; uid 0 is rejected under any name. See capabilities(7)
+ * and credentials(7).
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_CHILD_H
 #define REGISTRY_LAUNCHER_SPAWN_CHILD_H
@@ -14,26 +15,27 @@
 #include "base/err.h"
 
 /*
- * As if freshly logged in: default signals, own session, umask 022, "/", default scheduling and
- * out-of-memory score, no limits of ours. Call before registry_child_become().
+ * Resets the process as for a fresh login: default signal handling, new session, umask 022, working
+ * directory "/", default scheduling and OOM score, and none of the launcher's resource limits. Call
+ * this before registry_child_switch_user().
  */
 int registry_child_reset(struct err *err);
 
 /*
- * Become `user` with its own groups; no capability in any set, none to be had, no_new_privs.
- * Returns 0 or a negative errno with a sentence; -EACCES: this user is not allowed.
+ * Switches to `user` and its groups, drops all capabilities for good and sets no_new_privs. Returns
+ * 0, or a negative errno with a message in `err`; -EACCES means that the user is not allowed.
  */
 int registry_child_switch_user(const char *user, struct err *err);
 
-/* The group of `user`, which must not be root. */
+/* Looks up the primary group of `user`, who must not be root. */
 int registry_child_group(const char *user, gid_t *ret_gid, struct err *err);
 
-/* Close every descriptor from `first` on. */
+/* Closes all file descriptors from `first` upward. */
 void registry_child_close_from(unsigned first);
 
 /*
- * Become the program argv[0], with no descriptor but the three streams. Both lists end with NULL.
- * Comes back only with a negative errno.
+ * Executes argv[0] with only stdin, stdout and stderr open. Both lists are NULL-terminated. Returns
+ * only on failure, with a negative errno.
  */
 int registry_child_execute(const char *const *argv, const char *const *environment);
 

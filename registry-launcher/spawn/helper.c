@@ -12,9 +12,9 @@
 
 /* First byte of each message. */
 #define KIND_REPLY   'A'
-#define KIND_FAILURE 'F' /* a sentence follows */
+#define KIND_FAILURE 'F' /* An error message follows. */
 
-/* Where the child has its socket; all behind it is closed. */
+/* Descriptor number of the child's socket; all higher descriptors are closed. */
 #define CHILD_SOCKET 3
 
 struct message {
@@ -38,7 +38,8 @@ static void send_message(int socket, char kind, const void *bytes, size_t length
     struct iovec parts[] = {{&kind, 1}, {.iov_len = length_bytes}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
 
-    memcpy(&parts[1].iov_base, &bytes, sizeof(bytes)); /* sendmsg() does not write there */
+    /* Casts away const; sendmsg() does not modify the buffer. */
+    memcpy(&parts[1].iov_base, &bytes, sizeof(bytes));
     if (fd >= 0) {
         message.msg_control = control.bytes;
         message.msg_controllen = sizeof(control.bytes);
@@ -48,7 +49,8 @@ static void send_message(int socket, char kind, const void *bytes, size_t length
         header->cmsg_len = CMSG_LEN(sizeof(fd));
         memcpy(CMSG_DATA(header), &fd, sizeof(fd));
     }
-    (void)sendmsg(socket, &message, MSG_NOSIGNAL); /* the launcher has given up, or is gone */
+    /* Fails only if the launcher has timed out or exited. */
+    (void)sendmsg(socket, &message, MSG_NOSIGNAL);
 }
 
 void registry_helper_send(int socket, const void *bytes, size_t length_bytes, int fd)
@@ -56,7 +58,7 @@ void registry_helper_send(int socket, const void *bytes, size_t length_bytes, in
     send_message(socket, KIND_REPLY, bytes, length_bytes, fd);
 }
 
-/* In the child. */
+/* Runs in the child. */
 static int child_main(void *argument)
 {
     const struct start *start = argument;
@@ -114,11 +116,12 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
     struct registry_helper *helper = io->owner;
     struct message message;
     union control control;
-    struct iovec part = {&message, sizeof(message) - 1}; /* room for the end of a sentence */
+    struct iovec part = {&message, sizeof(message) - 1}; /* Leaves space for a terminating NUL. */
     struct msghdr header = {.msg_iov = &part,
                             .msg_iovlen = 1,
                             .msg_control = control.bytes,
-                            .msg_controllen = CMSG_LEN(sizeof(int))}; /* one, no more */
+                            /* Accept at most one descriptor. */
+                            .msg_controllen = CMSG_LEN(sizeof(int))};
 
     (void)events;
     const ssize_t length = recvmsg(io->fd, &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
@@ -144,10 +147,10 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     struct registry_process_exit exit_info;
 
     (void)events;
-    /* An answer was sent before the end: read it first. */
+    /* The child may have replied just before it exited, so read the reply first. */
     if (!helper->replied)
         handle_reply(&helper->reply_io, LOOP_READ, now);
-    /* Reaping closes the descriptor, which the loop must not watch any more. */
+    /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(helper->loop, io);
     if (registry_process_reap(&helper->process, &exit_info) == -EAGAIN) {
         (void)loop_io_start(helper->loop, io, LOOP_READ);
@@ -232,7 +235,7 @@ void registry_helper_stop(struct registry_helper *helper)
         close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
     helper->replied = true;
-    /* Still watched: it must be reaped. */
+    /* The pidfd stays in the loop because the child must still be reaped. */
 }
 
 void registry_helper_fini(struct registry_helper *helper)

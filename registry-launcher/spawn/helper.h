@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * helper - does in a child what only a registry's user may do, or what may have to wait.
+ * spawn/helper - runs work in a child process because it needs the registry's user or may block.
  *
- * The child becomes the user, does its work and answers with one message and at most one
- * descriptor. At its deadline it is killed, and the owner goes on without it; until it is gone, for
- * it may hang in the kernel, no other one is started.
+ * The child switches to the user, does the work and replies with one message and at most one file
+ * descriptor. At the deadline it is killed and the owner continues without it. A killed child may
+ * linger in uninterruptible sleep, and no new one is started until it is gone.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_HELPER_H
 #define REGISTRY_LAUNCHER_SPAWN_HELPER_H
@@ -17,12 +17,12 @@
 
 #define REGISTRY_HELPER_REPLY_BYTES 1024
 
-/* The child runs as another user: check its bytes. */
+/* The child runs as another user, so validate `bytes` before use. */
 struct registry_helper_reply {
-    const char *failure; /* NULL: it answered; else why not */
+    const char *failure; /* NULL if the child replied, otherwise the reason why not. */
     const void *bytes;
     size_t length_bytes;
-    int fd; /* or -1; closed after done(), unless that takes it and sets -1 */
+    int fd; /* Received descriptor or -1. Closed after done() unless done() sets it to -1. */
 };
 
 struct registry_helper {
@@ -30,39 +30,41 @@ struct registry_helper {
     const char *name;
     void *owner;
     void (*done)(void *owner, struct registry_helper_reply *reply, struct monotime now);
-    void (*idle)(void *owner, struct monotime now); /* or NULL: it is gone, another may start */
-    bool replied;                                   /* done() was called for this child */
+    /* Optional: called when the child is gone and another can start. */
+    void (*idle)(void *owner, struct monotime now);
+    bool replied; /* done() has been called for the current child. */
     struct registry_process process;
     struct loop_io reply_io;
     struct loop_io exit_io;
     struct loop_timer deadline;
 };
 
-/* The job of the child: answers by registry_helper_answer(socket, ...). */
+/* Work for the child. work() replies with registry_helper_send(). */
 struct registry_helper_job {
     const char *user;
     void (*work)(const void *argument, int socket);
     const void *argument;
-    void (*prepare)(const void *argument); /* or NULL: before it becomes the user */
+    /* Optional: runs in the child before it switches user. */
+    void (*prepare)(const void *argument);
 };
 
 void registry_helper_init(struct registry_helper *helper, struct loop *loop, const char *name,
                           void *owner);
 
-/* Its former child is not gone yet. */
+/* Returns true if the previous child has not been reaped yet. */
 bool registry_helper_is_busy(const struct registry_helper *helper);
 
-/* Returns 0 or a negative errno; done() is not called then. */
+/* Returns 0 or a negative errno. On error, done() is not called. */
 int registry_helper_start(struct registry_helper *helper, const struct registry_helper_job *job,
                           int64_t timeout_ns, struct monotime now, struct err *err);
 
-/* Forget what is under way; done() is not called. */
+/* Cancels the running job without calling done(). */
 void registry_helper_stop(struct registry_helper *helper);
 
-/* A child that still runs is left to init. */
+/* A child that is still running is left for init to reap. */
 void registry_helper_fini(struct registry_helper *helper);
 
-/* In the child: send the answer. `fd` or -1. */
+/* Sends the reply from the child. `fd` is attached unless it is -1. */
 void registry_helper_send(int socket, const void *bytes, size_t length_bytes, int fd);
 
 #endif

@@ -13,7 +13,7 @@
 #include "base/os/process.h"
 #include "base/os/system.h"
 
-/* linux/pidfd.h of Linux 6.15; older headers have none of it. */
+/* Definitions from linux/pidfd.h of Linux 6.15, which older headers lack. */
 #define INFO_EXIT    (UINT64_C(1) << 3)
 #define SIGNAL_GROUP (1U << 2) /* PIDFD_SIGNAL_PROCESS_GROUP, Linux 6.9 */
 
@@ -21,15 +21,15 @@ struct pidfd_exit_info {
     uint64_t mask;
     uint64_t cgroup;
     uint32_t ids[11];
-    int32_t exit_code; /* as waitpid(2) gives it; filled once it has been reaped */
+    int32_t exit_code; /* In the format of waitpid(2); set once the process has been reaped. */
 };
 #define GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
 _Static_assert(sizeof(struct pidfd_exit_info) == 64,
                "the first published size of the kernel's struct");
 
-#define KILL_WAIT_MS 1000 /* a process that hangs in the kernel is not waited for */
+#define KILL_WAIT_MS 1000 /* Maximum wait for a killed process, which may be stuck in the kernel. */
 
-/* 0, which no process has: it is gone. */
+/* Returns 0, which is never a valid start time, if the process is gone. */
 static uint64_t read_start_ticks(pid_t pid)
 {
     const int64_t ticks = process_start_ticks(pid);
@@ -54,7 +54,7 @@ int registry_process_start(int (*work)(void *argument), void *argument,
         const int r =
             err_set(err, -process.pidfd, "cannot watch a process: %s", strerror(-process.pidfd));
         (void)kill(pid, SIGKILL);
-        (void)waitpid(pid, NULL, 0); /* it was killed: this does not last */
+        (void)waitpid(pid, NULL, 0); /* Returns quickly because the child was just killed. */
         return r;
     }
     *ret_process = process;
@@ -78,7 +78,10 @@ int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
     int pidfd = process_watch_open(pid);
     if (pidfd < 0)
         return pidfd;
-    /* In this order: if it still lives after its time was read, the time is its own. */
+    /*
+     * The order matters: if the process is still alive after the read, the start time belongs to
+     * it.
+     */
     process.start_ticks = read_start_ticks(pid);
     if (process.start_ticks == 0 || has_exited(pidfd))
         return -ESRCH;
@@ -114,10 +117,15 @@ void registry_process_signal_group(const struct registry_process *process, int s
 {
     if (process->pid <= 0)
         return;
-    /* By the pidfd it cannot hit others, even when the leader is gone and its number taken. */
+    /*
+     * Signalling by pidfd cannot hit another group, even if the leader is gone and its PID reused.
+     */
     if (pidfd_send_signal(process->pidfd, signal, NULL, SIGNAL_GROUP) == 0 || errno == ESRCH)
         return;
-    /* Older kernels, or no pidfd: an unreaped child keeps its number, so the group is still its own. */
+    /*
+     * Fallback for older kernels or without a pidfd. An unreaped child keeps its PID, so the group
+     * ID is still valid.
+     */
     if (process->is_child || !has_exited(process->pidfd))
         (void)kill(-process->pid, signal);
 }
@@ -134,7 +142,7 @@ static int reap_child(const struct registry_process *process,
 {
     siginfo_t info = {.si_pid = 0};
 
-    /* Nobody else gets the number of a child before that is reaped. */
+    /* The PID of a child cannot be reused before it is reaped. */
     if (waitid(P_PID, (id_t)process->pid, &info, WEXITED | WNOHANG) < 0)
         return errno == ECHILD ? 0 : -errno;
     if (info.si_pid == 0)
@@ -152,9 +160,9 @@ static int query_pidfd_exit(const struct registry_process *process,
 
     if (!has_exited(process->pidfd))
         return -EAGAIN;
+    /* ENOTTY or EINVAL: the kernel is too old to provide the status. */
     if (ioctl(process->pidfd, GET_INFO, &info) < 0)
-        return errno == ESRCH ? -EAGAIN
-                              : 0; /* ENOTTY, EINVAL: an older kernel, which never tells */
+        return errno == ESRCH ? -EAGAIN : 0;
     if ((info.mask & INFO_EXIT) == 0)
         return -EAGAIN;
     decode_wait_status(exit_status, info.exit_code);

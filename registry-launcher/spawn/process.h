@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * process - one process by its pidfd: started by us, or found running.
+ * spawn/process - tracks one process, spawned or adopted, by its pidfd.
  *
- * A number may be given to another process; a pidfd is always the same one. How a child ended
- * waitid(2) tells; of other processes only a kernel with PIDFD_GET_INFO does (Linux 6.15).
+ * A PID can be reused, but a pidfd always refers to the same process. waitid(2) gives the exit
+ * status of a child. For other processes the status is available only with PIDFD_GET_INFO (Linux
+ * 6.15).
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_PROCESS_H
 #define REGISTRY_LAUNCHER_SPAWN_PROCESS_H
@@ -15,49 +16,51 @@
 #include "base/err.h"
 
 struct registry_process {
-    pid_t pid;            /* 0: none */
-    int pidfd;            /* readable once it has ended; or its stand-in, see process_end_open() */
-    bool is_child;        /* ours to reap */
-    uint64_t start_ticks; /* proc(5), stat, field 22: with the pid its name for this boot */
+    pid_t pid;     /* 0 if there is no process. */
+    int pidfd;     /* Readable after the exit. May be a substitute; see process_watch_open(). */
+    bool is_child; /* The launcher is the parent and must reap the process. */
+    uint64_t start_ticks; /* Field 22 of /proc/PID/stat; with the PID, unique until reboot. */
 };
 
 struct registry_process_exit {
-    bool known; /* else the kernel did not tell */
+    bool known; /* False if the kernel did not provide the exit status. */
     bool signalled;
-    int code; /* the signal, or the exit status */
+    int code; /* Signal number or exit status. */
 };
 
 #define REGISTRY_PROCESS_NONE ((struct registry_process){.pidfd = -1})
 
 /*
- * Run `work` in a child, which ends with what that returns. Returns 0 or a negative errno; nothing
- * runs then.
+ * Forks a child that runs `work` and exits with its return value. Returns 0, or a negative errno if
+ * no child is running.
  */
 int registry_process_start(int (*work)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err);
 
-/* A process that is there already. -ESRCH: it is gone, or another one has its number. */
+/* Opens an existing process. Returns -ESRCH if it is gone or its PID has been reused. */
 int registry_process_find(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process);
 
-/* The same for the process that has this number now; its start time is read. */
+/*
+ * Like registry_process_find(), for whichever process has this PID now; also reads its start time.
+ */
 int registry_process_find_any(pid_t pid, struct registry_process *ret_process);
 
-/* Returns 0 or a negative errno; -ESRCH: it has ended. */
+/* Returns 0 or a negative errno; -ESRCH if the process has exited. */
 int registry_process_signal(const struct registry_process *process, int signal);
 
-/* To its whole process group, also when it itself has ended but is not reaped yet. */
+/* Signals the whole process group, even if its leader has exited but is not reaped yet. */
 void registry_process_signal_group(const struct registry_process *process, int signal);
 
 /*
- * How it ended; closes the pidfd. -EAGAIN: not ended, or not yet reaped by its parent: ask again,
- * or call registry_process_forget().
+ * Gets the exit status and closes the pidfd. Returns -EAGAIN if the process is still running or its
+ * parent has not reaped it; then retry or call registry_process_detach().
  */
 int registry_process_reap(struct registry_process *process, struct registry_process_exit *ret_exit);
 
-/* Kill and reap a child; if it hangs in the kernel, it is left after a second. */
+/* Kills and reaps a child. Gives up after one second if the child is stuck in the kernel. */
 void registry_process_kill_child(struct registry_process *process);
 
-/* Close the pidfd; the process runs on. */
+/* Closes the pidfd and leaves the process running. */
 void registry_process_detach(struct registry_process *process);
 
 #endif

@@ -28,7 +28,7 @@ static int set_streams(int output, struct err *err)
     return 0;
 }
 
-/* In the child. */
+/* Runs in the child. */
 static int child_main(void *argument)
 {
     const struct start *start = argument;
@@ -41,7 +41,7 @@ static int child_main(void *argument)
         dprintf(STDERR_FILENO, "%s\n", err.text);
         return REGISTRY_RUNNER_EXEC_FAILED;
     }
-    /* After the change of user, which clears it. */
+    /* Set this after switching user, which clears the parent-death signal. */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
     if (job->execute != NULL) {
         job->execute(job->argument);
@@ -75,8 +75,8 @@ static void close_output(struct registry_runner *runner)
 }
 
 /*
- * One piece a call: a program that never stops writing must not hold the loop up. False: there will
- * be no more, for it has closed its output; it may run on.
+ * Reads one chunk per call, so that a program with endless output cannot stall the loop. Returns
+ * false at EOF; the program may still be running.
  */
 static bool read_output(struct registry_runner *runner)
 {
@@ -109,7 +109,7 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
         registry_process_detach(&runner->process);
     io->fd = -1;
     if (runner->output_io.fd >= 0)
-        (void)read_output(runner); /* what it wrote last */
+        (void)read_output(runner); /* Read the final output. */
     close_output(runner);
     loop_timer_cancel(runner->loop, &runner->deadline);
     const struct registry_runner_exit result = {
@@ -201,7 +201,9 @@ void registry_runner_fini(struct registry_runner *runner)
     close_output(runner);
     loop_io_stop(runner->loop, &runner->exit_io);
     runner->exit_io.fd = -1;
-    /* Its own children would run without a deadline. */
+    /*
+     * Kill the whole group, because the program's children would otherwise run without a timeout.
+     */
     registry_process_signal_group(&runner->process, SIGKILL);
     registry_process_kill_child(&runner->process);
 }

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * runner - runs a short program of the operator's: a hook, or the command of an exec probe.
+ * spawn/runner - runs a short-lived program: a hook, the command of an exec probe, or regha-gc.
  *
- * The collector of garbage runs in the same way.
+ * hooks and exec_probes own one runner per virtual router, registry or probe, so the programs of
+ * each run one at a time. The child switches to the user from the allowlist and has none of regha's
+ * privileges. It gets no input and has a timeout. The start of its output is kept, and the rest is
+ * read and discarded so that a full pipe does not block it. done() is called after it exits.
  *
- * hooks and exec_probes own one runner for each virtual router, registry or probe, so that its
- * programs run one at a time. The child becomes the user that root's policy names, so that it has
- * none of regha's rights. It has no input and a deadline; the first bytes of its output are kept,
- * and the rest is read and dropped, so that a full pipe does not stop it. done() is called when it
- * has ended.
- *
- * It dies with the launcher, for nothing would end it at its deadline. Processes that it leaves
- * behind run on, but their output is not read any more.
+ * The child is killed when the launcher dies, because nothing else would enforce its timeout.
+ * Processes that it leaves behind keep running, but their output is no longer read.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_RUNNER_H
 #define REGISTRY_LAUNCHER_SPAWN_RUNNER_H
@@ -21,18 +18,19 @@
 
 #define REGISTRY_RUNNER_OUTPUT_BYTES 2048
 
-/* In the environment of each of these programs. */
+/* PATH for hooks and probe commands. */
 #define REGISTRY_RUNNER_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-/* Exit status where the program cannot be executed, as of a shell; the output has the reason. */
+/* Exit status if the program cannot be executed, as in a shell. The output contains the reason. */
 #define REGISTRY_RUNNER_EXEC_FAILED 127
 
 struct registry_runner_exit {
-    bool known; /* else the kernel did not say how it ended */
+    bool known; /* False if the kernel did not provide the exit status. */
     bool timed_out;
     bool signalled;
-    int code;           /* exit status, or signal */
-    const char *output; /* its first bytes, without control bytes but line ends */
+    int code; /* Exit status or signal number. */
+    /* Start of the output; control characters other than newline become spaces. */
+    const char *output;
     size_t dropped_bytes;
 };
 
@@ -50,13 +48,15 @@ struct registry_runner {
     char output[REGISTRY_RUNNER_OUTPUT_BYTES + 1];
 };
 
-/* Both lists end with NULL; they live during the call. */
+/* `argv` and `environment` are NULL-terminated and need to be valid only during the call. */
 struct registry_runner_job {
     const char *user;
     const char *const *argv;
     const char *const *environment;
     int64_t timeout_ns;
-    /* Or NULL: called as the user, to execute the program itself; comes back only with a failure. */
+    /*
+     * Optional replacement for the exec step, called after switching user. Returns only on failure.
+     */
     void (*execute)(const void *argument);
     const void *argument;
 };
@@ -66,14 +66,14 @@ void registry_runner_init(struct registry_runner *runner, struct loop *loop, con
 
 bool registry_runner_is_busy(const struct registry_runner *runner);
 
-/* Not while it is busy. Returns 0 or a negative errno; done() is not called then. */
+/* The runner must not be busy. Returns 0 or a negative errno; on error, done() is not called. */
 int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
                           struct monotime now, struct err *err);
 
-/* End what runs, with all of its group, before its deadline; done() says so when it has ended. */
+/* Kills the running program and its process group early. done() is called after the exit. */
 void registry_runner_kill(struct registry_runner *runner);
 
-/* Kill what runs, and forget it; done() is not called. */
+/* Kills the running program without calling done(). */
 void registry_runner_fini(struct registry_runner *runner);
 
 #endif
