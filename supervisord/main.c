@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* reghad - configuration, policy, probes, control socket, metrics. Needs no capability. */
+/*
+ * reghad - the daemon for configuration, policy, probes, the control socket and metrics. It needs
+ * no capabilities.
+ */
 #include <errno.h>
 #include <getopt.h>
 #include <malloc.h>
@@ -23,7 +26,7 @@
 
 #define DEFAULT_PATH           "/etc/regha/regha.conf"
 #define EXIT_USAGE             2
-#define EXIT_CONFIG            78 /* sysexits.h: a restart would not help */
+#define EXIT_CONFIG            78 /* EX_CONFIG from sysexits.h: a restart would not help. */
 #define STALL_NS               (20 * NS_PER_MS)
 #define MALLOC_THRESHOLD_BYTES (128 * 1024)
 #define VERSION_STRING         "reghad " REGHA_VERSION
@@ -82,7 +85,7 @@ static int add_import(struct options *options, char *file)
     return 0;
 }
 
-/* Returns 0 to go on, 1 if all is said, or EXIT_USAGE. */
+/* Returns 0 to continue, 1 to exit successfully (--help, --version), or EXIT_USAGE. */
 static int handle_option(int option, struct options *options)
 {
     switch (option) {
@@ -152,7 +155,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     return 0;
 }
 
-/* The core, and what serves others from it. */
+/* The core and the servers that expose it. */
 struct daemon {
     struct loop *loop;
     struct core core;
@@ -181,7 +184,10 @@ static void handle_signal(void *owner, int number, struct monotime now)
     loop_stop(daemon->loop, 0);
 }
 
-/* A taken port must not keep the addresses from being held: it is told, and tried at reload. */
+/*
+ * Opens or updates the HTTP listener. A port in use must not prevent holding the addresses, so the
+ * error is only logged, and a reload retries.
+ */
 static void open_http(struct daemon *daemon)
 {
     const struct world *world = &daemon->core.world;
@@ -194,7 +200,7 @@ static void open_http(struct daemon *daemon)
         log_err("metrics are not served as configured", "reason=\"%s\"", err.text);
 }
 
-/* The doors may be elsewhere now. */
+/* Moves the control socket and the HTTP listener if the new settings require it. */
 static void handle_settings(void *owner)
 {
     struct daemon *daemon = owner;
@@ -243,14 +249,18 @@ static int run_daemon(const struct options *options)
         free(daemon);
         return EXIT_FAILURE;
     }
-    process_raise_file_limit(); /* each probe keeps a connection */
-    /* Pages of metrics and texts of configurations are large and short-lived: they go back at once. */
+    process_raise_file_limit(); /* Each probe keeps a connection open. */
+    /*
+     * Metrics pages and configuration texts are large and short-lived, so return their memory to
+     * the kernel at once.
+     */
     (void)mallopt(M_MMAP_THRESHOLD, MALLOC_THRESHOLD_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, MALLOC_THRESHOLD_BYTES);
     const int opened = core_open(&daemon->core, daemon->loop, options->path, stderr);
     if (opened < 0) {
         log_err("cannot start with this configuration", "file=%s", options->path);
-        status = opened == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE; /* the rest may pass */
+        /* Other errors may be transient. */
+        status = opened == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
     } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
@@ -281,8 +291,8 @@ static int print_policy(const char *path)
         return EXIT_FAILURE;
     }
     host_queries = host_settings(host);
-    host_queries.find_facts =
-        host_no_facts; /* a broken one must not keep the programs from starting */
+    /* A broken registry configuration must not prevent the programs from starting. */
+    host_queries.find_facts = host_no_facts;
     const int r = settings_read(path, &host_queries, stderr, stderr, &settings);
     host_free(host);
     if (r < 0)
@@ -292,7 +302,7 @@ static int print_policy(const char *path)
     return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/* None of that reader is in the daemon, which holds the cluster's key. */
+/* Executes regha-import, so that its parser stays out of the daemon that holds the cluster key. */
 static int import_files(struct options *options)
 {
     char path[PATH_MAX], end_of_options[] = "--";
