@@ -66,7 +66,7 @@ struct blob *agreement_find_blob(const struct agreement *agreement, const char *
     return NULL;
 }
 
-/* The disk. */
+/* Persistence. */
 
 static void set_saved(struct agreement *agreement, const struct bundle_store_state *saved)
 {
@@ -99,9 +99,10 @@ static void handle_saved(void *owner, int result, struct monotime now)
     }
     snprintf(agreement->disk_message, sizeof(previous), "%.60s cannot be written: %s",
              agreement->store.job.dir, strerror(-result));
-    if (strcmp(previous, agreement->disk_message) != 0) /* it is tried again and again */
+    /* Log only once, because the save is retried. */
+    if (strcmp(previous, agreement->disk_message) != 0)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_message);
-    /* A vote that is not on the disk was not given. */
+    /* A vote that is not on disk does not count as cast. */
     state->own_report.acknowledged =
         own->acknowledged.generation > state->own_report.current.generation
             ? own->acknowledged
@@ -115,7 +116,7 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 {
     const struct bundle_order_version *current = &state->own.current;
 
-    /* One that was damaged on the disk and fetched again is in it already. */
+    /* A bundle that was damaged on disk and fetched again is already in the history. */
     if (current->generation == 0 ||
         (state->history_count > 0 && state->history[0].generation == current->generation))
         return;
@@ -151,7 +152,7 @@ void agreement_save(struct agreement *agreement, struct monotime now)
         handle_saved(agreement, r, now);
 }
 
-/* A damaged bundle is not used: it is fetched again from a node that has it. */
+/* Reads a stored bundle. A damaged one is ignored and later fetched again from another node. */
 static struct blob *read_bundle(struct agreement *agreement,
                                 const struct bundle_order_version *version, struct monotime now)
 {
@@ -182,11 +183,11 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     if (r < 0 && r != -ENOENT)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
-        /* A former state may say what was current, but not what was acknowledged since. */
+        /* An older state file may show what was current, but not which votes were cast since. */
         own->acknowledged = (struct bundle_order_version){.generation = 0};
         own->lacks_vote_record = true;
         randombytes_buf(&own->store_id, sizeof(own->store_id));
-        own->store_id |= UINT64_C(1) << 63; /* never 0 */
+        own->store_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
     if (strcmp(own->acknowledged.digest, own->current.digest) != 0)
         agreement->acknowledged = read_bundle(agreement, &own->acknowledged, now);
@@ -197,9 +198,12 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     agreement->state.own_report = *own;
 }
 
-/* Files, votes, commits. */
+/* Local files, votes and commits. */
 
-/* Files that were here when another bundle became current are not new until they change. */
+/*
+ * Records the local files when another bundle becomes current; they do not count as new until they
+ * change.
+ */
 static void record_replaced_files(struct agreement *agreement)
 {
     struct bundle_order_report *wanted = &agreement->state.own_report;
@@ -263,7 +267,7 @@ void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monoti
     agreement->is_dirty = true;
 }
 
-/* Attempts. */
+/* Proposals. */
 
 void agreement_begin_proposal(struct agreement *agreement,
                               const struct bundle_order_version *version, struct blob *blob,
@@ -298,7 +302,8 @@ void agreement_end_proposal(struct agreement *agreement, bool succeeded, const c
                             struct monotime now)
 {
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
-    const bool is_repeat = strcmp(attempt->message, message) == 0; /* it is tried again and again */
+    /* Log only once, because the proposal is retried. */
+    const bool is_repeat = strcmp(attempt->message, message) == 0;
 
     agreement->state.is_proposing = false;
     agreement->state.retry_at = monotime_add(now, succeeded ? 0 : BUNDLE_STEP_RETRY_NS);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * agreement - what this node knows of the bundle of one registry; see bundles.h.
+ * agreement - this node's consensus state for the bundle of one registry; see bundles.h.
  *
- * Functions here change the data and wake the agreement: bundles_judge() finds out what follows.
+ * The functions here only change the state and mark the agreement dirty. bundles_evaluate() then
+ * decides what to do.
  */
 #ifndef SUPERVISORD_BUNDLE_AGREEMENT_H
 #define SUPERVISORD_BUNDLE_AGREEMENT_H
@@ -15,82 +16,91 @@
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/journal.h"
 
-/* Another node, as it answers questions about bundles. */
+/* The state of bundle polling for another node. */
 struct agreement_peer {
     bool request_pending;
-    bool last_poll_failed;     /* the last question had no answer */
-    bool node_list_differs;    /* it has another list of nodes: its votes do not count here */
-    struct monotime last_seen; /* 0: never */
+    bool last_poll_failed; /* The last request got no reply. */
+    /* The node has a different node list, so its votes do not count here. */
+    bool node_list_differs;
+    struct monotime last_seen; /* Time of the last reply; 0 means never. */
 };
 
-/* The agreements of all registries share this. */
+/* State shared by the agreements of all registries. */
 struct bundles {
     struct loop *loop;
     struct world *world;
     struct requests *requests;
     struct facts *facts;
     const char *dir;
-    int64_t settle_ns;          /* see bundle_step_evidence */
-    const char *blocked_reason; /* why nodes agree on nothing; NULL: they can */
-    char ordered_nodes_digest
-        [DIGEST_TEXT_BYTES]; /* of names and addresses in the order of the settings */
-    char node_list_digest[DIGEST_TEXT_BYTES]; /* the same sorted by name, as on every node */
+    int64_t settle_ns;          /* See struct bundle_step_evidence. */
+    const char *blocked_reason; /* Why the nodes cannot agree on bundles; NULL if they can. */
+    /* Digest of the node names and addresses, in the order of the settings. */
+    char ordered_nodes_digest[DIGEST_TEXT_BYTES];
+    /* Digest of the node list sorted by name, which is the same on every node. */
+    char node_list_digest[DIGEST_TEXT_BYTES];
     struct agreement_peer peers[SETTINGS_NODES_MAX];
     struct loop_timer poll_timer;
     struct monotime last_poll;
 };
 
 struct agreement {
-    struct bundles *bundles; /* NULL: not opened yet */
+    struct bundles *bundles; /* NULL until the agreement is opened. */
     struct world_registry *registry;
-    bool is_dirty; /* something changed since bundles_judge() */
+    bool is_dirty; /* The state has changed since the last bundles_evaluate(). */
     struct bundle_step_state state;
-    const char *delay_reason; /* see bundle_step_hold(), as judged last */
-    uint32_t starts;          /* of the registry, as judged last; the same of its state */
+    const char *delay_reason; /* The last result of bundle_step_delay_reason(). */
+    uint32_t starts; /* The registry's start count and, below, its state at the last evaluation. */
     uint8_t registry_state;
     struct bundle_store store;
-    int disk_error;                              /* of the last save: 0 or a negative errno */
-    char disk_message[128];                      /* the same for people; "": none */
-    struct blob *files, *acknowledged, *current; /* NULL: not here */
-    bool replaces_files; /* a bundle became current while the files here were not known */
-    uint64_t offer_call; /* the request that offered state.offer */
-    struct bundle_order_version logged_offer; /* each offer is logged once */
-    int logged_result;                        /* its answer */
-    uid_t uid;                                /* of the person who wants our attempt */
-    char refusal[160];                        /* the last one of it, with the node's name */
-    size_t fetched_from;                      /* the node that was asked last for a bundle */
+    int disk_error;         /* Result of the last save: 0 or a negative errno. */
+    char disk_message[128]; /* Error message of the last save; empty if it succeeded. */
+    struct blob *files, *acknowledged, *current; /* NULL if the content is not available locally. */
+    bool replaces_files; /* A bundle became current while the local files were unknown. */
+    uint64_t offer_call; /* The pending request that carried state.offer. */
+    /* The last offer logged, so that each is logged only once. */
+    struct bundle_order_version logged_offer;
+    int logged_result;   /* Our reply to that offer. */
+    uid_t uid;           /* User who requested our proposal. */
+    char refusal[160];   /* The last refusal of our proposal, with the node's name. */
+    size_t fetched_from; /* The node that the last fetch request went to. */
 };
 
-#define AGREEMENT_NO_USER ((uid_t)-1) /* no person wants it */
+#define AGREEMENT_NO_USER ((uid_t)-1) /* The proposal is automatic, not requested by a user. */
 
-struct agreement *agreement_new(struct world_registry *registry); /* NULL without memory */
-void agreement_free(struct agreement *agreement);                 /* waits for the disk */
+/* Returns NULL if out of memory. */
+struct agreement *agreement_new(struct world_registry *registry);
+void agreement_free(struct agreement *agreement); /* Waits for a pending save. */
 
-/* Read what the disk has. */
+/* Loads the saved state from disk. */
 void agreement_open(struct agreement *agreement, struct bundles *bundles, struct monotime now);
 
-/* Write what is wanted there. */
+/* Starts saving state.own_report to disk. */
 void agreement_save(struct agreement *agreement, struct monotime now);
 
-/* NULL: this node has no such registry, or not any more. */
+/* Returns NULL if this node has no such registry (any more). */
 struct agreement *agreement_find(const struct bundles *bundles, const char *name);
 
-/* The bytes, if they are one of ours; NULL: they are not here. */
+/* Returns the bundle with this digest, or NULL if it is not in memory. */
 struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest);
 
-/* `files`: what the registry would start with here if there were no other nodes. */
+/*
+ * Sets the local files: the bundle that the registry would start with if there were no other nodes.
+ */
 void agreement_set_files(struct agreement *agreement, struct blob *files);
 
-/* Vote for a version that bundle_step_judge() allows, or take one that a majority voted for. */
+/*
+ * Votes for a version that bundle_step_check_offer() allows, or commits one that a majority voted
+ * for.
+ */
 void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
                     struct blob *blob);
 void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
                       struct blob *blob, struct monotime now);
 
-/* After a loss of its state this node votes again, for generations beyond `floor` only. */
+/* Resumes voting after this node lost its state, but only for generations above `floor`. */
 void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monotime now);
 
-/* Begin an attempt to make a version current, and end it. */
+/* Begin and end a proposal to make a version current. */
 void agreement_begin_proposal(struct agreement *agreement,
                               const struct bundle_order_version *version, struct blob *blob,
                               uid_t uid, struct monotime now);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * blob - the bytes of a bundle and their digest, shared by all who use them.
+ * blob - the reference-counted content of a bundle, with its digest.
  *
- * They hold keys and passwords, so the last user wipes them. NULL is no blob.
+ * Bundles contain keys and passwords, so the memory is wiped when the last reference is dropped.
+ * NULL stands for no blob.
  */
 #ifndef SUPERVISORD_BUNDLE_BLOB_H
 #define SUPERVISORD_BUNDLE_BLOB_H
@@ -18,13 +19,13 @@ struct blob {
     uint8_t bytes[];
 };
 
-/* A copy with one user; NULL without memory. */
+/* Returns a copy of the bytes with one reference, or NULL if out of memory. */
 struct blob *blob_new(const void *bytes, size_t length_bytes);
 
-/* One user less, and the end of it with the last one. */
+/* Drops a reference, and frees the blob with the last one. */
 void blob_unref(struct blob *blob);
 
-/* `slot` uses `blob` from now on, instead of what it used before. */
+/* Stores a new reference to `blob` in `slot`, and drops the previous one. */
 void blob_set(struct blob **slot, struct blob *blob);
 
 #endif

@@ -19,17 +19,17 @@
 #include "supervisord/bundle/show.h"
 
 /*
- * what this node asks the others about bundles, by requests.
+ * Sends bundle requests to the other nodes and handles their replies.
  *
- * Each question has a deadline. Answers change the data of an agreement and wake it.
+ * Each request has a deadline. Replies update an agreement and mark it dirty.
  */
 
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
 #define FETCH_TIMEOUT_NS (10 * NS_PER_S)
 #define UNREACHABLE_NS                                                                             \
-    (6 * NS_PER_S) /* longer than two questions take, the first of them when calm */
+    (6 * NS_PER_S) /* Longer than two polls take, even if the first is at the idle interval. */
 
-/* Reports. */
+/* State reports. */
 
 static void set_reachable(struct bundles *bundles, size_t node, bool is_reachable)
 {
@@ -63,7 +63,10 @@ static void apply_state(struct bundles *bundles, size_t node,
     }
 }
 
-/* Majorities of different lists need not share a node, so one with another list does not count. */
+/*
+ * Checks a node's node list. A node with a different list does not count, because majorities of
+ * different lists need not overlap.
+ */
 static void check_node_list(struct bundles *bundles, size_t node, const char *list,
                             struct monotime now)
 {
@@ -103,7 +106,7 @@ static void handle_state(void *owner, const struct requests_reply *reply, struct
         apply_state(bundles, reply->node, &state);
 }
 
-/* All nodes that have answered the last time, for their reports on all registries. */
+/* Requests the reports on all registries from each node that has no such request pending. */
 static void bundle_client_poll_states(struct bundles *bundles, struct monotime now)
 {
     static const uint8_t wants_trials[] = {1};
@@ -128,16 +131,19 @@ static void bundle_client_poll_states(struct bundles *bundles, struct monotime n
     }
 }
 
-/* Versions. */
+/* Offers, commits and fetches. */
 
-/* A question is about this. Its registry may be gone when the answer comes. */
+/*
+ * Callback data of a request. It holds the registry's name, because the registry may be gone when
+ * the reply arrives.
+ */
 struct subject {
     struct bundles *bundles;
     char name[REGISTRY_NAME_BYTES];
     struct bundle_order_version version;
 };
 
-/* Ask `question->node` about a version, with its bundle in an offer. */
+/* Sends a request about `version` to `request->node`. For an offer, `blob` is appended. */
 static bool send_version_request(const struct agreement *agreement,
                                  const struct bundle_order_version *version,
                                  const struct blob *blob, struct requests_outgoing *request)
@@ -170,7 +176,10 @@ static bool send_version_request(const struct agreement *agreement,
     return is_sent;
 }
 
-/* The agreement that an answer is for, and the version; NULL: its registry is gone. */
+/*
+ * Frees the callback data and returns its agreement and version. Returns NULL if the registry is
+ * gone.
+ */
 static struct agreement *finish_subject(struct subject *subject,
                                         struct bundle_order_version *ret_version)
 {
@@ -207,13 +216,13 @@ static void handle_vote(void *owner, const struct requests_reply *reply, struct 
     agreement->is_dirty = true;
 }
 
-/* All nodes for their vote for the version of our attempt, which has ours. */
+/* Offers our proposed version, for which we have voted, to all other nodes. */
 static void bundle_client_send_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct blob *blob = agreement_find_blob(agreement, state->ballot.version.digest);
 
-    (void)now; /* the attempt has its deadline */
+    (void)now; /* The proposal has its own deadline. */
     state->is_offered = true;
     bundle_order_record_vote(&state->ballot, state->order.self, true);
     for (size_t node = 0; node < state->order.count; node++) {
@@ -236,7 +245,10 @@ static void handle_commit(void *owner, const struct requests_reply *reply, struc
     free(owner);
 }
 
-/* Tell all nodes that it is current. A node that misses this learns it from the next reports. */
+/*
+ * Notifies all nodes that `version` is current. A node that misses this learns it from the next
+ * reports.
+ */
 static void bundle_client_send_commit(struct agreement *agreement,
                                       const struct bundle_order_version *version,
                                       struct monotime now)
@@ -263,7 +275,7 @@ static void handle_fetched(void *owner, const struct requests_reply *reply, stru
         return;
     agreement->state.is_fetching = false;
     if (reply->result < 0)
-        return; /* the next node is asked when the next reports are here */
+        return; /* The next node is tried after the next reports arrive. */
     struct blob *blob = blob_new(reply->body, reply->body_bytes);
     if (blob && strcmp(blob->digest, version.digest) == 0 &&
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
@@ -280,7 +292,10 @@ static bool has_bundle(const struct bundle_order_report *report, const char *dig
                                     strcmp(report->files_digest, digest) == 0);
 }
 
-/* A node that has the bundle of `version` for its bytes: by turns, for it may have lost them. */
+/*
+ * Fetches the bundle of `version` from a node that has it. Nodes are tried in rotation, because one
+ * may have lost it.
+ */
 static void bundle_client_fetch(struct agreement *agreement,
                                 const struct bundle_order_version *version, struct monotime now)
 {
@@ -303,14 +318,14 @@ static void bundle_client_fetch(struct agreement *agreement,
 
 /* Life cycle of the agreements, and their steps. */
 
-/* The launcher reads the files each 10 s: no node has seen a change in two readings. */
+/* The launcher rereads the files every 10 s, so this means two unchanged readings on every node. */
 #define SETTLE_NS (20 * NS_PER_S)
 
 #define POLL_IDLE_NS (3 * NS_PER_S)
 #define POLL_NS      (1 * NS_PER_S)
 #define POLL_FAST_NS (200 * NS_PER_MS)
 
-/* One look at an agreement. */
+/* Evaluation of one agreement. */
 
 static bool has_file(const struct bundle *bundle, const char *path)
 {
@@ -320,7 +335,10 @@ static bool has_file(const struct bundle *bundle, const char *path)
     return false;
 }
 
-/* The launcher learns which files a configuration names only after it has captured that alone. */
+/*
+ * Whether the capture lacks a file that the configuration references. The launcher learns of those
+ * files only after it has captured the configuration alone.
+ */
 static bool lacks_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
@@ -446,7 +464,10 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
     [BUNDLE_STEP_RESTART] = step_restart,
 };
 
-/* A registry listens where the bundle says that it runs with, not where this node's files say. */
+/*
+ * Derives the registry's facts, such as its listen address, from the bundle it runs with rather
+ * than from the local files.
+ */
 static bool update_facts(const struct agreement *agreement, const char *running)
 {
     const struct bundle_step_state *state = &agreement->state;
@@ -462,7 +483,10 @@ static bool update_facts(const struct agreement *agreement, const char *running)
                              differs ? blob->length_bytes : 0);
 }
 
-/* Whether a start uses another bundle than was shown last, or a majority confirms it only now. */
+/*
+ * Whether the active bundle or its confirmation by a majority differs from the last published view.
+ * Logs changes of the confirmation.
+ */
 static bool has_active_bundle_changed(const struct agreement *agreement, struct monotime now)
 {
     const struct bundle_step_state *state = &agreement->state;
@@ -479,7 +503,10 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
            strcmp(view->digest, state->active.digest) != 0;
 }
 
-/* A registry that ends again and again is not waited for until the next look. */
+/*
+ * Whether the registry's state or start count has changed, so that a crash loop is noticed before
+ * the next poll.
+ */
 static bool has_registry_changed(struct agreement *agreement)
 {
     const struct registry_status *status = &agreement->registry->status;
@@ -513,7 +540,10 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
     bundle_show_update(agreement);
 }
 
-/* Each question costs both nodes a connection with keys of its own, so quiet nodes ask seldom. */
+/*
+ * Returns the polling interval. Idle nodes poll rarely, because each request costs both nodes a
+ * connection and a key exchange.
+ */
 static int64_t poll_interval_ns(const struct bundles *bundles)
 {
     const struct world *world = bundles->world;
@@ -560,7 +590,7 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
         bundles->world->registries[i]->agreement->is_dirty = true;
 }
 
-/* Settings. */
+/* Applying the settings. */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -568,7 +598,7 @@ static int compare_names(const void *a, const void *b)
                   (*(const struct settings_node *const *)b)->name);
 }
 
-/* Names and addresses of the nodes. */
+/* Computes the digest of the nodes' names and addresses. */
 static void digest_nodes(const struct settings_node *const *nodes, size_t count,
                          char ret_digest[DIGEST_TEXT_BYTES])
 {
@@ -582,7 +612,7 @@ static void digest_nodes(const struct settings_node *const *nodes, size_t count,
     digest_of(text, bytes, ret_digest);
 }
 
-/* Return whether they are other nodes than before, or in another order. */
+/* Recomputes the node list digests. Returns whether the nodes or their order have changed. */
 static bool update_node_digests(struct bundles *bundles)
 {
     const struct world *world = bundles->world;
@@ -599,7 +629,7 @@ static bool update_node_digests(struct bundles *bundles)
     return strcmp(previous, bundles->ordered_nodes_digest) != 0;
 }
 
-/* Reports are of no use once the nodes are others. */
+/* Discards the other nodes' reports, which are invalid after the node list has changed. */
 static void reset_order(struct agreement *agreement, size_t self, struct monotime now)
 {
     struct bundle_order *order = &agreement->state.order;
@@ -640,7 +670,7 @@ void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now)
         agreement->state.own_report.has_files = order->reports[self].has_files;
         agreement->is_dirty = true;
     }
-    bundles->last_poll = (struct monotime){0}; /* at once */
+    bundles->last_poll = (struct monotime){0}; /* Poll immediately. */
     (void)loop_timer_set(bundles->loop, &bundles->poll_timer, now);
 }
 
@@ -668,7 +698,7 @@ void bundles_free(struct bundles *bundles)
     free(bundles);
 }
 
-/* The launcher. */
+/* Exchange with the launcher. */
 
 void bundles_capture(struct world_registry *registry, const struct registry_bundle *capture, int fd)
 {

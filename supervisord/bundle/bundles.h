@@ -1,41 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundles - which configuration each registry runs, agreed on by a majority of the nodes.
+ * bundles - replicates each registry's configuration by majority agreement among the nodes.
  *
- * A bundle is all that decides how a registry behaves: its configuration, the files that this
- * names, arguments and environment (base/bundle.h). Nodes number the bundles of a registry by
- * generation. One is published by a command, for which the files are read anew, or by itself when
- * all nodes have had the same new files for 20 s (publish when-all-agree). Files that a rollback
- * overruled are not new.
+ * A bundle is everything that determines a registry's behavior: its configuration, the files
+ * referenced there, its arguments and its environment (base/bundle.h). The bundles of a registry
+ * are numbered by generation. A bundle is published by a command, which rereads the files, or
+ * automatically once all nodes have had the same new files for 20 s (publish when-all-agree). Files
+ * overruled by a rollback do not count as new.
  *
- * The node that publishes offers the bundle to all nodes. Each writes its vote to its disk before
- * it answers, and with a majority of votes the generation is current. It is then in force
- * everywhere: registries start with it and are restarted for it, once, whatever the files on their
- * node say. So a failover never changes what clients see, and a file that was edited on one node
- * only harms nobody. With a mistake on all nodes the registry does not serve, and the former bundle
- * is published again (policy/bundle_trial). Without a key, a disk or other nodes registries run all the same, with the
- * last bundle known or their own files.
+ * The publishing node offers the bundle to all nodes. Each saves its vote to disk before it
+ * replies, and a majority of votes makes the generation current. The bundle is then active
+ * everywhere: registries start with it and are restarted for it once, regardless of their node's
+ * local files. A failover therefore never changes what clients see, and a file edited on one node
+ * only does no harm. If the files are wrong on all nodes and the registry does not serve, the
+ * previous bundle is published again (policy/bundle_trial). Without a key, a disk or other nodes,
+ * registries still run, with the last known bundle or their local files.
  *
- * `struct agreement` has all that this node knows about one registry. It belongs to the registry's
- * object in the world and lives as long. `struct bundles` has what all of them share, and belongs
- * to core.
+ * `struct agreement` holds this node's state for one registry; the registry's object in the world
+ * owns it. `struct bundles` holds the shared state; the core owns it.
  *
- *     bundles         opens, judges, and does what follows        called by core
- *     bundle_publish  what people ask for                         called by commands
- *     bundle_show     fills struct world_bundle                   read by console
- *     bundle_return   whether a new bundle serves here, and the way back
- *     bundle_ask      questions to other nodes and their answers
- *     bundle_answer   questions of other nodes
- *     agreement       the data, and its way to the disk and back
- *     bundle_store    files     bundle_message  requests     blob  bytes
+ *     bundles          opens agreements and runs their steps      called by core
+ *     bundle/publish   operator commands                          called by commands
+ *     bundle/show      fills struct world_bundle                  read by console
+ *     bundle_rollback  trial evidence and rollback
+ *     bundle_client    requests to other nodes, and their replies
+ *     bundle_server    requests from other nodes
+ *     agreement        the state, and saving and loading it
+ *     bundle_store (files), bundle/message (wire format), blob (content)
  *
- * Each calls only what is below it. Files, the disk, answers, offers and people change the data of
- * an agreement and set is_awake. At the end of the pass core calls bundles_judge(), which asks
- * policy/bundle_step for the next step of each that is awake, does it, and asks again until there
- * is none. Nobody acts on data that a call in between has changed.
+ * Each module calls only those below it. File changes, saves, replies, offers and commands update
+ * an agreement and set is_dirty. At the end of the loop pass, the core calls bundles_evaluate(),
+ * which executes the steps from policy/bundle_step for each dirty agreement until none is left. No
+ * code therefore acts on state that a nested call has changed.
  *
- * A timer asks the other nodes for their reports and wakes all agreements: each 3 s while all say
- * the same, each second while something is under way, and more often while no majority is heard.
+ * A timer polls the other nodes for their reports and marks all agreements dirty: every 3 s while
+ * all nodes agree, every second while a change is in progress, and more often while no majority is
+ * reachable.
  */
 #ifndef SUPERVISORD_BUNDLES_H
 #define SUPERVISORD_BUNDLES_H
@@ -47,27 +47,35 @@
 
 struct bundles;
 
-/* NULL without memory. Requests of the types REQUESTS_BUNDLE_* go to bundle_answer_call(). */
+/*
+ * Returns NULL if out of memory. Requests of the types REQUESTS_BUNDLE_* must be passed to
+ * bundle_server_handle_request().
+ */
 struct bundles *bundles_new(struct loop *loop, struct world *world, struct requests *requests,
                             struct facts *facts);
-void bundles_free(struct bundles *bundles); /* NULL is fine; agreements end with their registries */
+/* Accepts NULL. Agreements are freed with their registries. */
+void bundles_free(struct bundles *bundles);
 
-/* The settings are new, or there is a cluster key now or none any more. */
+/* Call after the settings have changed, or the cluster key was added or removed. */
 void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now);
 
-/* The launcher read the files of a registry; `fd` stays the caller's. */
+/* Handles the launcher's capture of a registry's files. The caller keeps ownership of `fd`. */
 void bundles_capture(struct world_registry *registry, const struct registry_bundle *capture,
                      int fd);
 
 struct bundles_changes {
-    bool goals; /* what a registry is to run with, or that it is to be restarted */
-    bool facts; /* where a registry listens and stores: the settings are to be completed again */
+    bool goals; /* A registry's bundle has changed, or the registry must be restarted. */
+    /* A registry's listen address or storage has changed, so the settings must be derived again. */
+    bool facts;
 };
 
-/* Do all that follows from what was changed since the last call. */
+/* Executes all steps that result from changes since the last call. */
 struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now);
 
-/* Give the launcher the bundle that the registry starts with. 0, also if it has none; or -errno. */
+/*
+ * Sends the registry's active bundle to the launcher. Returns 0, also if there is none, or a
+ * negative errno.
+ */
 int bundles_send(const struct world_registry *registry, struct channel_client *launcher);
 
 #endif

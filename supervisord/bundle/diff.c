@@ -37,7 +37,10 @@ static bool is_same(const struct bundle_item *a, const struct bundle_item *b)
            memcmp(a->data, b->data, a->data_bytes) == 0;
 }
 
-/* The item of `to` with the name of item `at` of `from`: arguments, which have none, by their order. */
+/*
+ * Returns the item of `to` with the same name as item `i` of `from`. Arguments have no names and
+ * are matched by position.
+ */
 static const struct bundle_item *find_item(const struct bundle *from, size_t i,
                                            const struct bundle *to)
 {
@@ -51,7 +54,7 @@ static const struct bundle_item *find_item(const struct bundle *from, size_t i,
     return NULL;
 }
 
-/* Lines. */
+/* Line-based comparison. */
 
 static size_t line_bytes(const char *line)
 {
@@ -64,7 +67,7 @@ static const char *next_line(const char *line)
     return line + (*line == '\n');
 }
 
-/* How often a text has this line. */
+/* Returns how often `line` occurs in `text`. */
 static size_t count_line(const char *text, const char *line)
 {
     const size_t length = line_bytes(line);
@@ -76,8 +79,9 @@ static size_t count_line(const char *text, const char *line)
 }
 
 /*
- * From the start of a line to its value: only behind a key is it known what a value is. A key that
- * begins with a capital letter is an HTTP header, and those may hold anything.
+ * Returns the length of a line's key, including indentation and colon; 0 if it has none. Only a key
+ * reveals what a value is. A capitalized key is an HTTP header, which may hold anything, and does
+ * not count.
  */
 static size_t key_bytes(const char *line)
 {
@@ -93,7 +97,7 @@ static bool is_safe_to_show(const char *line, size_t length)
            !memchr(line, '{', length);
 }
 
-/* One line, without a value that may be a secret. */
+/* Writes one line, hiding its value if that may be a secret. */
 static void write_line(char sign, size_t number, const char *line, FILE *out)
 {
     const size_t length = line_bytes(line), key = key_bytes(line);
@@ -103,7 +107,7 @@ static void write_line(char sign, size_t number, const char *line, FILE *out)
             show_value || key == 0 ? "" : " ", show_value ? "" : REDACT_HIDDEN);
 }
 
-/* The lines that `text` has more often than `other`. Returns how many. */
+/* Writes the lines that occur more often in `text` than in `other`, and returns their number. */
 static size_t write_extra_lines(char sign, const char *text, const char *other, FILE *out)
 {
     size_t number = 0, count = 0;
@@ -120,7 +124,10 @@ static size_t write_extra_lines(char sign, const char *text, const char *other, 
     return count;
 }
 
-/* A configuration has a few hundred lines; in a longer one looking for each would take too long. */
+/*
+ * Writes the differing lines. Large files are skipped, because the search is quadratic; a
+ * configuration has only a few hundred lines.
+ */
 static void write_lines(const struct bundle_item *local, const struct bundle_item *previous,
                         FILE *out)
 {
@@ -163,7 +170,10 @@ size_t bundle_diff_write(const struct bundle *local, const struct bundle *curren
     return write_differing(local, current, false, out) + write_differing(current, local, true, out);
 }
 
-/* The first item of `from` that `to` has not, or has otherwise unless `only_missing`. */
+/*
+ * Returns the first item of `from` that is missing from `to` or, unless `only_missing`, differs
+ * there.
+ */
 static const struct bundle_item *find_differing(const struct bundle *from, const struct bundle *to,
                                                 bool only_missing, size_t *count)
 {

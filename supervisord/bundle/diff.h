@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_diff - how two bundles differ, for people.
+ * diff - describes the differences between two bundles for operators.
  *
- * A line for each item, and below a configuration the lines that only one of both has. Files,
- * arguments and variables are named with their sizes alone, for they hold secrets; so may a
- * configuration, and there a value is shown only behind a key that names no secret.
+ * The output has one line per differing item and, for a configuration, the lines that only one side
+ * has. Files, arguments and variables are listed only by name and size, because they contain
+ * secrets. In a configuration, a value is shown only if its key does not name a secret.
  */
 #ifndef SUPERVISORD_BUNDLE_DIFF_H
 #define SUPERVISORD_BUNDLE_DIFF_H
@@ -14,10 +14,13 @@
 
 #include "base/bundle.h"
 
-/* Returns how many items differ. */
+/* Writes the differences and returns the number of differing items. */
 size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out);
 
-/* Name the first item that differs, the configuration by its path `config`, and count the others. */
+/*
+ * Writes a short summary: the name of the first differing item and the number of others. The
+ * configuration is named by its path, `config`.
+ */
 void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
                            const char *config, char *summary, size_t size_bytes);
 

@@ -62,7 +62,7 @@ static bool is_valid_version(const struct bundle_order_version *version)
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
-/* The reason is shown to people. */
+/* Rejects control characters, because the reason is shown to operators. */
 static bool is_valid_trial(const struct bundle_order_trial *trial)
 {
     for (const char *cursor = trial->reason; *cursor != '\0'; cursor++)
@@ -71,7 +71,7 @@ static bool is_valid_trial(const struct bundle_order_trial *trial)
     return is_valid_version(&trial->other);
 }
 
-/* The message at the start of the bytes, with its header; 0: it is cut. */
+/* Returns the size of the first message, including its header; 0 if it is truncated. */
 static size_t first_message_bytes(const uint8_t *bytes, size_t length_bytes)
 {
     const size_t total_bytes = length_bytes < WIRE_HEADER_BYTES

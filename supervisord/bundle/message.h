@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_message - what nodes say to each other of bundles, as bytes of requests.
+ * message - encodes and decodes the bodies of bundle requests and replies.
  *
- * A state is the report of a node on each of its registries. A version names the bundle that is
- * fetched, committed or offered; an offer has the bundle itself behind it. Between versions both
- * grow as base/wire says. Behind a state come the trials of the same registries, as a message of
- * their own: only for a node that has asked with a body, for others know no trials.
+ * A state message holds a node's report on each of its registries. A version message names the
+ * bundle to fetch, commit or offer; in an offer, the bundle itself follows. Between versions, both
+ * grow as described in base/ipc/wire. A state is followed by a separate message with the trials of
+ * the same registries, but only if the request had a body, because other nodes do not support
+ * trials.
  */
 #ifndef SUPERVISORD_BUNDLE_MESSAGE_H
 #define SUPERVISORD_BUNDLE_MESSAGE_H
@@ -17,42 +18,45 @@
 #define BUNDLE_MESSAGE_REGISTRIES    16
 #define BUNDLE_MESSAGE_STATE_BYTES   8192
 #define BUNDLE_MESSAGE_TRIALS_BYTES  8192
-#define BUNDLE_MESSAGE_VERSION_BYTES 256 /* at most, of a version */
+#define BUNDLE_MESSAGE_VERSION_BYTES 256 /* Maximum size of a version message. */
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
-    struct bundle_order_report report; /* of what the sender knows of itself */
-    uint64_t
-        requester_store_id; /* store_id of the node that asked, as far as the sender knows; 0: it does not */
+    struct bundle_order_report report; /* The sender's report on itself. */
+    /* The requesting node's store_id as known to the sender; 0 if unknown. */
+    uint64_t requester_store_id;
 };
 
 struct bundle_message_state {
-    char node_list_digest[DIGEST_TEXT_BYTES]; /* of its list of nodes */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
     uint8_t count;
     struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES];
 };
 
-/* Return the length or a negative errno; -EPROTONOSUPPORT: of a version that is not understood. */
+/*
+ * These return the length or a negative errno. -EPROTONOSUPPORT means an unsupported layout
+ * version.
+ */
 int bundle_message_encode_state(const struct bundle_message_state *state,
                                 uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES]);
 int bundle_message_encode_trials(const struct bundle_message_state *state,
                                  uint8_t bytes[BUNDLE_MESSAGE_TRIALS_BYTES]);
 
-/* With the trials, if they are behind it. */
+/* Also decodes the trials, if they follow the state. */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
                                 struct bundle_message_state *ret_state);
 
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_version version;
-    uint64_t store_id;                        /* of the sender */
-    char node_list_digest[DIGEST_TEXT_BYTES]; /* of its list of nodes */
+    uint64_t store_id;                        /* The sender's store_id. */
+    char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };
 
 int bundle_message_encode_version(const struct bundle_message_version *version,
                                   uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES]);
 
-/* Returns how many bytes it took, the rest is the bundle's; or a negative errno. */
+/* Returns the number of bytes consumed, after which the bundle follows, or a negative errno. */
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
                                   struct bundle_message_version *ret_version);
 

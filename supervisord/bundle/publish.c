@@ -9,7 +9,7 @@
 #include "supervisord/bundle/diff.h"
 #include "supervisord/bundle/show.h"
 
-/* More generations than can have been begun without the nodes that are heard. */
+/* More generations than the unreachable nodes can have started on their own. */
 #define SKIPPED_GENERATIONS 1000
 
 static int check_majority(const struct bundle_order *order, struct err *err)
@@ -49,7 +49,7 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     return r;
 }
 
-/* The bundle of a generation, for one more user; NULL with a sentence. */
+/* Returns a new reference to the bundle of a generation, or NULL with `err` set. */
 static struct blob *find_blob(const struct agreement *agreement, uint64_t generation,
                               struct err *err)
 {
@@ -81,7 +81,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 
     if (state->is_proposing && generation == 0 &&
         strcmp(state->ballot.version.digest, state->own_report.files_digest) == 0)
-        return 0; /* these files are being published: the caller waits for the same end */
+        return 0; /* These files are already being published; the caller waits for that outcome. */
     const int r = check_can_publish(agreement, err);
     if (r < 0)
         return r;
@@ -89,7 +89,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     if (!blob)
         return -ENOENT;
     memcpy(version.digest, blob->digest, sizeof(version.digest));
-    /* One that is on trial is published again: so it stays. */
+    /* Publishing a bundle again while it is on trial accepts it. */
     const bool is_current = strcmp(version.digest, current.digest) == 0 &&
                             !bundle_order_is_disputed(&state->order, &current) &&
                             !bundle_trial_is_open(&state->own_report);

@@ -8,7 +8,7 @@
 #include "supervisord/bundle/diff.h"
 #include "supervisord/world/ready.h"
 
-/* The registry has answered, though not as one that serves. */
+/* Whether the registry replied, but with an error. */
 static bool has_errors(const struct probe_state *probe)
 {
     return probe->outcome == PROBE_OUTCOME_FAILURE &&
@@ -16,14 +16,20 @@ static bool has_errors(const struct probe_state *probe)
             probe->reason == PROBE_REASON_DENIED);
 }
 
-/* The first end of a process is no sign: it is started again at once. */
+/*
+ * Whether the registry is crash-looping. The first exit does not count, because the restart is
+ * immediate.
+ */
 static bool is_crashing(const struct registry_status *status)
 {
     return (status->state == REGISTRY_BACKOFF || status->state == REGISTRY_FAILED) &&
            (status->cause == REGISTRY_CAUSE_EXITED || status->cause == REGISTRY_CAUSE_SIGNALLED);
 }
 
-/* Not the process before it: it has served, or had its time to. */
+/*
+ * Whether the current process, not its predecessor, is down: it has served before, or its start
+ * timeout has expired.
+ */
 static bool is_down(const struct world *world, const struct world_registry *registry,
                     const struct probe_state *probe, struct monotime now)
 {
@@ -35,8 +41,9 @@ static bool is_down(const struct world *world, const struct world_registry *regi
 }
 
 /*
- * The registry answers, which says nothing of its storage: the probe of its bucket must agree. That
- * has the keys of a bundle from before the registry is started with it, so only later attempts count.
+ * Adds the bucket probe's result, because a reply from the registry proves nothing about its
+ * storage. That probe uses a bundle's credentials before the registry starts with them, so only
+ * attempts after the start count.
  */
 static void add_bucket_evidence(const struct probe_state *bucket,
                                 const struct registry_status *status,
@@ -78,7 +85,7 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
     return evidence;
 }
 
-/* The probe whose last word says why the registry does not serve; NULL: there is none. */
+/* Returns the probe whose last result explains why the registry does not serve, or NULL. */
 static const struct probe_state *find_failing_probe(const struct world *world,
                                                     const struct world_registry *registry)
 {
@@ -88,7 +95,10 @@ static const struct probe_state *find_failing_probe(const struct world *world,
                                                          : world_ready_probe(world, registry);
 }
 
-/* The file that is another one than in the former bundle, and the last word of that probe. */
+/*
+ * Builds the failure reason from the file that differs from the previous bundle and the last probe
+ * result.
+ */
 static void describe_failure(const struct agreement *agreement, const struct blob *previous,
                              char *reason, size_t size_bytes)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_return - what policy/bundle_trial is told of the registry here, and how a former bundle
- * comes back.
+ * rollback - collects the local evidence for policy/bundle_trial, and rolls back to the previous
+ * bundle.
  */
 #ifndef SUPERVISORD_BUNDLE_ROLLBACK_H
 #define SUPERVISORD_BUNDLE_ROLLBACK_H
@@ -11,11 +11,14 @@
 struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agreement,
                                                     struct monotime now);
 
-/* Begin to publish the former bundle, with the reason why the current one does not serve. */
+/* Starts publishing the previous bundle, with the reason why the current one has failed. */
 void bundle_rollback_begin(struct agreement *agreement, const struct bundle_order_version *version,
                            struct monotime now);
 
-/* Tell that the registry here serves with the current generation, if it had not before. */
+/*
+ * Logs that the local registry serves with the current generation, if its trial was still open in
+ * `before`.
+ */
 void bundle_rollback_log_success(const struct agreement *agreement,
                                  const struct bundle_order_trial *before, struct monotime now);
 

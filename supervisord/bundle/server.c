@@ -36,7 +36,7 @@ static void send_state(const struct bundles *bundles, const struct requests_call
                         length < 0 ? 0 : (size_t)length);
 }
 
-/* Each once: an offer that is refused comes again and again. */
+/* Counts an offer and logs it only once, because a refused offer is repeated. */
 static void log_offer(struct agreement *agreement, const struct requests_call *call,
                       const struct bundle_order_version *offered, int result, struct monotime now)
 {
@@ -58,7 +58,7 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
                              : bundle_order_vote_text((enum bundle_order_vote)result));
 }
 
-/* An enum bundle_order_answer or a negative errno. `blob` NULL: no memory. */
+/* Returns an enum bundle_order_vote or a negative errno. `blob` is NULL if allocation failed. */
 static int validate_offer(struct agreement *agreement, size_t node,
                           const struct bundle_message_version *offered, const struct blob *blob)
 {
@@ -82,7 +82,7 @@ static int validate_offer(struct agreement *agreement, size_t node,
     return (int)bundle_step_check_offer(&agreement->state, &offered->version);
 }
 
-/* A vote is given only once it is on the disk. */
+/* Handles an offer. A new vote is sent only after it has been saved to disk. */
 static int handle_offer(struct agreement *agreement, const struct requests_call *call,
                         const struct bundle_message_version *offered, size_t header_bytes,
                         struct monotime now)
@@ -121,7 +121,9 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
     state->offer = (struct bundle_order_version){.generation = 0};
 }
 
-/* The sender knows that a majority of the same nodes acknowledged it. */
+/*
+ * Handles a commit: the sender has seen a majority of the same node list acknowledge the version.
+ */
 static int handle_commit(struct agreement *agreement, size_t node,
                          const struct bundle_message_version *message)
 {

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_answer - what this node answers when others ask about bundles.
+ * server - handles bundle requests from other nodes.
  */
 #ifndef SUPERVISORD_BUNDLE_SERVER_H
 #define SUPERVISORD_BUNDLE_SERVER_H
 
 #include "supervisord/bundle/agreement.h"
 
-/* A requests_handle of `struct bundles`, for the types REQUESTS_BUNDLE_*. */
+/* The requests_handler for the types REQUESTS_BUNDLE_*. `owner` is the struct bundles. */
 void bundle_server_handle_request(void *owner, const struct requests_call *call,
                                   struct monotime now);
 
-/* The offer that waited for the disk: our vote is there, or cannot be. */
+/* Replies to the pending offer once our vote has been saved or the save has failed. */
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now);
 
 #endif

@@ -4,7 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Packages are upgraded node by node: that is shown, and changes nothing. */
+/*
+ * Counts the nodes with a different registry binary. This is only informational, because packages
+ * are upgraded node by node.
+ */
 static void show_binaries(const struct agreement *agreement, struct world_bundle *view)
 {
     const struct bundle_order *order = &agreement->state.order;
@@ -46,7 +49,7 @@ bool bundle_show_missing_vote_record(const struct agreement *agreement, char *me
     return false;
 }
 
-/* The first reason why something is not as it should be. */
+/* Describes the first problem with the agreement, if there is any. */
 static void show_issue(const struct agreement *agreement, char *message, size_t size_bytes)
 {
     const struct bundles *bundles = agreement->bundles;

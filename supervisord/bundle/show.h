@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_show - fills the struct world_bundle of a registry, which people and metrics see.
+ * show - fills a registry's struct world_bundle for `show` commands and metrics.
  */
 #ifndef SUPERVISORD_BUNDLE_SHOW_H
 #define SUPERVISORD_BUNDLE_SHOW_H
@@ -10,8 +10,8 @@
 void bundle_show_update(struct agreement *agreement);
 
 /*
- * Enough nodes are heard, but not enough of them know what they voted for: write which one does not,
- * and what helps. Returns false if it is not so.
+ * If enough nodes are reachable but too few of them have a vote record, writes which node lacks one
+ * and how to fix it. Otherwise returns false.
  */
 bool bundle_show_missing_vote_record(const struct agreement *agreement, char *message,
                                      size_t size_bytes);

@@ -46,7 +46,7 @@ static const struct wire_field state_fields[] = {
     WIRE_GROWS,
 };
 
-/* An older regha may have written it, or a newer one, if an upgrade was taken back. */
+/* The file may come from an older regha, or from a newer one after a downgrade. */
 static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_store_state),
                                                 state_fields, "state of a bundle"};
 
@@ -55,7 +55,7 @@ static bool is_valid_version(const struct bundle_order_version *version)
     return version->generation == 0 ? version->digest[0] == '\0' : digest_is_valid(version->digest);
 }
 
-/* The digest of what comes before it is the end of the file. */
+/* Verifies and decodes a state file, which ends with the digest of the preceding bytes. */
 static bool parse_state(const struct file *file, struct bundle_store_state *ret_state)
 {
     struct bundle_store_state state;
@@ -148,7 +148,7 @@ static int write_state(int dir, const struct bundle_store_state *state)
     if (length < 0)
         return length;
     digest_of(bytes, (size_t)length, (char *)bytes + length);
-    /* The one before stays for a state that is damaged later. */
+    /* Keep the previous state as a fallback in case the new one gets damaged. */
     (void)unlinkat(dir, STATE_FILE_OLD, 0);
     if (linkat(dir, STATE_FILE, dir, STATE_FILE_OLD, 0) < 0 && errno != ENOENT)
         return -errno;
@@ -185,7 +185,10 @@ static void remove_unreferenced(int dir, const struct bundle_store_state *state)
     (void)closedir(entries);
 }
 
-/* The folder and the one above it, made if they are not there; each is there for good with its parent. */
+/*
+ * Opens the directory, creating it and its parent if needed. Syncs the parent of each to make them
+ * durable.
+ */
 static int open_dir(const char *path)
 {
     static const char *const parents[] = {"..", "../.."};
@@ -225,7 +228,7 @@ int bundle_store_write(const struct bundle_store_job *job)
         format_bundle_name(name, blob->digest);
         r = write_file(dir, name, blob->bytes, blob->length_bytes);
     }
-    /* The bundle first: a state never names one that is not there. */
+    /* Sync the bundles first, so that a state never references a missing one. */
     if (r == 0 && fsync(dir) < 0)
         r = -errno;
     if (r == 0)
@@ -237,7 +240,7 @@ int bundle_store_write(const struct bundle_store_job *job)
     return r;
 }
 
-/* The child. */
+/* Runs in the child process. */
 
 static int write_job(void *argument)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_store - what this node acknowledged and what was current last, on its disk.
+ * store - persists this node's last vote and the last current bundle.
  *
- * Each registry has a folder, /var/lib/regha/bundles/NAME: the bundles by their digest, and the
- * state, which ends with a digest of its own. A file without the right digest is not used. A child
- * writes, because a disk may be slow.
+ * Each registry has a directory, /var/lib/regha/bundles/NAME. It holds the bundles, named by their
+ * digests, and a state file that ends with its own digest. A file with a wrong digest is ignored. A
+ * child process does the writing, because the disk may be slow.
  */
 #ifndef SUPERVISORD_BUNDLE_STORE_H
 #define SUPERVISORD_BUNDLE_STORE_H
@@ -18,31 +18,39 @@
 #define BUNDLE_STORE_PATH_BYTES 256
 
 struct bundle_store_state {
-    struct bundle_order_report own; /* but what a reghad finds out anew: files, binary, is_heard */
-    uint8_t history_count;          /* the newest first */
+    /*
+     * Without the fields that reghad determines at run time: files_digest, binary_digest,
+     * is_reachable.
+     */
+    struct bundle_order_report own;
+    uint8_t history_count; /* The history is ordered newest first. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_KEPT];
 };
 
 /*
- * Returns 0; -ENOENT: nothing was ever written; another negative errno with a sentence: the file is
- * of no use, and `ret_state` is the one before, or none. It is not known then which version was acknowledged.
+ * Returns 0, or -ENOENT if no state was ever written. Any other negative errno, with `err` set,
+ * means that the file is unusable. `ret_state` is then the previous state or empty, and the last
+ * vote is unknown.
  */
 int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err);
 
-/* Returns the bundle, or NULL with a sentence: it is not there, or damaged. */
+/* Returns the bundle, or NULL with `err` set if it is missing or damaged. */
 struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err);
 
-/* The state that is to be on the disk, and bundles that may not be there yet. */
+/* The state to save, and the bundles that may not be on disk yet. */
 struct bundle_store_job {
     char dir[BUNDLE_STORE_PATH_BYTES];
     struct bundle_store_state state;
-    const struct blob *bundles[2]; /* NULL: none */
+    const struct blob *bundles[2]; /* Unused entries are NULL. */
 };
 
-/* Waits for the disk. Removes bundles that the state does not name. 0 or a negative errno. */
+/*
+ * Writes synchronously, and removes bundles that the state does not reference. Returns 0 or a
+ * negative errno.
+ */
 int bundle_store_write(const struct bundle_store_job *job);
 
-/* The same by a child. `done` gets what bundle_store_write() returned. */
+/* Runs bundle_store_write() in a child process. `done` receives its return value. */
 struct bundle_store {
     struct work work;
     struct bundle_store_job job;
@@ -51,8 +59,11 @@ struct bundle_store {
 };
 
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner);
-/* Begin `store->job`; its bundles need not stay. Only while nothing is at work. */
+/*
+ * Starts writing `store->job`; its bundles may be freed after the call. No other job may be
+ * running.
+ */
 int bundle_store_begin(struct bundle_store *store, struct monotime now);
-void bundle_store_fini(struct bundle_store *store); /* waits for a child that is at work */
+void bundle_store_fini(struct bundle_store *store); /* Waits for a running child. */
 
 #endif
