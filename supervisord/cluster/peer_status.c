@@ -11,9 +11,10 @@
 #include "probes/message.h"
 
 /*
- * the value of one item of a node's news, while it is read or written.
+ * A cursor for reading or writing the value of one item in a peer status.
  *
- * Pure. Beyond its end a reader gets zeros, and a writer adds nothing. Numbers are little endian.
+ * Pure. Reading past the end yields zeros, and writing past the end is ignored. Numbers are
+ * little-endian.
  */
 
 struct item {
@@ -39,7 +40,7 @@ static void item_put_number(struct item *item, uint64_t number, size_t length_by
     item_put(item, bytes, length_bytes);
 }
 
-/* Milliseconds: 49 days, and older is as old as that. -1: never, or it is not there at all. */
+/* An age is encoded in milliseconds and saturates at 49 days. -1 means never or absent. */
 static void item_put_age(struct item *item, int64_t age_ns)
 {
     const int64_t age_ms = age_ns / NS_PER_MS;
@@ -50,13 +51,16 @@ static void item_put_age(struct item *item, int64_t age_ns)
         item_put_number(item, age_ms < NO_AGE ? (uint32_t)age_ms : NO_AGE - 1, 4);
 }
 
-/* A text is the rest of the item, cut to the room there is. `text` is zero before. */
+/*
+ * A string takes up the rest of the item and is truncated to fit. `text` must be zeroed before
+ * reading.
+ */
 static void item_put_text(struct item *item, const char *text)
 {
     item_put(item, text, strlen(text));
 }
 
-/* of up to 4 bytes */
+/* Reads up to 4 bytes. */
 static uint32_t item_get_number(struct item *item, size_t length_bytes)
 {
     uint32_t number = 0;
@@ -84,7 +88,7 @@ static void item_get_text(struct item *item, char *text, size_t size_bytes)
     item->used_bytes = item->size_bytes;
 }
 
-/* of 8 */
+/* Reads 8 bytes. */
 static uint64_t item_get_u64(struct item *item)
 {
     const uint64_t low = item_get_number(item, 4);
@@ -92,7 +96,10 @@ static uint64_t item_get_u64(struct item *item)
     return low | (uint64_t)item_get_number(item, 4) << 32;
 }
 
-/* The family as a byte, which the reader takes first, then the address. Family 0: unknown, or cut. */
+/*
+ * An address is encoded as a family byte, which the caller reads first, and the address bytes. The
+ * result has family 0 if the family is unknown or the item is truncated.
+ */
 static void item_put_address(struct item *item, const struct address *address)
 {
     item_put_number(item, address->family, 1);
@@ -112,32 +119,39 @@ static struct address item_get_address(struct item *item, uint8_t family)
 
 /* Encoding and decoding of the items. */
 
-/* News begin with these two bytes. A layout that older readers cannot skip needs others. */
+/*
+ * Magic bytes at the start of a status. A format that older readers cannot skip needs different
+ * ones.
+ */
 #define MAGIC_0 0x52
 #define MAGIC_1 0x4e
 
-#define ITEM_HEADER_BYTES 3 /* tag, and 16 bits of length */
+#define ITEM_HEADER_BYTES 3 /* One tag byte and a 16-bit length. */
 
-/* On the wire for ever; see the head of the header. */
+/*
+ * Item tags, with the fields of each value and their sizes in bytes. Tag numbers must never change;
+ * see peer_status.h.
+ */
 enum tag {
-    TAG_NODE = 1,      /* serial 4, mode 1, paused 1 */
-    TAG_VERSION = 2,   /* text */
-    TAG_ELIGIBLE = 3,  /* a bit for each VRID */
-    TAG_REGISTRY = 4,  /* state 1, flags 1, failed age 4, digest 6, hash 4 */
-    TAG_PROBE = 5,     /* hash 4, health 1, success age 4, failure age 4 */
-    TAG_FORCED = 6,    /* a bit for each VRID */
-    TAG_SUCCESSOR = 7, /* hash 4, how many VRIDs go to this node 1, each of them 1 */
-    TAG_SETTINGS = 8,  /* hash 4 */
-    TAG_SOURCES = 9,   /* family 1 and the address, one after the other */
-    TAG_CLOCK = 10,    /* seconds 4 */
-    TAG_SHARE = 11,    /* id 4, serves 1, reserve 1, family 1, address, hash 4, counters 4+3*8 */
-    TAG_BLOCKER = 12,  /* hash 4 of a probe before it, obstacle 1 */
-    TAG_SHARES_PENDING = 13, /* nothing: it cannot tell of its shared ports yet */
+    TAG_NODE = 1,      /* Serial (4), mode (1), paused (1). */
+    TAG_VERSION = 2,   /* Version string. */
+    TAG_ELIGIBLE = 3,  /* One bit per VRID. */
+    TAG_REGISTRY = 4,  /* State (1), flags (1), failure age (4), digest (6), name hash (4). */
+    TAG_PROBE = 5,     /* Name hash (4), health (1), success age (4), failure age (4). */
+    TAG_FORCED = 6,    /* One bit per VRID. */
+    TAG_SUCCESSOR = 7, /* Node hash (4), number of VRIDs handed to that node (1), each VRID (1). */
+    TAG_SETTINGS = 8,  /* Settings hash (4). */
+    TAG_SOURCES = 9,   /* A sequence of family (1) and address. */
+    TAG_CLOCK = 10,    /* Seconds (4). */
+    /* ID (4), serves (1), reserve (1), family (1), address, hash (4), counters (4 + 3 * 8). */
+    TAG_SHARE = 11,
+    TAG_BLOCKER = 12,        /* Name hash of an earlier probe item (4), blocker (1). */
+    TAG_SHARES_PENDING = 13, /* No value: the node cannot report its shared ports yet. */
 };
 
 #define DIGEST_RAW_BYTES (PEER_STATUS_DIGEST_BYTES / 2)
 
-/* Digests travel as bytes: hexadecimal digits, or none. */
+/* Returns the value of a hexadecimal digit, or 0. Digests are sent in binary. */
 
 static int hex_value(char digit)
 {
@@ -170,14 +184,14 @@ static void get_digest(struct item *item, char digest[PEER_STATUS_DIGEST_BYTES])
         memset(digest, 0, PEER_STATUS_DIGEST_BYTES);
 }
 
-/* Writing. */
+/* Encoding. */
 
 struct writer {
     uint8_t *bytes;
     size_t used_bytes, size_bytes;
 };
 
-/* An item is built aside, and goes in whole or not at all. */
+/* Appends a prepared item completely, or not at all if it does not fit. */
 static void add_item(struct writer *writer, enum tag tag, const struct item *item)
 {
     uint8_t *to = writer->bytes + writer->used_bytes;
@@ -191,7 +205,7 @@ static void add_item(struct writer *writer, enum tag tag, const struct item *ite
     writer->used_bytes += ITEM_HEADER_BYTES + item->used_bytes;
 }
 
-/* Those that have `flag`; nothing if none has. */
+/* Appends a bitmap of the routers that have `flag`, unless none has it. */
 static void add_flagged(struct writer *writer, enum tag tag, const struct peer_status *status,
                         uint8_t flag)
 {
@@ -205,7 +219,10 @@ static void add_flagged(struct writer *writer, enum tag tag, const struct peer_s
         add_item(writer, tag, &item);
 }
 
-/* All that go to the same node as `first`, which is the first of them. */
+/*
+ * Appends one item for all routers that have the same successor as router `first`, the lowest of
+ * them.
+ */
 static void add_successor(struct writer *writer, const struct peer_status *status, size_t first)
 {
     const uint32_t hash = status->routers[first].successor_hash;
@@ -261,7 +278,7 @@ static void add_probe(struct writer *writer, const struct peer_status_probe *pro
     add_item(writer, TAG_PROBE, &item);
 }
 
-/* Among the last items, which a full frame has no room for: others matter more. */
+/* Written among the last items, which are omitted from a full frame because they matter less. */
 static void add_settings(struct writer *writer, const struct peer_status *status)
 {
     uint8_t bytes[4];
@@ -362,7 +379,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     return writer.used_bytes;
 }
 
-/* Reading. Entries that there is no room for are passed over. */
+/* Decoding. Entries that exceed the array sizes are skipped. */
 
 static void parse_node(struct item *item, struct peer_status *status)
 {
@@ -420,7 +437,7 @@ static void parse_blocker(struct item *item, struct peer_status *status)
         status->probes[i].blocker = (uint8_t)item_get_number(item, 1);
 }
 
-/* All or none. */
+/* Parses the source addresses, keeping either all or none. */
 static void parse_sources(struct item *item, struct peer_status *status)
 {
     uint8_t family;

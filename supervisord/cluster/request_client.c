@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* One request of ours. */
+/* An outgoing request that has not completed yet. */
 struct request_pending {
     struct request_client *client;
     struct requests_outgoing request;
@@ -15,10 +15,10 @@ struct request_pending {
     uint8_t *body;
     int tries;
     bool is_connected;
-    struct request_link link; /* if so */
+    struct request_link link; /* Valid only while is_connected. */
     struct loop_io io;
     struct loop_timer timer;
-    int result; /* to be told with the timer; 0: none yet */
+    int result; /* Error to report when the timer fires; 0 if none yet. */
 };
 
 static struct loop *loop_of(const struct request_pending *pending)
@@ -98,7 +98,7 @@ static int open_socket(const struct request_pending *pending)
         return -errno;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
-    /* The other node knows this one by its address. */
+    /* Bind to our node address, because the other node identifies us by it. */
     if (bind(fd, (const struct sockaddr *)&own, own_bytes) == 0 &&
         (connect(fd, (const struct sockaddr *)&other, other_bytes) == 0 || errno == EINPROGRESS))
         return fd;
@@ -126,7 +126,7 @@ static struct request_frame_header build_header(const struct request_pending *pe
 
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now);
 
-/* Returns 0, or why it cannot be. */
+/* Starts a connection attempt. Returns 0 or a negative errno. */
 static int start_connect(struct request_pending *pending, struct monotime now)
 {
     const struct request_context *context = pending->client->context;
@@ -169,7 +169,10 @@ static int link_error(const struct request_link *link)
     }
 }
 
-/* An end without a reason may be a restart there: the request may have been done, or not. */
+/*
+ * Retries if the connection just closed, because the other node may have restarted before or after
+ * executing the request.
+ */
 static void handle_failure(struct request_pending *pending, struct monotime now)
 {
     const enum request_frame_drop drop = pending->link.drop;
@@ -204,8 +207,8 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         handle_failure(pending, now);
         return;
     }
-    (void)loop_io_start(loop_of(pending), io,
-                        request_link_poll_events(&pending->link)); /* watched already */
+    /* Cannot fail: the descriptor is already registered. */
+    (void)loop_io_start(loop_of(pending), io, request_link_poll_events(&pending->link));
     if (pending->link.input.has_hello)
         (void)loop_timer_set(loop_of(pending), &pending->timer, pending->request.deadline);
 }
@@ -249,7 +252,7 @@ int request_client_send(struct request_client *client, const struct requests_out
         }
         memcpy(pending->body, request->body, request->body_bytes);
     }
-    /* It begins from the loop, for the answer must not come from in here. */
+    /* Start from a timer, because the callback must not run inside this function. */
     if (loop_timer_set(client->context->loop, &pending->timer, now) < 0) {
         request_crypto_free(pending->body, request->body_bytes);
         free(pending);

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_asker - the side that asks: a connection for each request.
+ * request_client - the client side of requests between nodes, with one connection per request.
  *
- * A connection that breaks before the answer came is tried again with the same id. answered() of
- * the question is called once, from the loop.
+ * If the connection breaks before the reply arrives, the request is retried with the same ID. The
+ * request's on_reply() callback is called exactly once, from the event loop.
  */
 #ifndef SUPERVISORD_CLUSTER_REQUEST_CLIENT_H
 #define SUPERVISORD_CLUSTER_REQUEST_CLIENT_H
 
 #include "supervisord/cluster/request_context.h"
 
-#define REQUEST_CLIENT_PENDING_MAX  64
-#define REQUEST_CLIENT_TRIES        3
-#define REQUEST_CLIENT_RETRY_NS     (200 * NS_PER_MS)
-#define REQUEST_CLIENT_HANDSHAKE_NS (3 * NS_PER_S) /* connection and hello */
+#define REQUEST_CLIENT_PENDING_MAX 64
+#define REQUEST_CLIENT_TRIES       3
+#define REQUEST_CLIENT_RETRY_NS    (200 * NS_PER_MS)
+/* Timeout for connecting and exchanging hellos. */
+#define REQUEST_CLIENT_HANDSHAKE_NS (3 * NS_PER_S)
 
 struct request_pending;
 
@@ -23,12 +24,16 @@ struct request_client {
 };
 
 void request_client_init(struct request_client *client, struct request_context *context);
-void request_client_fini(struct request_client *client); /* open questions end with -ECANCELED */
+/* Pending requests complete with -ECANCELED. */
+void request_client_fini(struct request_client *client);
 
-/* 0, -EBUSY: too many, or -ENOMEM. */
+/* Returns 0, -EBUSY if too many requests are pending, or -ENOMEM. */
 int request_client_send(struct request_client *client, const struct requests_outgoing *request);
 
-/* The party is about to change: those for nodes that are no longer in it end. */
+/*
+ * Call before the context is replaced by `next`. Cancels the requests to nodes that are not in
+ * `next`.
+ */
 void request_client_reconfigure(struct request_client *client, const struct request_context *next);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* request_party - the nodes that may ask each other, and what both sides of requests share. */
+/*
+ * request_context - the state that the request client and server share: node addresses, keys and
+ * counters.
+ */
 #ifndef SUPERVISORD_CLUSTER_REQUEST_CONTEXT_H
 #define SUPERVISORD_CLUSTER_REQUEST_CONTEXT_H
 
@@ -10,7 +13,7 @@
 
 struct request_context {
     struct loop *loop;
-    struct request_link_keys keys; /* count 0: nobody asks */
+    struct request_link_keys keys; /* With no keys, requests are disabled. */
     struct requests_counters counters;
     uint16_t port;
     size_t self;
@@ -18,11 +21,11 @@ struct request_context {
     struct address nodes[SETTINGS_NODES_MAX];
 };
 
-/* The index of the node with this address; node_count: none. */
+/* Returns the index of the node with this address, or node_count if there is none. */
 size_t request_context_find_node(const struct request_context *context,
                                  const struct address *address);
 
-/* `type` as an index of counters. */
+/* Maps a request type to its index in the counters. */
 size_t request_context_type_index(uint8_t type);
 
 #endif

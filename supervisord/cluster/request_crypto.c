@@ -7,10 +7,7 @@
 
 #include "base/integer.h"
 
-/*
- * crypto_kdf derives subkeys of the cluster's key by number; 1 is the registries' secret, 2 that of
- * peer frames.
- */
+/* Subkey ID for crypto_kdf. ID 1 is the registries' secret, and ID 2 the key of the heartbeats. */
 #define SUBKEY_ID   3
 #define KDF_CONTEXT "requests"
 #define PURPOSE     "regha request"
@@ -36,7 +33,7 @@ struct request_crypto_key request_crypto_subkey(const uint8_t cluster_key[REQUES
     struct request_crypto_key subkey;
 
     (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), SUBKEY_ID, KDF_CONTEXT,
-                                     cluster_key); /* fails for lengths only */
+                                     cluster_key); /* Fails only for invalid lengths. */
     return subkey;
 }
 
@@ -50,7 +47,7 @@ struct request_crypto_keypair request_crypto_keypair(void)
     struct request_crypto_keypair keypair;
 
     randombytes_buf(keypair.secret, sizeof(keypair.secret));
-    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret); /* cannot fail */
+    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret); /* Cannot fail. */
     return keypair;
 }
 
@@ -58,7 +55,7 @@ int request_crypto_shared_secret(const struct request_crypto_keypair *keypair,
                                  const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
                                  uint8_t ret_shared[REQUEST_CRYPTO_KEY_BYTES])
 {
-    /* It refuses a point of small order, whose product anybody could guess. */
+    /* libsodium rejects small-order points, whose product would be predictable. */
     return crypto_scalarmult(ret_shared, keypair->secret, public_key) == 0 ? 0 : -EBADMSG;
 }
 
@@ -107,7 +104,7 @@ void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t seque
 
     put_nonce(sequence, nonce);
     (void)crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, plain, plain_bytes, NULL, 0,
-                                                    NULL, nonce, key->bytes); /* cannot fail */
+                                                    NULL, nonce, key->bytes); /* Cannot fail. */
 }
 
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,

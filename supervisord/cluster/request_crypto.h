@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_seal - authenticated encryption of requests between nodes.
+ * request_crypto - authenticated encryption of requests between nodes.
  *
- * Both ends make a key pair for each connection. The secret that they agree on by it (X25519) and
- * the cluster's subkey give a key for each direction, into which both hellos and both addresses go,
- * too. So each end proves that it holds the cluster's key and is there now; nothing recorded opens
- * on another connection, in the other direction or at a third node; and a key that is stolen later
- * does not open what was said before. ChaCha20-Poly1305 with a counter as nonce.
+ * Both ends generate an ephemeral X25519 key pair per connection. The key for each direction is
+ * derived from the shared secret, a subkey of the cluster key, both hellos and both addresses. Each
+ * end thus proves that it holds the cluster key and is live. Recorded traffic cannot be replayed on
+ * another connection, in the other direction or to a third node, and a key stolen later does not
+ * decrypt earlier traffic. Records use ChaCha20-Poly1305 with a counter as the nonce.
  */
 #ifndef SUPERVISORD_CLUSTER_REQUEST_CRYPTO_H
 #define SUPERVISORD_CLUSTER_REQUEST_CRYPTO_H
@@ -17,13 +17,13 @@
 #include "supervisord/cluster/request_frame.h"
 
 #define REQUEST_CRYPTO_KEY_BYTES 32
-#define REQUEST_CRYPTO_TAG_BYTES 16 /* what a seal adds */
+#define REQUEST_CRYPTO_TAG_BYTES 16 /* Size of the authentication tag added to each record. */
 
 struct request_crypto_key {
     uint8_t bytes[REQUEST_CRYPTO_KEY_BYTES];
 };
 
-/* The key pair that one end makes for a connection. */
+/* The ephemeral key pair of one end of a connection. */
 struct request_crypto_keypair {
     uint8_t secret[REQUEST_CRYPTO_KEY_BYTES];
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
@@ -40,10 +40,10 @@ struct request_crypto_session {
     struct request_crypto_key to_server, to_client;
 };
 
-/* Returns 0, or -EIO if there is no randomness to be had. Once, before all else. */
+/* Call once before any other function. Returns 0, or -EIO if no random source is available. */
 int request_crypto_init(void);
 
-/* The subkey for requests of the cluster's key. */
+/* Derives the subkey for requests from the cluster key. */
 struct request_crypto_key
 request_crypto_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]);
 
@@ -51,9 +51,7 @@ void request_crypto_random(uint8_t *bytes, size_t length_bytes);
 
 struct request_crypto_keypair request_crypto_keypair(void);
 
-/*
- * Compute the secret that both ends share. Returns 0, or -EBADMSG for bytes that are no public key.
- */
+/* Computes the shared secret. Returns 0, or -EBADMSG if the public key is invalid. */
 int request_crypto_shared_secret(const struct request_crypto_keypair *keypair,
                                  const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
                                  uint8_t ret_shared[REQUEST_CRYPTO_KEY_BYTES]);
@@ -64,19 +62,19 @@ request_crypto_session(const struct request_crypto_key *subkey,
                        const struct request_crypto_endpoints *endpoints);
 
 /*
- * Seal record `number` of its direction into `sealed`, which has room for REQUEST_SEAL_TAG_BYTES
- * more. A number is used once.
+ * Encrypts record `sequence` of its direction into `ciphertext`, which needs
+ * REQUEST_CRYPTO_TAG_BYTES of extra space. A sequence number must never be reused.
  */
 void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,
                             const uint8_t *plain, size_t plain_bytes, uint8_t *ciphertext);
 
-/* Into `plain`. Whether it opened. */
+/* Decrypts a record into `plain`. Returns false if authentication fails. */
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
                             const uint8_t *ciphertext, size_t plain_bytes, uint8_t *plain);
 
 void request_crypto_wipe(void *secret, size_t length_bytes);
 
-/* Bundles are full of keys and passwords: zeroed, then freed. NULL is fine. */
+/* Zeroes and frees a buffer, because bundles contain keys and passwords. Accepts NULL. */
 void request_crypto_free(void *secret, size_t length_bytes);
 
 #endif

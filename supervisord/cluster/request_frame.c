@@ -10,7 +10,7 @@
 
 static const uint8_t magic[4] = {'R', 'G', 'R', 'Q'};
 
-/* Where things are in a hello. */
+/* Byte offsets in a hello. */
 enum hello_offset {
     HELLO_MAJOR = sizeof(magic),
     HELLO_MINOR,
@@ -70,7 +70,7 @@ enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t 
 
     if (r == -EPROTONOSUPPORT)
         return REQUEST_FRAME_VERSION;
-    /* INT32_MIN is no errno, and has no opposite. */
+    /* INT32_MIN is not a valid errno and cannot be negated. */
     if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_MAX || header.kind == 0 ||
         header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;

@@ -8,7 +8,7 @@
 #include "base/loop.h"
 #include "base/macro.h"
 
-/* So many at once, so that a long body lets others have their turn. */
+/* Limit per call, so that a long body does not starve other events. */
 #define RECORDS_PER_CALL 64
 
 static enum request_link_event fail_link(struct request_link *link, enum request_frame_drop drop)
@@ -91,14 +91,17 @@ static void put_record(struct request_link *link, const uint8_t *plain, size_t p
     output->length = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
 }
 
-/* Whether the session's keys are settled: for the asked when a record has been opened. */
+/*
+ * Whether a message is queued and the session keys are known. The server knows them once it has
+ * decrypted a record.
+ */
 static bool may_send(const struct request_link *link)
 {
     return link->output.has_message &&
            (link->is_client ? link->input.has_hello : link->input.has_header);
 }
 
-/* The next bytes to send, if there are any. */
+/* Fills the output buffer with the next record. Returns false if there is nothing to send. */
 static bool refill_output(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
@@ -154,7 +157,8 @@ static enum request_link_event handle_hello(struct request_link *link)
     const enum request_frame_drop drop = request_frame_parse_hello(link->input.bytes, &hello);
 
     if (drop == REQUEST_FRAME_VERSION && !link->is_client) {
-        put_hello(link); /* so that both ends know why there is no more */
+        /* Send our hello anyway, so that the client sees the version mismatch too. */
+        put_hello(link);
         (void)send_some(link);
     }
     if (drop != REQUEST_FRAME_ACCEPTED)
@@ -181,7 +185,10 @@ static bool decrypt_record(struct request_link *link, size_t plain_bytes, uint8_
                                   plain);
 }
 
-/* The key that the asker sends with is the one that is answered with. */
+/*
+ * Decrypts the first record. The server tries each key and replies with the one that the client
+ * used.
+ */
 static bool decrypt_first_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
 {
     if (link->is_client)
@@ -232,7 +239,7 @@ static size_t max_record_length(const struct request_link_input *input)
                              : REQUEST_FRAME_HEADER_MAX;
 }
 
-/* The bytes that were needed are there: a hello, the length of a record, or a whole record. */
+/* Processes the bytes that were awaited: a hello, a record length or a whole record. */
 static enum request_link_event handle_input(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
@@ -284,7 +291,7 @@ static enum request_link_event receive_some(struct request_link *link)
         if (event != REQUEST_LINK_WOULD_BLOCK)
             return event;
         if (link->output.sent < link->output.length)
-            break; /* our hello */
+            break; /* Send our hello first. */
     }
     return REQUEST_LINK_WOULD_BLOCK;
 }
@@ -298,7 +305,7 @@ enum request_link_event request_link_run(struct request_link *link)
     const bool had_hello = link->input.has_hello;
     event = receive_some(link);
     if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
-        return send_some(link); /* what the hello makes possible */
+        return send_some(link); /* The hello has made sending possible. */
     return event;
 }
 

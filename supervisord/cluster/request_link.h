@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_link - one connection between two nodes: hellos, one message there, one back.
+ * request_link - one connection between two nodes: the hellos, one request and one reply.
  *
- * Reads and writes a descriptor that never blocks; its owner watches that and the time. Before the
- * other end has proved who it is, it costs a buffer of one record; only then is there memory for a
- * body, and the owner is asked first.
+ * The link reads and writes a non-blocking descriptor; its owner polls the descriptor and enforces
+ * timeouts. An unauthenticated peer costs only a buffer for one record. Memory for the body is
+ * allocated after authentication, and only once the owner has seen the header.
  */
 #ifndef SUPERVISORD_REQUEST_LINK_H
 #define SUPERVISORD_REQUEST_LINK_H
@@ -15,25 +15,25 @@
 
 struct request_link_keys {
     size_t count;
-    struct request_crypto_key
-        keys[REQUEST_LINK_KEYS]; /* any opens; the asker sends with the first */
+    /* Any of these keys is accepted; the client sends with the first. */
+    struct request_crypto_key keys[REQUEST_LINK_KEYS];
 };
 
 enum request_link_event {
-    REQUEST_LINK_WOULD_BLOCK, /* for what request_link_wants() says */
-    REQUEST_LINK_HEADER,      /* the head is there and authentic: go on, or close */
-    REQUEST_LINK_RECEIVED,    /* the other end's message is complete */
-    REQUEST_LINK_SENT,        /* ours is on its way */
-    REQUEST_LINK_FAILED,      /* see `drop` */
+    REQUEST_LINK_WOULD_BLOCK, /* Waiting for the events from request_link_poll_events(). */
+    REQUEST_LINK_HEADER,      /* An authentic header has arrived: continue or close. */
+    REQUEST_LINK_RECEIVED,    /* The peer's message is complete. */
+    REQUEST_LINK_SENT,        /* Our message has been sent. */
+    REQUEST_LINK_FAILED,      /* The link failed; see `drop`. */
 };
 
 struct request_link_output {
     uint8_t
         bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES + REQUEST_CRYPTO_TAG_BYTES];
     size_t length, sent;
-    uint64_t sequence; /* of the next record */
+    uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
-    const uint8_t *body; /* the owner's, until it is sent */
+    const uint8_t *body; /* Belongs to the owner and must stay valid until it is sent. */
     size_t body_sent;
     bool has_message, header_queued;
 };
@@ -45,7 +45,7 @@ struct request_link_input {
     uint64_t sequence;
     bool has_hello, has_header, is_complete;
     struct request_frame_header header;
-    uint8_t *body; /* the link's; its owner may take it and put NULL here */
+    uint8_t *body; /* Belongs to the link. The owner may take it over and set this to NULL. */
     size_t body_used;
 };
 
@@ -60,24 +60,27 @@ struct request_link {
     struct request_link_input input;
     struct request_link_output output;
     size_t body_max;
-    enum request_frame_drop drop; /* why it failed */
-    int error;                    /* errno of the descriptor; 0: none */
+    enum request_frame_drop drop; /* Why the link failed. */
+    int error;                    /* errno of the failed socket call; 0 if none. */
 };
 
-/* The descriptor becomes the link's. `ends`: the addresses alone. */
+/* Takes ownership of `fd`. Only the addresses in `endpoints` need to be set. */
 void request_link_init(struct request_link *link, int fd, bool is_client,
                        const struct request_link_keys *keys,
                        const struct request_crypto_endpoints *endpoints);
 void request_link_fini(struct request_link *link);
 
-/* Our message; `body` stays where it is until it is sent. Once. */
+/* Queues our message; call only once. `body` must stay valid until it is sent. */
 void request_link_send(struct request_link *link, const struct request_frame_header *header,
                        const uint8_t *body);
 
-/* As far as it goes. Call again after each event but REQUEST_LINK_FAILED, until it waits. */
+/*
+ * Makes as much progress as possible. Unless it fails, call it again after each event until it
+ * returns REQUEST_LINK_WOULD_BLOCK.
+ */
 enum request_link_event request_link_run(struct request_link *link);
 
-/* The events to watch the descriptor for: enum loop_events. */
+/* Returns the events to poll the descriptor for, as enum loop_events. */
 unsigned request_link_poll_events(const struct request_link *link);
 
 #endif

@@ -15,7 +15,7 @@
  * the requests that came in lately, and what was answered.
  *
  * A node that asks with the same id again, because the connection broke, gets the same answer, and
- * nothing is done twice. Answers longer than REQUEST_CACHE_BODY are not kept: only reading has such
+ * nothing is done twice. Answers longer than REQUEST_CACHE_BODY_BYTES are not kept: only reading has such
  * answers, and may be done again.
  */
 
@@ -78,7 +78,10 @@ static size_t count_in_progress(const struct request_cache *cache, const struct 
     return count;
 }
 
-/* A new one, in the place of the oldest that is answered. NULL: too much is at work. */
+/*
+ * Adds an entry, evicting the oldest answered one. Returns NULL if too many requests are in
+ * progress.
+ */
 static struct request_cache_entry *request_cache_add(struct request_cache *cache,
                                                      const struct address *node,
                                                      const struct request_frame_header *header,
@@ -104,7 +107,7 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
     return oldest;
 }
 
-/* Keep the answer; one that cannot be kept is forgotten with its request. */
+/* Stores the reply. If it cannot be stored, the entry is dropped. */
 static void request_cache_store_reply(struct request_cache_entry *entry, int32_t result,
                                       const uint8_t *body, size_t body_bytes, struct monotime now)
 {
@@ -119,7 +122,7 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     if (copy)
         memcpy(copy, body, body_bytes);
     entry->is_answered = true;
-    entry->since = now; /* the answer to what took long is not the oldest */
+    entry->since = now; /* So that a slow request is not evicted as the oldest. */
     entry->result = result;
     entry->body = copy;
     entry->body_bytes = body_bytes;
@@ -131,17 +134,18 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
 #define ACCEPTS_PER_CALL 16
 #define REOPEN_NS        (1 * NS_PER_S)
 #define LOG_EVERY_NS     (60 * NS_PER_S)
-#define GRACE_NS         (1 * NS_PER_S) /* the asker ends first, and knows why */
+/* Extra time, so that the client times out first and gets the right error. */
+#define GRACE_NS (1 * NS_PER_S)
 
-/* One connection. */
+/* One incoming connection. */
 struct request_connection {
     struct request_server *server;
     struct request_link link;
     struct loop_io io;
     struct loop_timer timer;
     struct monotime since;
-    uint64_t call;  /* 0: the request is not complete */
-    uint8_t *reply; /* being sent */
+    uint64_t call;  /* Call number; 0 until the request is complete. */
+    uint8_t *reply; /* The reply body being sent. */
 };
 
 static struct loop *loop_of(const struct request_server *server)
@@ -149,7 +153,7 @@ static struct loop *loop_of(const struct request_server *server)
     return server->context->loop;
 }
 
-/* Connections. */
+/* Connection handling. */
 
 static void connection_free(struct request_connection *connection)
 {
@@ -179,7 +183,10 @@ static void record_rejection(struct request_server *server, enum request_frame_d
                     (unsigned long long)suppressed);
 }
 
-/* An answer that nobody took away does not count as rejected: the request was good. */
+/*
+ * Closes a connection. An undelivered reply counts as failed rather than rejected, because the
+ * request was valid.
+ */
 static void drop_connection(struct request_connection *connection, enum request_frame_drop drop)
 {
     struct request_server *server = connection->server;
@@ -192,9 +199,9 @@ static void drop_connection(struct request_connection *connection, enum request_
     connection_free(connection);
 }
 
-/* Answering. */
+/* Sending replies. */
 
-/* Returns whether the visit still stands. */
+/* Returns whether the connection is still open. */
 static bool send_reply(struct request_connection *connection, int32_t result, const uint8_t *body,
                        size_t body_bytes)
 {
@@ -246,9 +253,9 @@ void request_server_reply(struct request_server *server, uint64_t call, int32_t 
         (void)send_reply(connection, result, body, body_bytes);
 }
 
-/* Requests. */
+/* Handling requests. */
 
-/* End the former connection of the same request. */
+/* Closes any previous connection for the same request. */
 static void supersede(struct request_connection *connection, uint64_t call)
 {
     struct request_connection *previous = find_connection(connection->server, call);
@@ -258,7 +265,7 @@ static void supersede(struct request_connection *connection, uint64_t call)
     connection->call = call;
 }
 
-/* Returns whether the visit still stands. */
+/* Handles a repeated request from the cache. Returns whether the connection is still open. */
 static bool handle_repeat(struct request_connection *connection,
                           const struct request_cache_entry *entry)
 {
@@ -266,7 +273,7 @@ static bool handle_repeat(struct request_connection *connection,
     (void)loop_timer_set(loop_of(connection->server), &connection->timer,
                          monotime_add(entry->deadline, GRACE_NS));
     if (!entry->is_answered)
-        return true; /* it comes */
+        return true; /* The reply is still pending. */
     connection->server->context->counters
         .served[request_context_type_index(entry->type)][REQUESTS_REPEATED]++;
     return send_reply(connection, entry->result, entry->body, entry->body_bytes);
@@ -283,13 +290,13 @@ static void dispatch(struct request_server *server, const struct requests_call *
         server->handle(server->owner, call, now);
 }
 
-/* Hand a new request on. Returns whether the visit still stands. */
+/* Passes a new request to its handler. Returns whether the connection is still open. */
 static bool start_call(struct request_connection *connection,
                        const struct request_cache_entry *entry, size_t node, struct monotime now)
 {
     struct request_server *server = connection->server;
     struct request_link_input *input = &connection->link.input;
-    uint8_t *body = input->body; /* an answer may end the visit */
+    uint8_t *body = input->body; /* Take ownership, because a reply may free the connection. */
     struct requests_call call = {
         .call = entry->call,
         .node = node,
@@ -309,7 +316,7 @@ static bool start_call(struct request_connection *connection,
     return find_connection(server, call.call) == connection;
 }
 
-/* The request is complete. Returns whether the visit still stands. */
+/* Handles a complete request. Returns whether the connection is still open. */
 static bool handle_request(struct request_connection *connection, struct monotime now)
 {
     struct request_server *server = connection->server;
@@ -320,7 +327,7 @@ static bool handle_request(struct request_connection *connection, struct monotim
 
     if (entry)
         return handle_repeat(connection, entry);
-    if (node < server->context->node_count) /* it may have gone since */
+    if (node < server->context->node_count) /* A reload may have removed the node. */
         entry = request_cache_add(&server->cache, client, header, now);
     if (entry)
         return start_call(connection, entry, node, now);
@@ -340,7 +347,7 @@ static size_t bodies_bytes(const struct request_server *server)
     return bytes;
 }
 
-/* The asker is authentic. Returns whether the visit still stands. */
+/* Handles an authenticated header. Returns whether the connection is still open. */
 static bool handle_header(struct request_connection *connection, struct monotime now)
 {
     struct request_frame_header *header = &connection->link.input.header;
@@ -392,10 +399,11 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
     drop_connection(timer->owner, REQUEST_FRAME_SLOW);
 }
 
-/* Coming in. */
+/* Accepting connections. */
 
 /*
- * Make room for one more connection of `source`: the oldest that has not proved its key gives way.
+ * Frees a slot for a new connection from `source` if needed, by evicting that node's oldest
+ * unauthenticated connection.
  */
 static bool reserve_slot(struct request_server *server, const struct address *source)
 {
@@ -518,7 +526,10 @@ static int open_listener(const struct request_context *context, struct err *err)
     int fd = socket(own.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return err_errno(err, "cannot open a socket for requests");
-    /* Connections of a former reghad, and an address that comes later, do not matter: ip(7). */
+    /*
+     * Bind despite connections left by a previous reghad, and even if the address is not configured
+     * yet; see ip(7).
+     */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
         return err_errno(err, "cannot prepare a socket for requests");

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_server - the side that is asked: connections of other nodes, a request each.
+ * request_server - the server side of requests between nodes, with one request per connection.
  *
- * A connection has two seconds to prove that it holds the cluster's key. Until then it gives way
- * when its node has too many, so that a program on a node without the key cannot keep that node's
- * own requests out.
+ * A connection has two seconds to prove that it holds the cluster key. Until then it is evicted if
+ * its node has too many connections, so that a program without the key cannot block that node's
+ * real requests.
  */
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
@@ -16,33 +16,34 @@
 #include "supervisord/cluster/request_frame.h"
 
 #define REQUEST_CACHE_ENTRIES     64
-#define REQUEST_CACHE_PER_NODE    16 /* at work at once */
+#define REQUEST_CACHE_PER_NODE    16 /* Maximum number of requests in progress per node. */
 #define REQUEST_CACHE_BODY_BYTES  (64 * 1024)
 #define REQUEST_CACHE_LIFETIME_NS (600 * NS_PER_S)
 
 struct request_cache_entry {
-    uint64_t call; /* 0: free */
+    uint64_t call; /* Call number; 0 marks a free entry. */
     struct address node;
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint8_t type;
     bool is_answered;
     int32_t result;
-    uint8_t *body; /* of the answer */
+    uint8_t *body; /* Body of the reply. */
     size_t body_bytes;
-    struct monotime since;    /* asked, or answered */
-    struct monotime deadline; /* for the answer; from then on nobody waits for it */
+    struct monotime since;    /* When the request arrived, or when it was answered. */
+    struct monotime deadline; /* After this time the client no longer waits for the reply. */
 };
 
 struct request_cache {
-    uint64_t calls; /* ever */
+    uint64_t calls; /* Total number of calls so far. */
     struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
 };
 
-#define REQUEST_SERVER_CONNECTIONS  32
-#define REQUEST_SERVER_PER_NODE     8
-#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES) /* being received, all together */
-#define REQUEST_SERVER_HANDSHAKE_NS (2 * NS_PER_S)            /* hello and head */
-#define REQUEST_SERVER_BODY_NS      (30 * NS_PER_S)           /* each way */
+#define REQUEST_SERVER_CONNECTIONS 32
+#define REQUEST_SERVER_PER_NODE    8
+/* Maximum total size of the bodies being received. */
+#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES)
+#define REQUEST_SERVER_HANDSHAKE_NS (2 * NS_PER_S)  /* Timeout for the hello and the header. */
+#define REQUEST_SERVER_BODY_NS      (30 * NS_PER_S) /* Timeout for a body, in each direction. */
 #define REQUEST_SERVER_TIMEOUT_MS   300000
 
 struct request_connection;
@@ -51,20 +52,22 @@ struct request_server {
     struct request_context *context;
     requests_handler *handle;
     void *owner;
-    struct loop_io io;              /* fd -1: closed */
-    struct loop_timer reopen_timer; /* when listening or accepting did not work */
+    struct loop_io io;              /* The listening socket; its fd is -1 while closed. */
+    struct loop_timer reopen_timer; /* Retry timer for when listening or accepting has failed. */
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS];
     struct request_cache cache;
     struct log_limit rejected[REQUEST_FRAME_DROPS];
     int64_t handshake_ns;
-    bool listen_error_logged; /* that it cannot listen */
+    bool listen_error_logged; /* The failure to listen has been logged. */
 };
 
 void request_server_init(struct request_server *server, struct request_context *context,
                          requests_handler *handle, void *owner);
 void request_server_fini(struct request_server *server);
 
-/* Listen as the party says now. Connections that stand go on. */
+/*
+ * Reopens the listening socket according to the current context. Established connections continue.
+ */
 void request_server_apply(struct request_server *server, struct monotime now);
 
 void request_server_reply(struct request_server *server, uint64_t call, int32_t result,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * request_types - a question from node to node, its answer, and how many there were.
+ * request_types - the types for requests between nodes, their replies and their counters.
  */
 #ifndef SUPERVISORD_CLUSTER_REQUEST_TYPES_H
 #define SUPERVISORD_CLUSTER_REQUEST_TYPES_H
@@ -15,65 +15,66 @@
 #define REQUESTS_KEYS       2
 
 enum requests_type {
-    REQUESTS_ECHO,    /* answered by requests itself */
-    REQUESTS_COMMAND, /* a command's line; answered with its text */
+    REQUESTS_ECHO,    /* Answered by the requests module itself. */
+    REQUESTS_COMMAND, /* A command line; the reply is the command's output. */
     REQUESTS_BUNDLE_STATE,
     REQUESTS_BUNDLE_OFFER,
     REQUESTS_BUNDLE_FETCH,
     REQUESTS_BUNDLE_COMMIT,
-    REQUESTS_GC, /* an order of a collector; refused with the reason */
+    REQUESTS_GC, /* A request from a garbage collector; a refusal carries the reason. */
     REQUESTS_TYPES,
 };
 
-/* One that came in, as the handler sees it; `call` is good until it is answered. */
+/* An incoming request as passed to the handler. `call` stays valid until it is answered. */
 struct requests_call {
     uint64_t call;
     uint8_t id[REQUESTS_ID_BYTES];
-    size_t node; /* who asks, index in settings->nodes */
-    uid_t uid;   /* of the person who asked there */
+    size_t node; /* The sender, as an index in settings->nodes. */
+    uid_t uid;   /* User who issued the request on that node. */
     enum requests_type type;
-    const uint8_t *body; /* gone when the handler returns */
+    const uint8_t *body; /* Valid only until the handler returns. */
     size_t body_bytes;
 };
 
-/* Must lead to one requests_answer() for call->call, at once or later. */
+/* Must cause exactly one requests_send_reply() for call->call, immediately or later. */
 typedef void requests_handler(void *owner, const struct requests_call *call, struct monotime now);
 
 /*
- * How a request of ours ended. `result`: 0 or more is the other node's word (enum world_result of a
- * verb); negative is why there is none: -ETIMEDOUT, -ECONNREFUSED, -EHOSTUNREACH, -EPROTO (cut
- * without an answer: it does not take us for a node, or has another key), -EPROTONOSUPPORT (of another
- * major version), -EOPNOTSUPP, -ECANCELED (the node is gone from the settings, or requests is being
- * freed).
+ * Outcome of an outgoing request. A `result` of 0 or more comes from the other node (an enum
+ * world_result for a command). A negative one explains why there is no reply:
+ * - -ETIMEDOUT, -ECONNREFUSED, -EHOSTUNREACH, -EOPNOTSUPP
+ * - -EPROTO: closed without a reply; the peer does not list us as a node, or has another key
+ * - -EPROTONOSUPPORT: the peer uses another major version
+ * - -ECANCELED: the node was removed from the settings, or the module is being freed
  */
 struct requests_reply {
     size_t node;
     int32_t result;
-    const uint8_t *body; /* gone when the handler returns */
+    const uint8_t *body; /* Valid only until the callback returns. */
     size_t body_bytes;
 };
 
 typedef void requests_reply_handler(void *owner, const struct requests_reply *reply,
                                     struct monotime now);
 
-/* One of ours. */
+/* An outgoing request. */
 struct requests_outgoing {
-    size_t node; /* who is asked */
+    size_t node; /* Index of the destination node. */
     enum requests_type type;
-    uid_t uid;           /* of the person who wants it */
-    const uint8_t *body; /* is copied */
+    uid_t uid;           /* User who issued the request. */
+    const uint8_t *body; /* Copied when the request is sent. */
     size_t body_bytes;
     struct monotime deadline;
     requests_reply_handler *on_reply;
-    void *owner; /* of answered() */
+    void *owner; /* Passed to on_reply(). */
 };
 
-/* How requests ended, by the type's number; REQUESTS_TYPES is one that nobody here knows. */
+/* Outcomes of requests. They are counted per type; index REQUESTS_TYPES counts unknown types. */
 enum requests_outcome {
-    REQUESTS_DONE,     /* answered with 0 or more */
-    REQUESTS_REFUSED,  /* answered, with less */
-    REQUESTS_REPEATED, /* served again from memory */
-    REQUESTS_FAILED,   /* no answer, or none that arrived */
+    REQUESTS_DONE,     /* Answered with a result of 0 or more. */
+    REQUESTS_REFUSED,  /* Answered with a negative result. */
+    REQUESTS_REPEATED, /* Answered again from the cache. */
+    REQUESTS_FAILED,   /* No reply was produced or delivered. */
     REQUESTS_OUTCOMES,
 };
 

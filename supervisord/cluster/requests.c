@@ -49,7 +49,7 @@ static void fill_context(const struct settings *settings, const uint8_t (*keys)[
     for (size_t i = 0; i < context->node_count; i++)
         context->nodes[i] = settings->nodes[i].address;
     request_crypto_wipe(&context->keys,
-                        sizeof(context->keys)); /* also of one that is out of use now */
+                        sizeof(context->keys)); /* Also wipes a key that is no longer in use. */
     if (settings->self == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
     context->self = (size_t)settings->self;
