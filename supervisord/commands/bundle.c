@@ -7,7 +7,7 @@
 #include "supervisord/core/state/launcher.h"
 
 #define PUBLISH_WAIT_NS (20 * NS_PER_S)
-/* The launcher gives a reading 2 s, and one that is under way is waited for. */
+/* The launcher allows 2 s per read of the files, and first waits for a read in progress. */
 #define FILES_WAIT_NS (10 * NS_PER_S)
 
 static struct world_registry *find_registry(struct command_call *call)
@@ -33,7 +33,10 @@ static int read_files(struct command_call *call, command_handler *on_read)
                              "regha-launcher reads the files of registry %s", name_of(registry));
 }
 
-/* The files are as they were after the command was given. Otherwise `ret_result` says why not. */
+/*
+ * Returns the registry once its files have been reread since the command started. Otherwise returns
+ * NULL and sets `ret_result`.
+ */
 static struct world_registry *find_reread_registry(struct command_call *call, int *ret_result)
 {
     struct world_registry *registry = find_registry(call);
@@ -99,7 +102,7 @@ static int publish_files(struct command_call *call)
     return registry ? start_publish(call, registry, 0) : result;
 }
 
-/* The configuration may name other files than before: then it is those that must be read. */
+/* Reads the files a second time, because the new configuration may reference different files. */
 static int read_again(struct command_call *call, command_handler *on_read)
 {
     const struct world_registry *registry = find_registry(call);

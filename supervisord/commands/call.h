@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * command_call - one command, from its words to its answer, as its verb sees it.
+ * call - the state of one command from input to output, as its handler sees it.
  *
- * Objects. The desk has what commands work on: the core. main owns the one there is. A call belongs to
- * the connection it came by, a session on the control socket or another node's request (remote), and is
- * used for one command after the other.
+ * main owns the single command_context, which gives commands access to the core. A command_call
+ * belongs to its connection, either a session on the control socket or a request from another node
+ * (remote), and is reused for successive commands.
  *
- * Order of calls. command.c finds the row of the table for the words and calls its verb. The verb calls
- * the core, and writes the answer to `out`. If the effect takes time it returns command_call_wait():
- * then the owner of the connection polls, and the wait's is_done() looks at the world again, until it has
- * a result or the deadline is over. The words and what was written stay until then. Nothing here blocks.
+ * command.c finds the table row for the command and calls its handler. The handler calls the core
+ * and writes its output to `out`. If the effect takes time, it returns command_call_wait(). The
+ * connection's owner then polls, and the wait's is_done() callback checks the world until it has a
+ * result or the deadline passes. The arguments and the output so far stay valid until then. Nothing
+ * here blocks.
  */
 #ifndef SUPERVISORD_COMMANDS_CALL_H
 #define SUPERVISORD_COMMANDS_CALL_H
@@ -22,9 +23,9 @@
 
 enum command_level {
     COMMAND_NOBODY,
-    COMMAND_USER,     /* may look */
-    COMMAND_OPERATOR, /* may change what runs */
-    COMMAND_ADMIN,    /* may change what is wanted */
+    COMMAND_USER,     /* May view the state. */
+    COMMAND_OPERATOR, /* May change what is running. */
+    COMMAND_ADMIN,    /* May change the configuration. */
 };
 
 #define COMMAND_GROUP_USER     PROCESS_GROUP
@@ -32,94 +33,106 @@ enum command_level {
 
 struct command_context {
     struct core *core;
-    struct show_baseline *baseline; /* of clear counters; NULL: none */
+    /* Counter values at the last `clear counters`; NULL if there was none. */
+    struct show_baseline *baseline;
     struct log_limit denials;
-    int forwarded_count; /* of other nodes, under way */
+    int forwarded_count; /* Number of commands pending on other nodes. */
 };
 
-#define COMMAND_PENDING  (-1) /* instead of a result: poll until there is one */
-#define COMMAND_NO_REPLY (-2) /* done, and nothing is to be answered */
+#define COMMAND_PENDING  (-1) /* No result yet; poll until there is one. */
+#define COMMAND_NO_REPLY (-2) /* Done, and no reply is to be sent. */
 
 struct command_call;
 struct command_forward;
 
-/* Returns enum world_result, COMMAND_WAITS or COMMAND_MUTE. */
+/* Returns an enum world_result, COMMAND_PENDING or COMMAND_NO_REPLY. */
 typedef int command_handler(struct command_call *call);
 
-/* The node that does it. */
+/* Which node executes the command. */
 enum command_location {
     COMMAND_HERE,
-    COMMAND_AT_NODE,   /* the one that an argument names, or else this one */
-    COMMAND_AT_ACTIVE, /* the verb finds it */
+    COMMAND_AT_NODE,   /* The node named in an argument, or else this one. */
+    COMMAND_AT_ACTIVE, /* The Active node, which the handler determines. */
 };
 
-/* One line of the table, which feeds the server, `help`, the shell's completion and reghactl(1). */
+/*
+ * One row of the command table, which is the source for the server, `help`, shell completion and
+ * reghactl(1).
+ */
 struct command_row {
-    const char *name;          /* "show info" */
-    const char *arguments;     /* "[NAME]", or "" */
-    size_t min_args, max_args; /* how many */
+    const char *name;          /* For example "show info". */
+    const char *arguments;     /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
+    size_t min_args, max_args; /* Allowed number of arguments. */
     enum command_level level;
-    bool is_mutating; /* it must be written out, and stands in the journal */
+    /* The command changes something, so it cannot be abbreviated and is logged. */
+    bool is_mutating;
     enum command_location location;
-    command_handler *run; /* NULL: shows `what`, and takes -j */
+    command_handler *run; /* If NULL, the command shows the table `what` and accepts -j. */
     enum show_topic what;
     const char *help;
 };
 
 struct command_wait {
-    command_handler *is_done; /* NULL: nothing is waited for */
+    command_handler *is_done; /* NULL unless the command is pending. */
     struct monotime deadline;
-    char description[128]; /* what it waits for, as people are told meanwhile and at the deadline */
+    char description[128]; /* What the command waits for; shown as progress and on timeout. */
 };
 
 #define COMMAND_LINE_TEXT_BYTES 128
 
 struct command_call {
     struct command_context *context;
-    uid_t uid; /* of the person who asks, here or at another node */
+    uid_t uid; /* User who issued the command, on this or another node. */
     enum command_level level;
-    bool is_remote;   /* another node asks */
-    bool prompt;      /* stay, and say when ready for more */
-    bool exit_status; /* end each answer with "# rc=N" */
+    bool is_remote;   /* The command came from another node. */
+    bool prompt;      /* Keep the connection open and print a prompt after each line. */
+    bool exit_status; /* End each reply with "# rc=N". */
     bool quit;
 
-    /* The command that is run; its words lie in the line of the connection. */
+    /* The running command. Its words point into the connection's line buffer. */
     const struct command_row *row;
-    char line_text[COMMAND_LINE_TEXT_BYTES]; /* all of them, for the journal */
+    char line_text[COMMAND_LINE_TEXT_BYTES]; /* The whole command as one string, for the journal. */
     struct line_command command;
-    size_t argument_count; /* of arguments */
+    size_t argument_count; /* Number of arguments. */
     char **arguments;
     bool json;
     struct monotime started_at, now;
     struct command_wait wait;
 
-    /* Kept by some verbs while they wait. */
-    uint32_t read_serial;             /* bundle: of the files, by the launcher */
-    enum operator_mode previous_mode; /* drain, maint: to go back to, with its flags */
+    /* State that some handlers keep while they are pending. */
+    uint32_t read_serial; /* Bundle commands: serial of the launcher's read of the files. */
+    /* Drain and maint: the mode and, below, the flags to restore on failure. */
+    enum operator_mode previous_mode;
     unsigned previous_flags;
-    struct command_forward *forward; /* what another node does */
+    struct command_forward *forward; /* The command forwarded to another node, if any. */
 
-    /* The answer, complete when the command is over. */
+    /* The output, complete once the command has finished. */
     FILE *out;
     char *text;
     size_t text_bytes;
 };
 
-/* To be returned: the result comes when `is_done` has one, or after `patience_ns`: WORLD_TIMEOUT. */
+/*
+ * Makes the command pending; the handler returns this value. The result comes from `is_done`, or is
+ * WORLD_TIMEOUT after `timeout_ns`.
+ */
 __attribute__((format(printf, 4, 5))) int command_call_wait(struct command_call *call,
                                                             command_handler *is_done,
                                                             int64_t timeout_ns, const char *format,
                                                             ...);
 
-/* To be returned: writes a line, and is `result`. */
+/* Writes a final line of output and returns `result`, for the handler to return. */
 __attribute__((format(printf, 3, 4))) int command_call_end(struct command_call *call, int result,
                                                            const char *format, ...);
 
-/* How long it has taken, in words. */
+/* Formats the time that the command has taken so far. */
 const char *command_call_elapsed(const struct command_call *call,
                                  char text[DISPLAY_DURATION_BYTES]);
 
-/* The registry of this name; NULL, a name, or the only one there is. NULL: there is none, and it is said. */
+/*
+ * Returns the registry `name`, or the only registry if `name` is NULL. If there is no match, writes
+ * an error message and returns NULL.
+ */
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name);
 
 #endif

@@ -11,9 +11,12 @@
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/table.h"
 
-/* Which row is meant. */
+/* Looking up the command in the table. */
 
-/* How many words `row` has, if the command begins with them; `whole`: none of them cut short. */
+/*
+ * Returns the number of words in `row` if the command starts with them; otherwise 0. With `exact`,
+ * abbreviations do not match.
+ */
 static size_t match_row(const char *row, const struct line_command *command, bool exact)
 {
     size_t count = 0;
@@ -22,7 +25,7 @@ static size_t match_row(const char *row, const struct line_command *command, boo
         const size_t length = strcspn(row, " ");
         const size_t given = count < command->count ? strlen(command->args[count]) : 0;
 
-        /* A word of two letters has no short form, so "show g" is "show guard". */
+        /* A two-letter word cannot be abbreviated, so "show g" means "show guard". */
         if (given == 0 || given > length || ((exact || length <= 2) && given < length) ||
             strncmp(row, command->args[count], given) != 0)
             return 0;
@@ -33,7 +36,7 @@ static size_t match_row(const char *row, const struct line_command *command, boo
     return count;
 }
 
-/* The row with the most words that the command begins with; NULL: none. */
+/* Returns the longest row that matches the start of the command exactly, or NULL. */
 static const struct command_row *find_exact(const struct line_command *command)
 {
     const struct command_row *found = NULL;
@@ -48,7 +51,7 @@ static const struct command_row *find_exact(const struct line_command *command)
     return found;
 }
 
-/* The first words, joined, to be compared and shown. */
+/* Joins the first `max_words` words of the command, for comparison and display. */
 static const char *join_words(const struct line_command *command, size_t max_words,
                               char text[COMMAND_LINE_TEXT_BYTES])
 {
@@ -81,7 +84,7 @@ static int report_unknown(struct command_call *call)
         const size_t distance =
             edit_distance(join_words(&call->command, word_count(words), given), words);
 
-        /* More than every third character wrong is another word. */
+        /* Suggest a command only if at most a third of its characters differ. */
         if (distance < best_distance && distance * 3 <= strlen(words)) {
             best_distance = distance;
             best = words;
@@ -91,7 +94,7 @@ static int report_unknown(struct command_call *call)
                             best ? ", the nearest one is: " : "; try: help", best ? best : "");
 }
 
-/* Rows that begin with the one word given: "show" alone. Returns whether there are any. */
+/* Lists the continuations of a single word such as "show". Returns whether there are any. */
 static bool list_continuations(struct command_call *call)
 {
     const size_t given = strlen(call->line_text);
@@ -110,8 +113,9 @@ static bool list_continuations(struct command_call *call)
 }
 
 /*
- * Words that were cut short. A command that only looks may be shortened as long as that is unique; one
- * that changes something must be written out, for a later version may give the short form to another.
+ * Resolves an abbreviated command. A read-only command may be abbreviated as long as it is unique.
+ * A command that changes something must be spelled out, because in a later version the abbreviation
+ * may mean another one.
  */
 static const struct command_row *find_abbreviated(struct command_call *call)
 {
@@ -139,7 +143,7 @@ static const struct command_row *find_abbreviated(struct command_call *call)
     return NULL;
 }
 
-/* Running it. */
+/* Executing the command. */
 
 static void count_result(struct command_context *context, size_t row, int result)
 {
@@ -173,7 +177,7 @@ static int deny_permission(struct command_call *call)
                             levels[call->level]);
 }
 
-/* Takes out the argument that names a node, if there is one. Returns its index, or -1. */
+/* Removes the argument that names a node, if there is one. Returns the node's index, or -1. */
 static int extract_node_argument(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
@@ -215,7 +219,7 @@ static int run_row(struct command_call *call)
     return row->run ? row->run(call) : command_table_show(call);
 }
 
-/* Each command that changes something stands in the journal, and each that was denied. */
+/* Logs denied commands and commands that change something. */
 static void log_command(struct command_call *call, int result)
 {
     uint64_t suppressed = 0;
@@ -231,7 +235,7 @@ static void log_command(struct command_call *call, int result)
                  quoted, world_result_name((enum world_result)result));
 }
 
-/* The command is over, unless it waits and has time left. */
+/* Finishes the command, unless it is still pending and has time left. */
 static int finish_command(struct command_call *call, int result)
 {
     char duration[DISPLAY_DURATION_BYTES];
@@ -244,7 +248,7 @@ static int finish_command(struct command_call *call, int result)
     const int counted = result == COMMAND_NO_REPLY ? WORLD_DONE : result;
     call->wait.is_done = NULL;
     if (fclose(call->out) != 0)
-        call->text_bytes = 0; /* without memory */
+        call->text_bytes = 0; /* Out of memory. */
     call->out = NULL;
     if (!call->row) {
         command_count_error(call->context);
@@ -255,7 +259,10 @@ static int finish_command(struct command_call *call, int result)
     return result;
 }
 
-/* Words come back in answers, and those reach terminals: they are cleaned. */
+/*
+ * Copies the command's words and extracts -j. The words are sanitized, because they are echoed to
+ * terminals.
+ */
 static void set_words(struct command_call *call, const struct line_command *command)
 {
     call->command.count = 0;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * command - finds the command that words mean, and runs it.
+ * command - looks up the command that a line names, and runs it.
  *
- * session and remote, which read the words, each keep a command_call for it (command_call.h says what is
- * in it). They call command_run() once for a command. If that returns COMMAND_WAITS they call
- * command_poll() until it returns something else; then the answer is in call->text. Each result is
- * counted for the metrics. A command that changes something stands in the journal, with its user id.
+ * session and remote read the command lines, and each keeps a command_call (see commands/call.h).
+ * They call command_run() once per command. If it returns COMMAND_PENDING, they call command_poll()
+ * until that returns something else; the output is then in call->text. Every result is counted for
+ * the metrics, and commands that change something are recorded in the journal with the user ID.
  */
 #ifndef SUPERVISORD_COMMAND_H
 #define SUPERVISORD_COMMAND_H
@@ -13,21 +13,21 @@
 #include "supervisord/commands/call.h"
 
 /*
- * Run one command; its words stay until it is over. Returns enum world_result, COMMAND_WAITS or
- * COMMAND_MUTE.
+ * Runs one command; `command` must stay valid until it finishes. Returns an enum world_result,
+ * COMMAND_PENDING or COMMAND_NO_REPLY.
  */
 int command_run(struct command_call *call, const struct line_command *command, struct monotime now);
 
-/* The same results, of a command that waits. */
+/* Continues a pending command. Returns the same values as command_run(). */
 int command_poll(struct command_call *call, struct monotime now);
 
-/* The connection ends, maybe in the middle of a command. */
+/* Cleans up when the connection closes, possibly in the middle of a command. */
 void command_drop(struct command_call *call);
 
-/* For a line that is no command at all. */
+/* Counts a line that is not a valid command. */
 void command_count_error(struct command_context *context);
 
-/* The metrics count by verb: tell `world` how they are called. */
+/* Stores the command names in `world`, for the per-command metrics. */
 void command_register_names(struct world *world);
 
 #endif

@@ -7,10 +7,10 @@
 
 struct command_forward {
     struct command_context *context;
-    struct command_call *call; /* NULL: its connection has ended */
+    struct command_call *call; /* NULL if the client's connection has closed. */
     char node[SETTINGS_NAME_BYTES];
     bool is_answered;
-    int result; /* enum world_result; negative: why there is no answer */
+    int result; /* An enum world_result, or a negative errno if there was no reply. */
 };
 
 int command_remote_find_node(const struct world *world, const char *name)
@@ -21,7 +21,7 @@ int command_remote_find_node(const struct world *world, const char *name)
     return -1;
 }
 
-/* Quoted, so that it is read there as it was here. */
+/* Writes an argument with quoting, so that the other node parses it unchanged. */
 static void write_argument(FILE *line, const char *argument)
 {
     fputs(" \"", line);
@@ -47,7 +47,7 @@ static void write_line(const struct command_call *call, char text[LINE_BYTES])
     text[LINE_BYTES - 1] = '\0';
 }
 
-/* It reaches terminals: no control characters. */
+/* Copies the reply, replacing control characters because it is shown on terminals. */
 static void copy_text(const struct requests_reply *reply, FILE *out)
 {
     for (size_t i = 0; i < reply->body_bytes; i++) {

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * command_remote - has a command done at another node: `drain n2`.
+ * command_remote - forwards a command to another node, as in `drain n2`.
  *
- * The words go there in a sealed request (cluster/requests), and its answer is that of the command. At
- * the other end is remote. An errand belongs to the request: if the connection that wanted it has ended,
- * the answer is thrown away.
+ * The command line is sent in an encrypted request (cluster/requests) to the remote module on that
+ * node, and the reply becomes the command's output. The request owns the struct command_forward; if
+ * the client's connection closes first, the reply is discarded.
  */
 #ifndef SUPERVISORD_COMMAND_REMOTE_H
 #define SUPERVISORD_COMMAND_REMOTE_H
 
 #include "supervisord/commands/call.h"
 
-/* Longer than any command waits, draining included; the other node ends first. */
+/* Longer than any command waits, including a drain, so that the other node times out first. */
 #define COMMAND_REMOTE_TIMEOUT_NS  (280 * NS_PER_S)
-#define COMMAND_REMOTE_PENDING_MAX 16 /* at once */
+#define COMMAND_REMOTE_PENDING_MAX 16 /* Maximum number of forwarded commands at a time. */
 
-/* Have the command done at `node`, an index; to be returned by a verb. */
+/* Forwards the command to the node with index `node`. The handler returns this value. */
 int command_remote_forward(struct command_call *call, int node);
 
-/* The connection ends before the answer is there. */
+/* Call if the client's connection closes before the reply arrives. */
 void command_remote_abandon(struct command_call *call);
 
-/* The index of the node of this name; -1: none. */
+/* Returns the index of the named node, or -1. */
 int command_remote_find_node(const struct world *world, const char *name);
 
 #endif

@@ -5,13 +5,16 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/world/ready.h"
 
-/* A client that went away without a word keeps its connection for so long. */
+/* Maximum wait, which also bounds how long a vanished client keeps its connection. */
 #define WAIT_MAX_NS (600 * NS_PER_S)
 
-/* How the object of a condition is now, in a word; NULL: there is none of that name. */
+/*
+ * Tests a condition on the named object. Returns the object's current state, or NULL if it does not
+ * exist.
+ */
 typedef const char *check_fn(const struct world *world, const char *name, bool *ret_met);
 
-/* One of both families is so if each of the two is. */
+/* A dual-stack router is in a state only if both of its families are. */
 static const char *check_router(const struct world *world, const char *name, enum vrrp_state state,
                                 bool *ret_met)
 {

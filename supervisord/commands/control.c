@@ -15,8 +15,9 @@
 
 /* the listening socket of control: its place, its group, and the level of a peer. */
 
-#define NO_GROUP   ((gid_t)-1)
-#define GROUPS_MAX 512 /* of a peer; NGROUPS_MAX is 65536, and nobody has that many */
+#define NO_GROUP ((gid_t)-1)
+/* Maximum groups of a peer. NGROUPS_MAX is 65536, but no real user has that many. */
+#define GROUPS_MAX 512
 #define BACKLOG    64
 
 static gid_t find_group(const char *name)
@@ -34,7 +35,7 @@ struct control_socket_groups control_socket_groups(void)
     };
 }
 
-/* `path`, or the place behind it if it is a symlink, for bind(2) does not follow one; one step. */
+/* Resolves one level of symlink in `path`, because bind(2) does not follow symlinks. */
 static int control_socket_resolve(const char *path, char resolved[CONTROL_SOCKET_PATH_BYTES],
                                   struct err *err)
 {
@@ -66,7 +67,7 @@ static struct sockaddr_un address_of(const char *resolved)
     return address;
 }
 
-/* Is anybody listening there? A full backlog is somebody, too. */
+/* Whether a process listens at the address. A full backlog counts as listening. */
 static bool is_listening(const struct sockaddr_un *address)
 {
     CLEANUP(cleanup_close)
@@ -83,7 +84,7 @@ static int remove_stale_socket(const char *resolved, const struct sockaddr_un *a
     struct stat found;
 
     if (lstat(resolved, &found) < 0)
-        return 0; /* bind() says what is wrong, if anything is */
+        return 0; /* bind() reports any real problem. */
     if (!S_ISSOCK(found.st_mode))
         return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved);
     if (is_listening(address))
@@ -95,7 +96,10 @@ static int remove_stale_socket(const char *resolved, const struct sockaddr_un *a
 
 static int set_permissions(const char *resolved, gid_t group, struct err *err)
 {
-    /* Owner and group can read and write; without the group only root and ourselves get in. */
+    /*
+     * Owner and group may read and write. Without the group, only root and our own user can
+     * connect.
+     */
     if (group != NO_GROUP && chown(resolved, (uid_t)-1, group) < 0)
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
                     COMMAND_GROUP_USER, strerror(errno));
@@ -104,7 +108,10 @@ static int set_permissions(const char *resolved, gid_t group, struct err *err)
     return 0;
 }
 
-/* Bind and listen at `path`, or where it points to; mode 0660, of `group` if we may give it. */
+/*
+ * Binds and listens at `path` or its symlink target. The socket gets mode 0660 and, if permitted,
+ * `group`.
+ */
 static int control_socket_open(const char *path, gid_t group, struct control_socket *ret_socket,
                                struct err *err)
 {
@@ -126,14 +133,14 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
         return err_errno(err, "cannot open a control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
         return err_errno(err, "cannot bind the control socket to %s", created.path);
-    /* Nobody can connect before listen(), so the mode is right for the first caller. */
+    /* Nobody can connect before listen(), so the mode is in place for the first client. */
     result = set_permissions(created.path, group, err);
     if (result == 0 && listen(fd, BACKLOG) < 0)
         result = err_errno(err, "cannot listen on %s", created.path);
     if (result == 0 && lstat(created.path, &status) < 0)
         result = err_errno(err, "the control socket %s has vanished", created.path);
     if (result < 0) {
-        (void)unlink(created.path); /* best effort: the next start replaces it */
+        (void)unlink(created.path); /* Best effort; the next start replaces a leftover socket. */
         return result;
     }
     created.device = status.st_dev;
@@ -151,7 +158,7 @@ static void control_socket_close(struct control_socket *socket)
         return;
     if (lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
         status.st_ino == socket->inode)
-        (void)unlink(socket->path); /* else the next start replaces it */
+        (void)unlink(socket->path); /* On failure, the next start replaces the socket. */
     close(socket->fd);
     socket->fd = -1;
 }
@@ -174,7 +181,10 @@ enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups,
     return level;
 }
 
-/* The level of the peer of `fd`. unix(7): SO_PEERCRED, SO_PEERGROUPS. */
+/*
+ * Returns the permission level of the peer of `fd`, using SO_PEERCRED and SO_PEERGROUPS; see
+ * unix(7).
+ */
 static enum command_level control_socket_level(int fd, const struct control_socket_groups *groups,
                                                uid_t *ret_uid)
 {
@@ -191,13 +201,13 @@ static enum command_level control_socket_level(int fd, const struct control_sock
     bytes = sizeof(ids) - sizeof(ids[0]);
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, ids, &bytes) == 0)
         count = bytes / sizeof(ids[0]);
-    ids[count++] = peer.gid; /* the primary one is not always among them */
+    ids[count++] = peer.gid; /* The supplementary groups do not always include the primary one. */
     return control_socket_level_for_user(peer.uid, ids, count, groups);
 }
 
 /* Accepting and limiting sessions. */
 
-/* As long as a full table of descriptors keeps accept() from taking anybody. */
+/* Retry delay while accept() fails because no file descriptor is free. */
 #define ACCEPT_PAUSE_NS  (100 * NS_PER_MS)
 #define ACCEPTS_PER_CALL 8
 
@@ -226,7 +236,10 @@ static void remove_session(void *owner, struct session *session)
     }
 }
 
-/* One short line fits into the fresh socket's buffer; a client that misses it sees the end at least. */
+/*
+ * Rejects a client. The short message fits into a new socket's buffer, and a client that misses it
+ * still sees the close.
+ */
 static void refuse_client(struct control *control, int fd, struct monotime now)
 {
     static const char message[] = "too many connections, try again\n# rc=1\n\n";
@@ -239,7 +252,10 @@ static void refuse_client(struct control *control, int fd, struct monotime now)
                     CONTROL_CLIENTS, (unsigned long long)suppressed);
 }
 
-/* The last places are for those who may do more: a crowd of one group must not keep root out. */
+/*
+ * Returns the connection limit for a level. The last slots are reserved, so that other users cannot
+ * lock out root.
+ */
 static size_t max_clients_for(enum command_level level)
 {
     static const size_t reserved[] = {[COMMAND_NOBODY] = 2 * CONTROL_RESERVED,
@@ -282,7 +298,7 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
     struct control *control = io->owner;
 
     (void)events;
-    /* A few at a time, so that in a rush clients that have left make room for the next. */
+    /* Accept only a few at a time, so that in a burst finished clients can free their slots. */
     for (int i = 0; i < ACCEPTS_PER_CALL; i++) {
         const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 

@@ -10,9 +10,9 @@
 #define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct gc_options {
-    const char *registry; /* NULL: the only one */
+    const char *registry; /* NULL selects the only registry. */
     bool dry_run, readonly, remove_dangling_tags, stop;
-    int64_t untagged_ns; /* 0: as configured */
+    int64_t untagged_ns; /* 0 selects the configured value. */
 };
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)

@@ -12,7 +12,7 @@
 #define QUERY_WAIT_NS   (15 * NS_PER_S)
 #define DRAIN_MARGIN_NS (30 * NS_PER_S)
 
-/* On the disk it outlives a restart; it is in force before that. */
+/* Waits until the override is on disk and so survives a restart. It takes effect before that. */
 static int poll_saved(struct command_call *call)
 {
     if (!call->context->core->world.operator_unsaved)
@@ -45,7 +45,7 @@ int command_node_pause(struct command_call *call)
         return command_call_end(call, WORLD_USAGE,
                                 "\"%.40s\" is neither a node nor a span; write a span as in 30m",
                                 call->arguments[0]);
-    /* Longer than any clock goes is for ever. */
+    /* A duration that overflows the clock means forever. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_FOREVER;
@@ -83,7 +83,7 @@ int command_node_disable(struct command_call *call)
     return enable_probe(call, false, "is not asked and counts for nothing until it is enabled");
 }
 
-/* Drain and maint. */
+/* The drain and maint commands. */
 
 static bool parse_flags(struct command_call *call, unsigned *ret_flags)
 {
@@ -105,7 +105,7 @@ static bool parse_flags(struct command_call *call, unsigned *ret_flags)
     return true;
 }
 
-/* Another node could take each router that is held here. */
+/* Whether another node could take over each router that is Active here. */
 static bool can_drain(struct command_call *call)
 {
     const struct core *core = call->context->core;
@@ -125,7 +125,7 @@ static bool can_drain(struct command_call *call)
     return true;
 }
 
-/* Still held here, or on its way from here. */
+/* Returns a router that is still Active here or being handed over, or NULL. */
 static const struct world_router *find_active_router(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++)
@@ -136,7 +136,7 @@ static const struct world_router *find_active_router(const struct world *world)
     return NULL;
 }
 
-/* It follows a router that went, and ends. */
+/* Returns a registry that is still running here, or NULL. */
 static const struct world_registry *find_draining(const struct world *world)
 {
     for (size_t i = 0; i < world->registry_count; i++)
@@ -243,7 +243,7 @@ int command_node_drain(struct command_call *call)
         return WORLD_USAGE;
     if (!(flags & CORE_OPERATOR_ONCE) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
-    /* Before a shutdown, and in maintenance already: that is in force, and is the stronger one. */
+    /* A drain before shutdown keeps the current mode, because maintenance is the stronger one. */
     if (find_active_router(world) || find_draining(world))
         return wait_until_drained(call);
     return command_call_end(call, WORLD_DONE, "this node is %s already", operator_mode_name(mode));

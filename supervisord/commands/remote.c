@@ -6,11 +6,11 @@
 #include <string.h>
 
 #define POLL_NS (20 * NS_PER_MS)
-#define SLOTS   8 /* at once */
+#define SLOTS   8 /* Maximum number of concurrent remote commands. */
 
-/* One command of another node. */
+/* One running command from another node. */
 struct slot {
-    uint64_t call_number; /* of the request; 0: free */
+    uint64_t call_number; /* Call number of the request; 0 marks a free slot. */
     struct command_call call;
     char line[LINE_BYTES + 1];
 };
@@ -27,7 +27,7 @@ static void send_reply(struct remote *remote, uint64_t call_number, int result, 
                         strlen(text));
 }
 
-/* Returns whether the command waits. */
+/* Sends the reply if the command has finished. Returns whether it is still pending. */
 static bool finish_command(struct remote *remote, struct slot *slot, int result)
 {
     if (result == COMMAND_PENDING)

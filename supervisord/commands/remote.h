@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * remote - runs the commands that other nodes ask for; command_remote is the other end.
+ * remote - runs the commands that other nodes forward with command_remote.
  *
- * Each is a request of REQUESTS_VERB, which core hands over, and a visit until it is answered. It runs at
- * the level of an operator, for an operator of one node is an operator of the cluster; the journal has
- * the node and the user id. The table says which commands other nodes may have done here.
+ * Each command arrives as a REQUESTS_COMMAND request and occupies a slot until it is answered. It
+ * runs at operator level, because an operator of one node is an operator of the cluster; the log
+ * records the node and the user ID. The command table defines which commands other nodes may run
+ * here.
  */
 #ifndef SUPERVISORD_REMOTE_H
 #define SUPERVISORD_REMOTE_H
@@ -13,8 +14,8 @@
 
 struct remote;
 
-/* Takes requests of REQUESTS_VERB. `desk` outlives it. */
+/* Registers the handler for REQUESTS_COMMAND. `context` must outlive the new object. */
 int remote_new(struct command_context *context, struct remote **ret_remote, struct err *err);
-void remote_free(struct remote *remote); /* NULL is fine */
+void remote_free(struct remote *remote); /* Accepts NULL. */
 
 #endif

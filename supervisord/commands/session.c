@@ -21,22 +21,23 @@ struct session {
     struct command_call call;
     struct loop_io io;
     struct loop_timer timer;
-    char input[LINE_BYTES + 1]; /* and the NUL that line_next() may need */
+    char input[LINE_BYTES + 1]; /* One extra byte for the NUL that line_next() may write. */
     size_t input_bytes;
-    size_t line_bytes;  /* 0: no line is being run */
-    size_t line_offset; /* so much of it has been run */
+    size_t line_bytes;  /* Length of the line being executed; 0 if there is none. */
+    size_t line_offset; /* How much of that line has been executed. */
     char *output;
     size_t output_bytes, output_sent;
-    bool should_close;               /* close when the output is written */
-    bool input_closed;               /* the client sends no more */
-    struct monotime next_progress;   /* when to say again that a command is at work */
-    struct monotime throttled_until; /* until then others have their turn */
+    bool should_close;               /* Close the connection once the output is written. */
+    bool input_closed;               /* The client has closed its sending side. */
+    struct monotime next_progress;   /* When to send the next progress message. */
+    struct monotime throttled_until; /* Until this time, other sessions have their turn. */
     enum phase phase;
-    struct monotime deadline; /* of the phase; a byte now and then does not move it */
+    struct monotime deadline; /* Deadline of the phase; a trickle of bytes does not extend it. */
 };
 
-#define SESSION_PROGRESS_NS     NS_PER_S
-#define SESSION_THROTTLE_FACTOR 2 /* times what the command took, for each client there is */
+#define SESSION_PROGRESS_NS NS_PER_S
+/* After a command, a session waits this multiple of its run time per connected client. */
+#define SESSION_THROTTLE_FACTOR 2
 
 const struct session_limits session_limits_default = {
     .line_ns = 10 * NS_PER_S,
@@ -68,7 +69,7 @@ static void end_session(struct session *session)
     session_free(session);
 }
 
-/* An empty line ends an answer, so there is none inside of it. */
+/* Removes empty lines from a reply, because an empty line terminates it. */
 static size_t remove_empty_lines(char *text, size_t bytes)
 {
     size_t kept = 0;
@@ -81,7 +82,7 @@ static size_t remove_empty_lines(char *text, size_t bytes)
     return kept;
 }
 
-/* Append to what is to be written; without memory the connection ends. */
+/* Appends to the output buffer. If out of memory, the connection is closed. */
 static void append_output(struct session *session, const char *text, size_t bytes)
 {
     char *grown = realloc(session->output, session->output_bytes + bytes);
@@ -100,7 +101,7 @@ static void append_text(struct session *session, const char *text)
     append_output(session, text, strlen(text));
 }
 
-/* The answer, its number, and the empty line. */
+/* Queues a reply, its exit status if enabled, and the terminating empty line. */
 static void queue_reply(struct session *session, char *text, size_t bytes, int result)
 {
     char status[32];
@@ -122,7 +123,7 @@ static void queue_error(struct session *session, const char *message)
     queue_reply(session, text, (size_t)bytes, WORLD_USAGE);
 }
 
-/* Answers, unless the command waits or has nothing to say. */
+/* Queues the reply, unless the command is pending or sends none. */
 static void reply_if_done(struct session *session, int result)
 {
     if (result >= 0)
@@ -147,16 +148,19 @@ static bool is_pending(const struct session *session)
     return session->call.wait.is_done;
 }
 
-/* After the last command of the line the next one can be read. */
+/* Finishes a command. After the last command of a line, the next line can be read. */
 static void finish_command(struct session *session)
 {
-    session->phase = PHASE_NONE; /* the next one has its own time */
+    session->phase = PHASE_NONE; /* The next command gets a new deadline. */
     if (session->line_offset >= session->line_bytes - 1 || session->call.quit ||
         session->should_close)
         finish_line(session);
 }
 
-/* All others may take as long as this one did, and then it is this client's turn again. */
+/*
+ * Throttles the session after a command, so that all other clients can use as much time before its
+ * next turn.
+ */
 static void throttle(struct session *session, struct monotime started_at)
 {
     struct session_pool *pool = session->params.pool;
@@ -168,7 +172,10 @@ static void throttle(struct session *session, struct monotime started_at)
         monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->count * took_ns);
 }
 
-/* Half of reghad's time is left to what is no command. */
+/*
+ * Returns when this session may run its next command. Half of reghad's time is reserved for work
+ * other than commands.
+ */
 static struct monotime next_turn(const struct session *session)
 {
     const struct monotime pool_next_run = session->params.pool->next_run;
@@ -200,7 +207,8 @@ static bool find_line(struct session *session)
         return false;
     session->line_bytes = (size_t)(newline - session->input) + 1;
     session->line_offset = 0;
-    if (session->line_bytes > 1 && newline[-1] == '\r') /* telnet's habit */
+    /* Accept CRLF line endings, as sent by telnet. */
+    if (session->line_bytes > 1 && newline[-1] == '\r')
         session->input[session->line_bytes - 2] = ' ';
     return true;
 }
@@ -210,7 +218,7 @@ static bool has_output(const struct session *session)
     return session->output_sent < session->output_bytes;
 }
 
-/* Returns whether the connection still stands. */
+/* Returns whether the connection is still open. */
 static bool write_some(struct session *session)
 {
     while (has_output(session)) {
@@ -259,7 +267,7 @@ static struct monotime end_of_phase(const struct session *session, struct monoti
     return monotime_add(now, session->call.prompt ? limits->prompt_ns : limits->line_ns);
 }
 
-/* Watch for what the next step needs, and no longer than its deadline. */
+/* Registers the I/O events and the deadline of the next phase. */
 static void wait_for_more(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {
@@ -278,8 +286,8 @@ static void wait_for_more(struct session *session, struct monotime now)
 }
 
 /*
- * One command, once the answers before it are written and it is this client's turn: a line may hold
- * hundreds, and 30 clients may send one at once.
+ * Runs at most one command, once earlier replies are written and it is this session's turn. A line
+ * may hold hundreds of commands, and 30 clients may send one at the same time.
  */
 static void advance_session(struct session *session, struct monotime now)
 {
@@ -309,7 +317,7 @@ static void refuse_long_line(struct session *session)
     session->should_close = true;
 }
 
-/* Returns whether the connection still stands. */
+/* Returns whether the connection is still open. */
 static bool read_some(struct session *session)
 {
     const ssize_t got = recv(session->io.fd, session->input + session->input_bytes,
@@ -318,7 +326,7 @@ static bool read_some(struct session *session)
     if (got < 0)
         return errno == EAGAIN || errno == EINTR;
     if (got == 0)
-        session->input_closed = true; /* half a line is no command */
+        session->input_closed = true; /* An incomplete line is discarded. */
     session->input_bytes += (size_t)got;
     if (session->input_bytes == LINE_BYTES && !memchr(session->input, '\n', LINE_BYTES))
         refuse_long_line(session);
@@ -336,7 +344,10 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     advance_session(session, now);
 }
 
-/* A client that reads "# rc=N" skips other lines of that kind; reghactl shows them meanwhile. */
+/*
+ * Sends a progress line. Clients that parse "# rc=N" skip other lines starting with "#"; reghactl
+ * displays them.
+ */
 static void send_progress(struct session *session, struct monotime now)
 {
     const int64_t waited_ns = monotime_since(session->call.started_at, now);
@@ -360,7 +371,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
         return;
     }
     if (has_output(session) || !is_pending(session)) {
-        end_session(session); /* it does not read, or has nothing to say */
+        end_session(session); /* Timeout: the client does not read or sends nothing. */
         return;
     }
     reply_if_done(session, command_poll(&session->call, now));

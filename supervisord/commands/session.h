@@ -2,10 +2,11 @@
 /*
  * session - one connection to the control socket.
  *
- * It is in one of four phases, each with a deadline: it reads a line, it writes an answer, a command
- * waits for its effect and is polled, or the next one waits for its turn. A line's commands (command.h) run one after the other, and no more
- * is read until the last one is answered. The control owns it and is told when it ends by itself; then
- * it is freed.
+ * A session is in one of four phases, each with a deadline: reading a line, writing a reply,
+ * polling a pending command, or waiting for its turn to run the next command. The commands of a
+ * line (command.h) run in sequence, and no further input is read until the last one is answered.
+ * The control object owns the session. A session that ends by itself notifies its owner and then
+ * frees itself.
  */
 #ifndef SUPERVISORD_SESSION_H
 #define SUPERVISORD_SESSION_H
@@ -13,38 +14,39 @@
 #include "base/loop.h"
 #include "supervisord/commands/command.h"
 
-/* How long each state may last. */
+/* Timeouts of the phases. */
 struct session_limits {
-    int64_t line_ns;   /* for a line to come */
-    int64_t prompt_ns; /* the same, after `prompt` */
-    int64_t write_ns;  /* for the client to read the answer */
-    int64_t poll_ns;   /* until the next look at what a command waits for */
+    int64_t line_ns;   /* Timeout for receiving a line. */
+    int64_t prompt_ns; /* Timeout for receiving a line in `prompt` mode. */
+    int64_t write_ns;  /* Timeout for the client to read a reply. */
+    int64_t poll_ns;   /* Polling interval for a pending command. */
 };
 
 extern const struct session_limits session_limits_default;
 
-/* Shared by all sessions. */
+/* Rate limiting state shared by all sessions. */
 struct session_pool {
     size_t count;
-    struct monotime next_run; /* from when on the next command may run */
+    struct monotime next_run; /* Earliest time at which any session may run its next command. */
 };
 
 struct session;
 
 struct session_params {
     struct command_context *context;
-    int fd; /* taken over on success */
+    int fd; /* The session takes ownership on success. */
     uid_t uid;
     enum command_level level;
     const struct session_limits *limits;
     struct session_pool *pool;
-    void (*ended)(void *owner, struct session *session); /* it frees itself afterwards */
+    /* The session frees itself after this call. */
+    void (*ended)(void *owner, struct session *session);
     void *owner;
 };
 
-/* Returns NULL without memory. */
+/* Returns NULL if out of memory. */
 struct session *session_new(struct loop *loop, const struct session_params *params,
                             struct monotime now);
-void session_free(struct session *session); /* without a word to anybody */
+void session_free(struct session *session); /* Notifies neither the client nor the owner. */
 
 #endif

@@ -21,7 +21,7 @@ static void write_show(const struct command_call *call, const struct command_row
         fprintf(out, "%s\n", err.text);
 }
 
-/* As many events as there are, and each probe by itself, too. */
+/* Writes one `show` table, with all retained events and the details of each probe. */
 static void write_row(const struct command_call *call, const struct command_row *row, FILE *out)
 {
     const struct probe_set *probes = call->context->core->world.probes;
@@ -44,11 +44,11 @@ static void write_all(const struct command_call *call, const struct command_row 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
         if (rows[i].run || is_written[rows[i].what])
-            continue; /* another name of the same */
+            continue; /* Not a table, or an alias of one already written. */
         is_written[rows[i].what] = true;
         write_row(call, &rows[i], out);
     }
-    fputs("== status\n", out); /* what the tables leave out */
+    fputs("== status\n", out); /* Adds what the tables omit. */
     (void)show_write_status(world, call->now, out);
     fputs("== metrics\n", out);
     metrics_read_files(&input);

@@ -9,16 +9,16 @@
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/leader.h"
 
-/* From the end of the hand-over until the target says that it serves. */
+/* How long after the handover the target may take to report that it serves. */
 #define CONFIRM_NS (5 * NS_PER_S)
 
 #define GROUP_SUFFIX_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
 
 struct switch_request {
     const char *router;
-    int node; /* HANDOVER_ANYBODY */
+    int node; /* Index of the target node, or HANDOVER_ANY_NODE. */
     bool is_dry_run, is_forced;
-    char **reasons; /* of force: up to the end */
+    char **reasons; /* The reason given for --force: all remaining arguments. */
 };
 
 static int usage_error(struct command_call *call)
@@ -41,7 +41,7 @@ static int parse_request(struct command_call *call, struct switch_request *reque
         } else if (strcmp(argument, "--force") == 0 && has_next) {
             request->is_forced = true;
             request->reasons = call->arguments + i + 1;
-            return WORLD_DONE; /* all the rest are its words */
+            return WORLD_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next) {
             request->node = command_remote_find_node(world, call->arguments[++i]);
             if (request->node < 0)
@@ -55,7 +55,7 @@ static int parse_request(struct command_call *call, struct switch_request *reque
     return WORLD_DONE;
 }
 
-/* The one that leads the one of this name: they move as one. NULL: none. */
+/* Returns the leader of the named router's group, or NULL. */
 static struct world_router *find_router(const struct world *world, const char *name)
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
@@ -63,7 +63,10 @@ static struct world_router *find_router(const struct world *world, const char *n
     return router ? router->leader : NULL;
 }
 
-/* The rest of its group, in words behind the name. */
+/*
+ * Returns a phrase that names the router's group, to follow its name; empty if it has no other
+ * members.
+ */
 static const char *group_suffix(const struct world *world, const struct world_router *router,
                                 char text[GROUP_SUFFIX_BYTES])
 {
@@ -89,7 +92,7 @@ static int report_no_router(struct command_call *call, const char *name)
                             nearest ? nearest : "");
 }
 
-/* The node that is Active, as far as this one knows; -1: none. */
+/* Returns the index of the Active node as known here, or -1. */
 static int find_active_node(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->node_count; i++) {
@@ -103,7 +106,7 @@ static int find_active_node(const struct world *world, const struct world_router
     return -1;
 }
 
-/* Why it had better not go there, in words; NULL: nothing speaks against it. */
+/* Returns why the router should not move to this node, or NULL if it may. */
 static const char *blocked_reason(const struct command_call *call,
                                   const struct world_router *router, const struct world_node *node,
                                   bool is_forced)
@@ -111,7 +114,9 @@ static const char *blocked_reason(const struct command_call *call,
     const struct world *world = &call->context->core->world;
     const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
 
-    /* Not for a node that is to be empty: else it would go there all the same, and unprepared. */
+    /*
+     * Only switchover checks this. On a drain the router would move there anyway, and unprepared.
+     */
     return !reason && !is_forced && world_candidate_config_differs(world, router, node)
                ? "its registry would run with another configuration"
                : reason;
@@ -122,7 +127,9 @@ static int priority_of(const struct world_router *router, const struct world_nod
     return *router_family_priority(&router->settings, &node->settings);
 }
 
-/* The named one, or else the one with the highest priority that nothing speaks against. */
+/*
+ * Returns the named node, or else the eligible node with the highest priority; -1 if there is none.
+ */
 static int choose_target(struct command_call *call, const struct world_router *router,
                          const struct switch_request *request)
 {
@@ -153,7 +160,10 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
            router->settings.params.priority > priority_of(router, world->nodes[target]);
 }
 
-/* The answer comes later, when the words are gone. */
+/*
+ * Logs the reason for a forced failover now, because the arguments are gone by the time of the
+ * reply.
+ */
 static void log_forced_reason(const struct command_call *call, const struct switch_request *request,
                               int target)
 {
@@ -186,7 +196,7 @@ static int start_handover(struct command_call *call, struct world_router *router
                              request->router);
 }
 
-/* It is held here. */
+/* Hands over a router for which this node is Active. */
 static int hand_over(struct command_call *call, struct world_router *router,
                      const struct switch_request *request)
 {
@@ -258,7 +268,7 @@ int command_switch_force(struct command_call *call)
     return result == WORLD_DONE ? run_switch(call, &request) : result;
 }
 
-/* It is heard as Active, and says that each registry that follows serves there. */
+/* Whether the node is seen as Active and reports that all registries of the group serve. */
 static bool is_confirmed_by(const struct world *world, const struct world_router *router,
                             const struct world_node *node)
 {

@@ -26,7 +26,9 @@ int command_table_show(struct command_call *call)
     return WORLD_DONE;
 }
 
-/* Whether the row is one that is asked for: it begins with these words, or there are none. */
+/*
+ * Whether the row's name starts with the arguments of `help`. Without arguments, every row matches.
+ */
 static bool matches_help_topic(const struct command_row *row, const struct command_call *call)
 {
     const char *cursor = row->name;
@@ -87,7 +89,7 @@ static int run_exit_status(struct command_call *call)
     return COMMAND_NO_REPLY;
 }
 
-/* Keeps the first one that is more than a note: the worst. */
+/* Keeps the first issue that is more severe than a note, which is the worst one. */
 static void keep_worst(void *owner, const struct health_issue *issue)
 {
     struct health_issue *first = owner;
@@ -150,7 +152,9 @@ static int run_support(struct command_call *call)
     return command_support_dump(call, command_table_rows, command_table_count);
 }
 
-/* Arguments and how many at least and at most, by what the command does. */
+/*
+ * Row initializers for each kind of command: argument synopsis, argument counts, level and handler.
+ */
 #define SHOW(what) "", 0, 0, COMMAND_USER, false, COMMAND_HERE, NULL, what
 #define SHOW_WITH_ARGUMENT(what, arguments)                                                        \
     arguments, 0, 1, COMMAND_USER, false, COMMAND_HERE, NULL, what

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* command_table - the one table of commands. */
+/* table - the table of all commands. */
 #ifndef SUPERVISORD_COMMANDS_TABLE_H
 #define SUPERVISORD_COMMANDS_TABLE_H
 
 #include "supervisord/commands/call.h"
 
 /*
- * the verbs of the table, by the files that they are in.
+ * The handlers in the command table, grouped by source file.
  *
- * command_node: what this node shall do. drain and maint hand over what it holds and wait until nothing
- * serves here; if that fails, what was said of the node before is said again.
- * command_registry: the same for one registry.
- * command_switch: hands one virtual router over to another node. The node that holds it does so,
- * wherever the command is given; the target is judged first, and in words.
- * command_bundle: which configuration the registries run. The files are read first, for somebody may
- * have edited them just now.
- * command_gc: begins or stops a collection of garbage, and waits for its end.
- * command_condition: `wait`, for scripts. It changes nothing, and looks at the world again and again.
- * command_support: all that reghad knows in one text, for a report of a mistake.
+ * - commands/node: this node's mode. drain and maint hand over its routers and wait until nothing
+ *   serves here; on failure, the previous mode is restored.
+ * - commands/registry: overrides for a single registry.
+ * - commands/switch: hands a virtual router over to another node. The Active node executes it,
+ *   wherever the command was issued, and first checks the target and explains any objection.
+ * - commands/bundle: the configuration that the registries run. The files are reread first, because
+ *   they may just have been edited.
+ * - commands/gc: starts or stops a garbage collection, and waits for it to end.
+ * - commands/condition: `wait`, for scripts. It only polls the world.
+ * - commands/support: dumps reghad's complete state for a bug report.
  */
 
 command_handler command_node_drain, command_node_maint, command_node_ready, command_node_pause,
@@ -35,7 +35,7 @@ int command_support_dump(struct command_call *call, const struct command_row *ro
 extern const struct command_row command_table_rows[];
 extern const size_t command_table_count;
 
-/* Runs a row without a verb. */
+/* Runs a `show` command, that is, a row without a handler. */
 int command_table_show(struct command_call *call);
 
 #endif
