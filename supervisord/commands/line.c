@@ -7,8 +7,8 @@
 struct parser {
     char *line;
     size_t length_bytes;
-    size_t in;  /* to read */
-    size_t out; /* to write: a word without its quotes is shorter */
+    size_t in;  /* Read position. */
+    size_t out; /* Write position, which lags because quotes are removed. */
 };
 
 static bool is_blank(char character)
@@ -23,7 +23,7 @@ static bool is_control(char character)
     return byte < 0x20 || byte == 0x7f;
 }
 
-/* Returns whether the quotes of the word are closed. */
+/* Unquotes one argument in place. Returns false if a quote is left open. */
 static bool parse_argument(struct parser *parser)
 {
     bool quoted = false;
@@ -60,7 +60,7 @@ static enum line_error parse_command(struct parser *parser, struct line_command 
             return LINE_OPEN_QUOTE;
         command->args[command->count++] = argument;
         delimiter = parser->in < parser->length_bytes ? parser->line[parser->in] : ' ';
-        parser->line[parser->out] = '\0'; /* may overwrite what ended the word */
+        parser->line[parser->out] = '\0'; /* May overwrite the delimiter. */
         if (delimiter == ';')
             return LINE_OK;
         parser->in += parser->in < parser->length_bytes;
@@ -75,8 +75,9 @@ enum line_error line_next(char *line, size_t length_bytes, size_t *ret_offset,
 
     ret_command->count = 0;
     for (size_t i = parser.in; i < length_bytes; i++) {
+        /* Replace tabs even inside quotes, so that none can be echoed in a reply. */
         if (line[i] == '\t')
-            line[i] = ' '; /* everywhere, so that none gets into a word and out again */
+            line[i] = ' ';
         if (is_control(line[i])) {
             *ret_offset = length_bytes;
             return LINE_CONTROL_CHARACTER;

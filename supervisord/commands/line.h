@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * line - a line of the control protocol as commands and words.
+ * line - splits a line of the control protocol into commands and arguments.
  *
- * Pure. Blanks separate words and ';' separates commands; "..." keeps both inside a word, and '\'
- * takes the next character as it is. Foreign bytes: control characters are refused.
+ * Pure. Spaces separate arguments and ';' separates commands. Both are literal inside "...", and
+ * '\' escapes the next character. The input is untrusted, and control characters are rejected.
  */
 #ifndef SUPERVISORD_COMMANDS_LINE_H
 #define SUPERVISORD_COMMANDS_LINE_H
 
 #include <stddef.h>
 
-#define LINE_BYTES    4096 /* with its newline */
+#define LINE_BYTES    4096 /* Including the newline. */
 #define LINE_ARGS_MAX 16
 
 enum line_error {
@@ -20,15 +20,16 @@ enum line_error {
     LINE_TOO_MANY_ARGS,
 };
 
-/* One command; its words lie in the line. */
+/* One command. Its arguments point into the line. */
 struct line_command {
-    size_t count; /* 0: an empty one */
+    size_t count; /* 0 for an empty command. */
     char *args[LINE_ARGS_MAX];
 };
 
 /*
- * Cut the next command off `line`, of which `*ret_at` bytes are used up; the line ends at
- * `length_bytes` and has one more byte of room. The line is written to. A mistake uses it up.
+ * Parses the next command of `line`, starting at `*ret_offset`, and advances that offset. The line
+ * is modified in place and needs one spare byte after `length_bytes`. An error consumes the rest of
+ * the line.
  */
 enum line_error line_next(char *line, size_t length_bytes, size_t *ret_offset,
                           struct line_command *ret_command);

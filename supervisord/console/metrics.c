@@ -19,17 +19,18 @@ void metrics_read_files(struct metrics_input *input)
         input->open_files++;
     if (dir)
         closedir(dir);
-    input->open_files -= MIN(input->open_files, 3); /* ".", "..", the folder */
+    /* Exclude ".", ".." and the descriptor of the directory itself. */
+    input->open_files -= MIN(input->open_files, 3);
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         input->max_files = limit.rlim_cur;
 }
 
-/* The series of one metric. */
+/* State for writing all series of one metric. */
 struct series {
     struct metric metric;
     const struct field_table *table;
     const struct field *field;
-    const char *label; /* of a state, count or text */
+    const char *label; /* Name of the label that carries the state, counter name or text. */
 };
 
 static void write_value(struct field_walk *walk, const struct series *series,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * metrics - the samples of /metrics: of all fields that have a metric.
+ * metrics - writes /metrics from all fields that have a metric.
  *
- * A counter is that of the process it comes from, and begins again with it, as Prometheus expects
- * of counters.
+ * A counter belongs to the process that maintains it and resets when that process restarts, as
+ * Prometheus expects.
  */
 #ifndef SUPERVISORD_METRICS_H
 #define SUPERVISORD_METRICS_H
@@ -13,10 +13,10 @@
 struct metrics_input {
     const struct world *world;
     struct monotime now;
-    uint64_t open_files, max_files; /* of reghad: metrics_read_files() */
+    uint64_t open_files, max_files; /* File descriptors of reghad; see metrics_read_files(). */
 };
 
-/* Asks the kernel how many files this process has open, and may have. */
+/* Fills in the number of open file descriptors of this process and its limit. */
 void metrics_read_files(struct metrics_input *input);
 
 /* Returns 0 or -ENOMEM. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * show - the answers of `show ...`, for people and as JSON.
+ * show - output of the `show ...` commands, as text and JSON.
  *
- * commands/ calls show_write() for a line on the control socket; http_page.c calls the other two for
- * a browser and for /api/v1/status. Each `what` has a table of fields (fields.h), which
- * field_table.c writes in the wanted form; the configuration and the sentences of `show health` are
- * written here. The world is only read.
+ * commands/ calls show_write() for requests on the control socket. The HTTP server uses the other
+ * two functions for the status page and /api/v1/status. Each topic has a field table
+ * (fields/fields.h), which field_table_write() renders. Only the configuration and the text of
+ * `show health` are written here directly. The world is only read.
  */
 #ifndef SUPERVISORD_SHOW_H
 #define SUPERVISORD_SHOW_H
@@ -44,21 +44,22 @@ struct show_baseline;
 struct show {
     const struct world *world;
     struct monotime now;
-    const char *argument;                 /* the word after the command, or NULL */
-    const struct show_baseline *baseline; /* of SHOW_ERRORS; NULL: from the start */
+    const char *argument;                 /* Argument of the command, or NULL. */
+    const struct show_baseline *baseline; /* Baseline for SHOW_ERRORS; NULL counts from startup. */
 };
 
 /*
- * Returns 0; -ENOENT: `argument` names nothing there is, -EINVAL: it is no number; -ENOMEM. The
- * sentence is in `err`, and then nothing is written. JSON ends without a newline.
+ * Returns 0, -ENOENT if `argument` names no object, -EINVAL if it is not a valid number, or
+ * -ENOMEM. On error, `err` has the message and nothing is written. JSON output has no trailing
+ * newline.
  */
 int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
                struct err *err);
 
-/* One of the tables as a section of the status page. Returns 0 or -ENOMEM. */
+/* Writes one table as a section of the status page. Returns 0 or -ENOMEM. */
 int show_write_html(const struct show *show, enum show_topic topic, FILE *out);
 
-/* Everything at once, one JSON object: /api/v1/status. Returns 0 or -ENOMEM. */
+/* Writes the combined JSON object for /api/v1/status. Returns 0 or -ENOMEM. */
 int show_write_status(const struct world *world, struct monotime now, FILE *out);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "supervisord/console/fields/router.h"
 
-/* As regha-net has them; before it has reported, as they are configured. */
+/* Visits the addresses that regha-net reported, or the configured ones until its first report. */
 static void each_address(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++) {
@@ -39,7 +39,7 @@ static void label_address(const struct field_context *ctx, struct metric_labels 
     metric_label(labels, "vip", address_format(address_of(ctx), address));
 }
 
-/* Without its prefix. */
+/* Like label_address(), without the prefix length. */
 static void label_host(const struct field_context *ctx, struct metric_labels *labels)
 {
     char address[ADDRESS_TEXT_BYTES];
@@ -48,11 +48,13 @@ static void label_host(const struct field_context *ctx, struct metric_labels *la
     metric_label(labels, "vip", address_format_host(address_of(ctx), address));
 }
 
-/* Some values are the same for all addresses of a virtual router; their metric has one series. */
+/*
+ * Values that are common to all addresses of a virtual router are exported only for the first one.
+ */
 FIELD_DEFINE_NUMBER(is_first, world_router, ctx->index == 0 && object->kernel_known)
 FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel.present[ctx->index])
 
-/* Another host that has the address, too; NULL: none was met. */
+/* The record of another host that also uses this address, or NULL if none was seen. */
 FIELD_DEFINE_CONTAINER(conflict_of, world_router,
                        object->kernel_known ? world_find_conflicting_host(object, address_of(ctx))
                                             : NULL)

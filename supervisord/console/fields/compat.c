@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names and values of the common keepalived exporter, so that dashboards and alerts made for it go on
- * working.
+ * Uses the metric names and values of the common keepalived exporter, so that existing dashboards
+ * and alerts keep working.
  */
 #include "supervisord/console/fields/router.h"
 
-/* keepalived's numbers of its states; nothing of ours is its FAULT but taking no part at all. */
+/*
+ * keepalived's state numbers. FAULT is reported only for a candidate that takes no part in the
+ * election.
+ */
 enum keepalived_state {
     KEEPALIVED_INIT,
     KEEPALIVED_BACKUP,

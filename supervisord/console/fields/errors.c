@@ -39,18 +39,18 @@ static void each_interface(struct field_walk *walk)
 
 static void write_nothing(const struct field_context *ctx, FILE *out)
 {
-    (void)ctx, (void)out; /* it is this node */
+    (void)ctx, (void)out; /* The object is this node and needs no name. */
 }
 
 static const struct field interface_fields[] = {{FIELD_VALUE(NAME, vrrp_strays, interface)}};
 static const struct field_table interfaces = {.fields = interface_fields, .each = each_interface};
 
-/* Whose counters are looked at, and what has happened when they are above 0. */
+/* The objects that have error counters, and a description of each counter. */
 static const struct source {
     const char *kind;
     const struct field_table *table;
     void (*write)(const struct field_context *ctx,
-                  FILE *out); /* the object's name; NULL: first field */
+                  FILE *out); /* Writes the object's name; NULL uses its first field. */
     struct field counters[5];
 } sources[] = {
     {"router", &fields_router, write_router,
@@ -68,7 +68,10 @@ static const struct source {
     {"registry", &fields_registry,
      .counters = {{"ended", FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name,
                                          REGISTRY_CAUSE_KILLED, REGISTRY_CAUSES)}}},
-    /* RECEIVER and INCARNATION are no errors: two nodes do not know each other's lives yet. */
+    /*
+     * RECEIVER and INCARNATION are not errors: they occur until two nodes have learned each other's
+     * incarnation.
+     */
     {"node", &fields_node,
      .counters = {{"frames rejected", FIELD_COUNTS(COUNTS, world_node, rejected, frame_name,
                                                    VRRP_FRAME_ACCEPTED + 1, VRRP_FRAME_RECEIVER)},
@@ -159,7 +162,10 @@ void fields_errors_free(struct show_baseline *baseline)
     free(baseline);
 }
 
-/* A counter that is smaller now began again: its process came back. */
+/*
+ * Returns the baseline value to subtract. A counter below its baseline was reset by a process
+ * restart, so it has none.
+ */
 static uint64_t baseline_count(const struct show_baseline *baseline, const struct count *current)
 {
     for (size_t i = 0; baseline && i < baseline->used; i++) {

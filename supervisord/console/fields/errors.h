@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields_errors - counters of what should not happen, and what `clear counters` takes off them. */
+/* fields/errors - error counters for `show errors`, and the baseline that `clear counters` sets. */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
 #define SUPERVISORD_CONSOLE_FIELDS_ERRORS_H
 
@@ -8,10 +8,10 @@
 struct show_baseline;
 
 /*
- * The counters as they are now, for `clear counters`: metrics never go back, show errors counts
- * from here. NULL without memory.
+ * Takes a snapshot of the counters for `clear counters`. `show errors` subtracts it; the metrics
+ * are never reset. Returns NULL if out of memory.
  */
 struct show_baseline *fields_errors_baseline(const struct world *world);
-void fields_errors_free(struct show_baseline *baseline); /* NULL is fine */
+void fields_errors_free(struct show_baseline *baseline); /* Accepts NULL. */
 
 #endif

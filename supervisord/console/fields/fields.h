@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * fields - the tables of all kinds of objects. field.h says what is in them.
+ * fields/fields - the field tables for all kinds of objects; field.h describes their format.
  *
- * Each is in the file it is named after. To add a field, add its row there.
+ * Each table is in the file of the same name. To add a field, add a row there.
  */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_FIELDS_H
 #define SUPERVISORD_CONSOLE_FIELDS_FIELDS_H
@@ -16,9 +16,9 @@ extern const struct field_table fields_probe, fields_registry, fields_bundle, fi
 extern const struct field_table fields_breaker, fields_gc, fields_share, fields_health;
 extern const struct field_table fields_history, fields_events, fields_errors;
 extern const struct field_table fields_compat,
-    fields_compat_routers; /* metrics alone, of the keepalived exporter */
+    fields_compat_routers; /* Metrics only, compatible with the keepalived exporter. */
 
-/* All of them in the order of the manual; NULL behind the last one. */
+/* Returns the tables in the order of the manual, and NULL past the last one. */
 const struct field_table *fields_at(size_t i);
 
 #endif

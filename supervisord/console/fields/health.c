@@ -26,7 +26,9 @@ static const struct field fields[] = {
     {.help = NULL},
 };
 
-/* For programs and the page; at the command line people read the sentences of trouble_write(). */
+/*
+ * Used for JSON and the status page. The command line prints the output of health_write() instead.
+ */
 const struct field_table fields_health = {
     .title = "Troubles",
     .command = "show health",

@@ -43,7 +43,7 @@ FIELD_DEFINE_NUMBER(is_reloaded, world,
 FIELD_DEFINE_NUMBER(count_probes, world,
                     object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
-/* One that people disabled has a series, and the others have none. */
+/* Only probes that an operator has disabled get a series. */
 static void emit_disabled(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
 {
@@ -74,7 +74,10 @@ static void write_processes(const struct field_context *ctx, FILE *out)
     fprintf(out, "%d of %d", count, WORLD_PROCESSES);
 }
 
-/* Every verb has a series for "done" from the start, the other results once they occurred. */
+/*
+ * Every command has a series for "done" from the start. Other results get one when they first
+ * occur.
+ */
 static void emit_commands(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
 {
@@ -95,7 +98,7 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
     }
 }
 
-/* A series for each type that was ever used, and each way it ended. */
+/* Every request type has a series for "done", and one for each other outcome that has occurred. */
 static void emit_side(const struct metric *metric, const char *side,
                       const uint64_t counts[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES])
 {
@@ -115,7 +118,7 @@ static void emit_side(const struct metric *metric, const char *side,
 static void emit_requests(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
 {
-    (void)labels; /* there are none yet */
+    (void)labels; /* This table has no common labels. */
     emit_side(metric, "asked", ctx->world->requests->sent);
     emit_side(metric, "served", ctx->world->requests->served);
 }
@@ -215,7 +218,7 @@ static void write_kernel(const struct field_context *ctx, FILE *out)
 {
     struct utsname host;
 
-    (void)ctx; /* all programs of this host have the same */
+    (void)ctx; /* The kernel is the same for all processes on this host. */
     if (uname(&host) == 0)
         fprintf(out, "%s %s", host.sysname, host.release);
 }

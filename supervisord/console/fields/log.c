@@ -3,7 +3,7 @@
 
 #include "supervisord/console/fields/fields.h"
 
-/* The event before this one that put the same object into the state it then left. */
+/* Finds the earlier event that put the same object into the state that `event` leaves. */
 static const struct world_event *event_before(const struct world *world,
                                               const struct world_event *event)
 {
@@ -20,7 +20,7 @@ static const struct world_event *event_before(const struct world *world,
     return NULL;
 }
 
-/* A probe's change belongs to the history if the probe is of the shared storage. */
+/* Probe events appear in the history only if the probe checks the shared storage. */
 static bool is_storage_event(const struct world *world, const struct world_event *event)
 {
     const struct probe_state *probe = NULL;
@@ -38,7 +38,7 @@ static bool is_change(const struct world *world, const struct world_event *event
            event->to[0] != '\0';
 }
 
-/* The last events, as many as are asked for, the oldest one first. */
+/* Visits the requested number of most recent events, oldest first. */
 static void visit_events(struct field_walk *walk, bool changes_only)
 {
     const struct world *world = walk->ctx.world;

@@ -16,12 +16,12 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
 
 FIELD_DEFINE_NUMBER(is_reachable, world_node, object->self || object->reachable)
 
-/* This node is not heard by itself. */
+/* This node receives no heartbeats from itself. */
 FIELD_DEFINE_NUMBER(last_seen, world_node, object->self ? 0 : object->last_seen.ns)
 FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
 FIELD_DEFINE_NAMES(registry_name, registry_message_state_name, registry_state)
 
-/* The first frame of a node has all that it reports of itself. */
+/* A node's first heartbeat carries its complete status. */
 FIELD_DEFINE_NUMBER(is_known, world_node, object->self || object->last_seen.ns != 0)
 
 static void write_mode(const struct field_context *ctx, FILE *out)
@@ -32,7 +32,7 @@ static void write_mode(const struct field_context *ctx, FILE *out)
             node->status.is_paused ? ", paused" : "");
 }
 
-/* This node counts frames of strangers: they came from addresses that are no node's. */
+/* Frames from unknown senders are counted under this node. */
 static void emit_rejected(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
 {
@@ -45,7 +45,7 @@ static void emit_rejected(const struct metric *metric, struct metric_labels *lab
                                     node->rejected[drop]);
 }
 
-/* Its own status page: the port is the same on every node. */
+/* Writes the URL of the node's status page. All nodes use the same port. */
 static void write_page_url(const struct field_context *ctx, FILE *out)
 {
     const struct world_node *node = ctx->object;

@@ -42,7 +42,7 @@ FIELD_DEFINE_NUMBER(has_verdict, probe_state,
                     object->health == PROBE_UP || object->health == PROBE_DOWN)
 FIELD_DEFINE_NUMBER(is_up, probe_state, object->health == PROBE_UP)
 
-/* The last attempts, the latest one at the right: '+' passed, '!' failed, '?' unclear. */
+/* Writes the recent attempts, newest last: '+' passed, '!' failed, '?' inconclusive. */
 static void write_history(const struct field_context *ctx, FILE *out)
 {
     static const char marks[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
@@ -77,7 +77,7 @@ static void write_write_target(const struct field_context *ctx, FILE *out)
         fprintf(out, "%s/%s", params->bucket.name, params->bucket.write_key);
 }
 
-/* "status 200-299 or 401-401, header X, body ..., json /a = b, all components" */
+/* Writes the expected response, such as "status 200-299 or 401-401, header X, body ...". */
 static void write_expectations(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
@@ -122,7 +122,7 @@ static int64_t ability_flag(enum probe_ability value)
 FIELD_DEFINE_NUMBER(is_readable, probe_state, ability_flag(object->readable))
 FIELD_DEFINE_NUMBER(is_writable, probe_state, ability_flag(object->writable))
 
-/* MinIO reports its quorum; an s3 probe has read and written itself. */
+/* An s3 or file probe has tested reads and writes itself; a MinIO probe reports the quorum. */
 static int64_t storage_flag(const struct field_context *ctx, enum probe_check check,
                             int64_t observed)
 {

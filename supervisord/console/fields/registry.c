@@ -50,7 +50,7 @@ static const char *hook_name(int state)
 
 FIELD_DEFINE_NUMBER(purges, world_registry, !object->status.no_purging)
 
-/* The digest of the running process; without one, that which a start would use. */
+/* Uses the digest of the running process, or else the digest that a start would use. */
 static void emit_bundle(const struct metric *metric, struct metric_labels *labels,
                         const struct field_context *ctx)
 {
@@ -77,7 +77,10 @@ static void write_clients(const struct field_context *ctx, FILE *out)
     fputs(world_clients_name(clients_of(ctx)), out);
 }
 
-/* Nothing where nobody asks: an alert of a single node would fire for ever. */
+/*
+ * Omit the series if no node probes the registry; otherwise the alert would always fire on a single
+ * node.
+ */
 static void emit_clients(const struct metric *metric, struct metric_labels *labels,
                          const struct field_context *ctx)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields_registry - what the tables about registries and their bundles share. */
+/* fields/registry - helpers shared by the tables for registries and their bundles. */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
 #define SUPERVISORD_CONSOLE_FIELDS_REGISTRY_H
 
@@ -8,9 +8,10 @@
 void fields_registry_each(struct field_walk *walk);
 void fields_registry_label(const struct field_context *ctx, struct metric_labels *labels);
 
-#define FIELDS_REGISTRY_REPORTED FIELD_IF_SET(world_registry, is_reported) /* by regha-launcher */
+/* regha-launcher has reported the status. */
+#define FIELDS_REGISTRY_REPORTED FIELD_IF_SET(world_registry, is_reported)
 
-/* "confirmed", "unconfirmed", "own files", "awaited" */
+/* Writes the bundle state: "confirmed", "unconfirmed", "own files" or "awaited". */
 void fields_registry_write_bundle(const struct field_context *ctx, FILE *out);
 
 #endif

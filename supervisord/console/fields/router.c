@@ -53,7 +53,7 @@ static void label_interface(const struct field_context *ctx, struct metric_label
     metric_label(labels, "interface", router->status.interface);
 }
 
-/* Packets that belong to no virtual router. */
+/* Exports the discarded packets that belong to no virtual router. */
 static void emit_strays(const struct metric *metric, const struct field_context *ctx)
 {
     for (size_t i = 0; i < ctx->world->stray_count; i++) {
@@ -67,7 +67,7 @@ static void emit_strays(const struct metric *metric, const struct field_context 
     }
 }
 
-/* Nearly none of them ever happens, so a series appears with its first change. */
+/* Most combinations never occur, so a series appears only with its first transition. */
 static void emit_transitions(const struct metric *metric, struct metric_labels *labels,
                              const struct field_context *ctx)
 {
@@ -87,7 +87,7 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
     }
 }
 
-/* The last hand-over from here; of a group the first virtual router has it. */
+/* The last handover from this node. In a group, the leader holds that state. */
 FIELD_DEFINE_CONTAINER(handover_of, world_router,
                        object->leader->handover.phase == HANDOVER_NONE ? NULL
                                                                        : &object->leader->handover)
@@ -116,7 +116,7 @@ void fields_router_write_mac(const struct field_context *ctx, FILE *out)
     fields_router_write_mac_bytes(mac, out);
 }
 
-/* The device is there. */
+/* The virtual MAC device exists. */
 FIELD_DEFINE_NUMBER(is_on_device, world_router,
                     object->settings.params.virtual_mac && object->kernel_known &&
                         object->kernel.device_index != 0)
@@ -137,8 +137,9 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
-#define REPORTED            FIELD_IF_SET(world_router, is_reported) /* by regha-vrrp */
-#define HAS_HOOK            FIELD_IF_SET(world_router, hook.name)
+/* regha-vrrp has reported the status. */
+#define REPORTED FIELD_IF_SET(world_router, is_reported)
+#define HAS_HOOK FIELD_IF_SET(world_router, hook.name)
 
 static const struct field fields[] = {
     {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},

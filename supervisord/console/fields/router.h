@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fields_router - what the tables about virtual routers share. */
+/* fields/router - helpers shared by the tables for virtual routers. */
 #ifndef SUPERVISORD_CONSOLE_FIELDS_ROUTER_H
 #define SUPERVISORD_CONSOLE_FIELDS_ROUTER_H
 
 #include "supervisord/console/fields/fields.h"
 
-#define FIELDS_ROUTER_LABELS    "vrouter, vrid, family"
-#define FIELDS_ROUTER_IN_KERNEL FIELD_IF_SET(world_router, kernel_known) /* regha-net reported it */
+#define FIELDS_ROUTER_LABELS "vrouter, vrid, family"
+/* regha-net has reported the status. */
+#define FIELDS_ROUTER_IN_KERNEL FIELD_IF_SET(world_router, kernel_known)
 #define FIELDS_ROUTER_WITH_MAC  FIELD_IF_SET(world_router, settings.params.virtual_mac)
 
 void fields_router_each(struct field_walk *walk);
 
-/* Every series about a virtual router has these. */
+/* Adds the labels that every virtual router series has. */
 void fields_router_label(const struct field_context *ctx, struct metric_labels *labels);
 
-const char *fields_router_family(int family); /* "ipv4" */
+const char *fields_router_family(int family); /* Returns "ipv4" or "ipv6". */
 
 void fields_router_write_mac(const struct field_context *ctx, FILE *out);
 void fields_router_write_mac_bytes(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out);

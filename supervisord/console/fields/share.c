@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/router.h"
 
-/* The object is the port, and `at` the node. */
+/* The object is the shared port, and the index selects the node. */
 static void each_node(struct field_walk *walk)
 {
     const struct world *world = walk->ctx.world;
@@ -43,7 +43,10 @@ static int64_t sent_percent(const struct field_context *ctx)
                : FIELD_NONE;
 }
 
-/* Each node shows the counters of all, and has a metric of its own only: so a sum counts each once. */
+/*
+ * Each node displays the counters of all nodes but exports only its own, so that a sum over nodes
+ * counts each once.
+ */
 #define PEER_COUNTER(kind, member, name)                                                           \
     FIELD_VALUE(kind, world_share_node, report.member),                                            \
         .container = share_node_of, .known = FIELD_IF(has_reported),                               \

@@ -6,7 +6,7 @@
 #include "supervisord/settings/model/router_family.h"
 #include "vrrp/params.h"
 
-/* How long something that this node waits for may take: a bound, and no measurement. */
+/* The upper bound of a delay on this node; computed, not measured. */
 struct timer {
     const char *name, *object;
     int64_t duration_ns;
@@ -21,7 +21,10 @@ static void add_row(struct field_walk *walk, const char *name, const char *objec
     field_visit(walk, &timer, 0);
 }
 
-/* The Active router's interval once regha-vrrp has learnt it, before that the configured one. */
+/*
+ * Returns the Active router's advert interval once regha-vrrp has reported it, otherwise the
+ * configured one.
+ */
 static int64_t interval_ns(const struct world_router *router)
 {
     return router->is_reported ? router->status.advert_interval_ns
@@ -34,7 +37,10 @@ static int64_t skew_ns(const struct world_router *router, int priority)
                                interval_ns(router));
 }
 
-/* The node that waits longest takes over when it is the last one left. */
+/*
+ * Returns the worst-case takeover time, which applies if only the node with the longest skew is
+ * left.
+ */
 static int64_t takeover_ns(const struct settings *settings, const struct world_router *router)
 {
     int64_t longest_ns = skew_ns(router, router->settings.params.priority);
@@ -68,7 +74,7 @@ static void list_router(struct field_walk *walk, const struct settings *settings
             "from the last advert until the last node that is left takes over");
 }
 
-/* One that runs everywhere need not be started. */
+/* An active-active registry needs no start time during a failover. */
 static void list_registry(struct field_walk *walk, const struct world_registry *entry)
 {
     const struct settings_registry *registry = &entry->settings;

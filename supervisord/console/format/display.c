@@ -84,7 +84,10 @@ const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
     return text;
 }
 
-/* How many bytes the character at `at` has; 0: it is none, or one that may steer a terminal. */
+/*
+ * Returns the length of the UTF-8 character at `bytes`, or 0 if it is invalid or a control
+ * character.
+ */
 static size_t character_bytes(const unsigned char *bytes)
 {
     size_t continuation_bytes;
@@ -92,7 +95,7 @@ static size_t character_bytes(const unsigned char *bytes)
     if (bytes[0] < 0x80)
         return bytes[0] >= 0x20 && bytes[0] != 0x7f;
     if (bytes[0] == 0xc2 && bytes[1] >= 0x80 &&
-        bytes[1] < 0xa0) /* C1: U+009B begins a sequence, too */
+        bytes[1] < 0xa0) /* C1 controls; U+009B also starts an escape sequence. */
         return 0;
     if (bytes[0] >= 0xc2 && bytes[0] <= 0xdf)
         continuation_bytes = 1;
@@ -107,7 +110,7 @@ static size_t character_bytes(const unsigned char *bytes)
         (bytes[0] == 0xf0 && bytes[1] < 0x90) || (bytes[0] == 0xf4 && bytes[1] > 0x8f))
         return 0;
     for (size_t i = 1; i <= continuation_bytes; i++) {
-        if ((bytes[i] & 0xc0) != 0x80) /* a NUL ends the search here, too */
+        if ((bytes[i] & 0xc0) != 0x80) /* This also stops at the terminating NUL. */
             return 0;
     }
     return continuation_bytes + 1;

@@ -35,7 +35,7 @@ static const char *member_address(const struct field_context *ctx, const struct 
 {
     const char *const object = field->container ? field->container(ctx) : ctx->object;
 
-    assert(object); /* field_is_known() has looked */
+    assert(object); /* Guaranteed by field_is_known(). */
     return object + field->location.offset;
 }
 
@@ -60,7 +60,9 @@ static int64_t read_integer(const char *bytes, const struct field_location *loca
     }
 }
 
-/* A text is longer than any number, and there is one if its first byte is not 0. */
+/*
+ * A condition member larger than any integer is a string, which counts as set if it is not empty.
+ */
 bool field_is_known(const struct field_context *ctx, const struct field *field,
                     const struct field_condition *condition)
 {
@@ -145,7 +147,7 @@ static const char *member_text(const struct field_context *ctx, const struct fie
     return text;
 }
 
-/* Every text is copied, for what others sent may hold anything. */
+/* Every string is copied and sanitized, because data from other hosts may contain any bytes. */
 static const char *read_text(struct field_walk *walk, const struct field *field)
 {
     char address[ADDRESS_TEXT_BYTES];

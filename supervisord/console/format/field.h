@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * field - a value of an object that regha shows, and everything needed to show it.
+ * format/field - describes one value that regha displays, with everything needed to render it.
  *
- * Objects are of kinds: virtual routers, their addresses, registries, probes, nodes, processes and
- * so on. Each kind has one table of fields (fields_*.c), and a new field is one row in it. A row
- * says what the field is called, where in the object it is, its unit, when it is known, its metric
- * and, in a sentence, its meaning. Three renderers read the rows: field_table.c writes text,
- * JSON and HTML, metrics.c samples for Prometheus, manual/main.c the lists in regha-metrics(7).
+ * Each kind of object (virtual router, address, registry, probe, node, process and so on) has one
+ * table of fields in fields/, and a new field is one more row there. A row gives the field's names,
+ * its location in the object, its unit, the condition under which it is known, its metric and a
+ * help sentence. Three renderers read the rows: field_table_write() produces text, JSON and HTML,
+ * metrics.c produces Prometheus samples, and manual/main.c produces the lists in regha-metrics(7).
  *
- * The objects belong to the world and are only read. A renderer begins a walk and calls each() of
- * the table; that calls field_visit() for one object after the other, which calls the renderer back,
- * and there field_read() gets the values. Nothing is kept from one walk to the next.
+ * The objects belong to the world and are only read. A renderer starts a "walk" and calls the
+ * table's each(), which calls field_visit() for every object. That calls back into the renderer,
+ * which gets the values with field_read(). Nothing is kept between walks.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_FIELD_H
 #define SUPERVISORD_CONSOLE_FORMAT_FIELD_H
@@ -23,154 +23,173 @@
 
 struct show_baseline;
 
-/* The object whose fields are read, and the moment. */
+/* The object whose fields are being read, and the parameters of the request. */
 struct field_context {
     const struct world *world;
     struct monotime now;
-    const char *name_filter;              /* name of the one object to show; NULL: all */
-    uint64_t max_events;                  /* events to show */
-    const struct show_baseline *baseline; /* what errors are counted from; NULL: from the start */
-    uint64_t open_files, max_files;       /* of reghad; metrics_read_files() */
-    const void *object;                   /* of the kind of its table */
-    size_t index;                         /* which part of the object, where it has several */
+    const char *name_filter;              /* Name of the single object to show; NULL shows all. */
+    uint64_t max_events;                  /* Maximum number of events to show. */
+    const struct show_baseline *baseline; /* Error counts to subtract; NULL counts from startup. */
+    uint64_t open_files, max_files; /* File descriptors of reghad; see metrics_read_files(). */
+    const void *object;             /* The current object; its type depends on the table. */
+    size_t index; /* Selects an element of the object, such as one of its addresses. */
 };
 
 enum field_kind {
-    FIELD_KIND_NAME,    /* text, shown even if it is empty */
-    FIELD_KIND_TEXT,    /* text; an empty one is no value */
-    FIELD_KIND_DIGEST,  /* the same; people see the first characters */
-    FIELD_KIND_ADDRESS, /* without its prefix */
-    FIELD_KIND_ENUM,    /* one of those that name() has */
-    FIELD_KIND_LIST,    /* words with a blank between them */
-    FIELD_KIND_COUNTS,  /* a number for each that name() has; shown are those above 0 */
+    FIELD_KIND_NAME,    /* String, shown even if empty. */
+    FIELD_KIND_TEXT,    /* String; empty means no value. */
+    FIELD_KIND_DIGEST,  /* Like TEXT, but abbreviated for human readers. */
+    FIELD_KIND_ADDRESS, /* IP address without its prefix length. */
+    FIELD_KIND_ENUM,    /* Enum value, shown as the result of name(). */
+    FIELD_KIND_LIST,    /* Space-separated list. */
+    FIELD_KIND_COUNTS,  /* One counter per enum value; only nonzero counters are shown. */
 
-    FIELD_KIND_SUM, /* the same numbers, added up */
+    FIELD_KIND_SUM, /* Like COUNTS, but shown as the total. */
     FIELD_KIND_NUMBER,
-    FIELD_KIND_ID,        /* a number; 0 is none */
-    FIELD_KIND_KIBIBYTES, /* kept, and a metric, in bytes */
+    FIELD_KIND_ID,        /* Number; 0 means no value. */
+    FIELD_KIND_KIBIBYTES, /* Shown in KiB, but stored and exported as a metric in bytes. */
 
     FIELD_KIND_FLAG,
-    FIELD_KIND_STATE, /* a word, and "unknown" while it is not known; a series for each */
+    FIELD_KIND_STATE, /* Enum value or "unknown"; its metric has one series per state. */
 
-    FIELD_KIND_DURATION, /* in nanoseconds, as are all that follow */
-    FIELD_KIND_SINCE,    /* an instant of CLOCK_MONOTONIC, shown as the time since then */
-    FIELD_KIND_AGO,      /* the same; 0: never */
-    FIELD_KIND_QUANTILE, /* a histogram, shown as the span that `percent` of it do not exceed */
-    FIELD_KIND_TIME,     /* CLOCK_REALTIME; 0: never */
+    FIELD_KIND_DURATION, /* Duration. This and all following kinds are in nanoseconds. */
+    FIELD_KIND_SINCE,    /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
+    FIELD_KIND_AGO,      /* Like SINCE, but 0 means never. */
+    FIELD_KIND_QUANTILE, /* Histogram, shown as its percentile `percent`. */
+    FIELD_KIND_TIME,     /* CLOCK_REALTIME timestamp; 0 means never. */
 };
 
-/* Where in the object a value is. */
+/* Location and type of a value within its object. */
 struct field_location {
     size_t offset, size_bytes;
-    bool is_signed, is_pointer; /* an int; text that is elsewhere */
+    bool is_signed, is_pointer; /* The member is an int; the member is a pointer to a string. */
 };
 
-/* A value is known while holds() is not 0, or while this member is not 0. With neither: always. */
+/*
+ * A value is known if holds() returns nonzero or if the member at `location` is nonzero. If neither
+ * is set, it is always known.
+ */
 struct field_condition {
     int64_t (*holds)(const struct field_context *ctx);
     struct field_location location;
 };
 
-/* A getter of a number returns this if there is none. */
+/* Returned by a numeric getter if there is no value. */
 #define FIELD_NONE INT64_MIN
 
 struct field_metric {
     enum metric_type type;
-    const char *name;   /* NULL: the field is no metric */
-    const char *labels; /* beyond the table's: "device, mac"; states, counts, texts have the last */
-    struct field_condition known; /* instead of the field's own */
+    const char *name; /* NULL if the field is not exported as a metric. */
+    /*
+     * Labels in addition to the table's, such as "device, mac". The last one carries the state,
+     * counter name or text.
+     */
+    const char *labels;
+    struct field_condition known; /* If set, overrides the field's condition. */
     void (*label)(const struct field_context *ctx,
-                  struct metric_labels *labels); /* and the table's */
-    /* Writes the series of an object that are not simply the value; and those of no object. */
+                  struct metric_labels *labels); /* If set, overrides the table's label(). */
+    /*
+     * Optional custom output: emit() writes the series of one object, and emit_extra() writes
+     * series that belong to no object.
+     */
     void (*emit)(const struct metric *metric, struct metric_labels *labels,
                  const struct field_context *ctx);
     void (*emit_extra)(const struct metric *metric, const struct field_context *ctx);
 };
 
 struct field {
-    const char *key;   /* in JSON; NULL: only a metric */
-    const char *title; /* above the column or beside the value; NULL: not for people */
-    const char
-        *detail_title; /* instead, where one object is shown alone; without a title: only there */
+    const char *key;   /* JSON key; NULL if the field is only a metric. */
+    const char *title; /* Column heading or label; NULL hides the field in text and HTML. */
+    /* Label in the single-object view. Without `title`, the field appears only there. */
+    const char *detail_title;
     enum field_kind kind;
     struct field_location location;
-    /* Returns the struct that the place is in, if that is not the object; NULL: there is none. */
+    /*
+     * Optional: returns the struct that `location` refers to if that is not the object itself, or
+     * NULL if the struct does not exist.
+     */
     const void *(*container)(const struct field_context *ctx);
-    int64_t (*get_number)(const struct field_context *ctx);    /* or where it comes from */
-    void (*write)(const struct field_context *ctx, FILE *out); /* or what writes the text or list */
+    /* Getter for a number, used instead of `location`. */
+    int64_t (*get_number)(const struct field_context *ctx);
+    /* Writer for a string or list, used instead of `location`. */
+    void (*write)(const struct field_context *ctx, FILE *out);
     const char *(*name)(int value);
-    int first, end; /* of those names */
+    int first, end; /* Range of the enum values for name(); `end` is exclusive. */
     int percent;
-    const char *forever_text; /* a time that never comes */
+    const char *forever_text; /* Text shown for the timestamp INT64_MAX. */
     void (*link)(const struct field_context *ctx,
-                 FILE *out); /* the URL of a page about it; or nothing */
+                 FILE *out); /* Optional: writes the URL of a page about the object. */
     struct field_condition known;
     struct field_metric metric;
-    const char *help; /* a sentence, for the manual and for Prometheus */
+    const char *help; /* One sentence for the manual and the Prometheus HELP line. */
 };
 
 struct field_walk {
     struct field_context ctx;
-    void (*visit)(struct field_walk *walk); /* the renderer's */
-    void *owner;                            /* the renderer */
-    FILE *scratch;                          /* texts that are put together */
+    void (*visit)(struct field_walk *walk); /* The renderer's callback for each object. */
+    void *owner;                            /* The renderer's state. */
+    FILE *scratch;                          /* Memory stream in which string values are built. */
     char *text;
     size_t text_bytes;
 };
 
 struct field_table {
-    const char *title;          /* "Virtual routers" */
-    const char *command;        /* that shows it; NULL: there are only metrics */
-    const char *empty_message;  /* what people read if there is no object */
-    const struct field *fields; /* ended by one without help */
+    const char *title;          /* For example "Virtual routers". */
+    const char *command;        /* Command that shows the table; NULL if it has only metrics. */
+    const char *empty_message;  /* Message shown if there are no objects. */
+    const struct field *fields; /* Terminated by a field whose `help` is NULL. */
     void (*each)(struct field_walk *walk);
-    /* Labels of every metric of the table; NULL: none. */
+    /* Adds the labels common to all metrics of the table; may be NULL. */
     void (*label)(const struct field_context *ctx, struct metric_labels *labels);
-    const char *labels; /* their names, for the manual */
-    bool is_compat;     /* metrics only with metrics.compat = "keepalived" */
+    const char *labels; /* Names of those labels, for the manual. */
+    bool is_compat;     /* Export the metrics only if metrics.compat is "keepalived". */
 };
 
-/* A value as it was read. */
+/* Result of field_read(). */
 struct field_value {
     bool is_known;
-    int64_t number;   /* spans, not instants, of SINCE, AGO and QUANTILE */
-    const char *text; /* of texts and lists; until the next one is read */
+    int64_t number;   /* For SINCE, AGO and QUANTILE this is a duration. */
+    const char *text; /* For strings and lists; valid until the next field_read(). */
 };
 
-/* Returns 0 or -ENOMEM. What `of` names of the object is set by each(). */
+/* Starts a walk. Returns 0 or -ENOMEM. The object in `ctx` is ignored, because each() sets it. */
 int field_start(struct field_walk *walk, const struct field_context *ctx);
-/* Returns 0, or -ENOMEM if a text did not fit since the start. */
+/* Ends a walk. Returns -ENOMEM if building any string failed during the walk, otherwise 0. */
 int field_end(struct field_walk *walk);
 
-/* For each(): here is the next object. */
+/* Passes the next object to the renderer; called by a table's each(). */
 void field_visit(struct field_walk *walk, const void *object, size_t item_index);
 
-/* Whether the part that it is in is there, and the condition holds: the field's or its metric's. */
+/*
+ * Returns true if the struct that contains the field exists and `condition`, of the field or of its
+ * metric, holds.
+ */
 bool field_is_known(const struct field_context *ctx, const struct field *field,
                     const struct field_condition *condition);
 
-/* Only after that. */
+/* Reads the value. Call this only if field_is_known() returned true. */
 struct field_value field_read(struct field_walk *walk, const struct field *field);
 
-/* One of the numbers of a COUNTS or SUM, and what a QUANTILE is of. */
+/* Return one counter of a COUNTS or SUM field, and the histogram of a QUANTILE field. */
 uint64_t field_count(const struct field_context *ctx, const struct field *field, int counter_index);
 const struct histogram *field_histogram(const struct field_context *ctx, const struct field *field);
 
-/* FIELD_NONE if there is no value yet, or it is above the last bound. */
+/* Returns FIELD_NONE if the histogram is empty or the percentile is above the last bucket. */
 int64_t field_quantile_ns(const struct histogram *histogram, int percent);
 
 /*
- * how a row of a table of fields is written.
+ * Macros for writing the rows of a field table.
  *
- *     {"priority", "PRIORITY", FIELD_IS(NUMBER, world_router, status.priority),
- *      .known = FIELD_WHILE(world_router, known), FIELD_GAUGE("regha_vrrp_priority"),
+ *     {"priority", "PRIORITY", FIELD_VALUE(NUMBER, world_router, status.priority),
+ *      .known = FIELD_IF_SET(world_router, known), FIELD_GAUGE("regha_vrrp_priority"),
  *      .help = "Priority that the virtual router advertises."},
  *
- * is a number of each virtual router that is known once `known` is true; a column, a key of JSON and
- * a metric. A value that is not simply there comes from a function of the table's file.
+ * This row describes a number in each virtual router that is valid once `known` is true. It yields
+ * a column, a JSON key and a metric. A value that is not a plain struct member comes from a
+ * function in the table's file.
  */
 
-/* The parts of a row. `member` may be a path: status.priority. */
+/* Building blocks of a row. `member` may be nested, such as status.priority. */
 #define FIELD_MEMBER_EXPR(struct_tag, member) ((struct struct_tag *)0)->member
 #define FIELD_LOCATION(struct_tag, member)                                                                            \
     {                                                                                                                 \
@@ -192,7 +211,7 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
 #define FIELD_GET(kind_suffix, getter)   .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
 #define FIELD_WRITE(kind_suffix, writer) .kind = FIELD_KIND_##kind_suffix, .write = (writer)
 
-/* Conditions. */
+/* Conditions for `.known`. */
 #define FIELD_IF_SET(struct_tag, member)                                                           \
     {                                                                                              \
         .location = FIELD_LOCATION(struct_tag, member)                                             \
@@ -202,13 +221,19 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
         .holds = (function)                                                                        \
     }
 
-/* Metrics: name, labels, then other members of struct field_metric. */
+/*
+ * Metrics. The arguments are the name, the labels and then any other members of struct
+ * field_metric.
+ */
 #define FIELD_GAUGE(...)     .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
 #define FIELD_COUNTER(...)   .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
 #define FIELD_HISTOGRAM(...) .metric = {.type = METRIC_HISTOGRAM, .name = __VA_ARGS__}
 #define FIELD_INFO(...)      .metric = {.type = METRIC_INFO, .name = __VA_ARGS__}
 
-/* Functions for a row that are one expression. It reads the object as `it`, and the moment as `of`. */
+/*
+ * Define a getter from a single expression, which can refer to the object as `object` and to the
+ * field context as `ctx`.
+ */
 #define FIELD_DEFINE_GETTER(type, name, struct_tag, expression)                                    \
     static type name(const struct field_context *ctx)                                              \
     {                                                                                              \
@@ -228,7 +253,7 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
         fputs(expression, out);                                                                    \
     }
 
-/* name() of a row, made of a function that names the values of an enum. */
+/* Defines the name() function of a row from a function that takes an enum. */
 #define FIELD_DEFINE_NAMES(names, function, type)                                                  \
     static const char *names(int value)                                                            \
     {                                                                                              \

@@ -11,23 +11,26 @@
 
 #define COLUMNS_MAX        48
 #define DIGEST_CHARS_SHOWN 12
-/* On the page: a table of more columns is shown as tiles, and a longer text has two of them. */
+/*
+ * On the status page, a table with more columns than this is shown as tiles, and longer text spans
+ * two tiles.
+ */
 #define TABLE_COLUMNS 7
 #define TILE_BYTES    16
 #define URL_BYTES     128
 
-/* Those fields of the table that the form has. */
+/* A field that is included in the selected output format. */
 struct column {
     const struct field *field;
     const char *title;
     int width;
-    bool is_number; /* and stands right */
+    bool is_number; /* Numbers are right-aligned. */
 };
 
 struct writer {
     enum field_table_format format;
     FILE *out;
-    size_t object_count; /* so far */
+    size_t object_count; /* Number of objects visited so far. */
     size_t column_count;
     struct column columns[COLUMNS_MAX];
 };
@@ -44,7 +47,8 @@ static void choose_columns(struct writer *writer, const struct field *fields)
 
     for (const struct field *field = fields; field->help; field++) {
         const char *title = is_detail && field->detail_title ? field->detail_title : field->title;
-        const bool is_hidden = field->detail_title && !title; /* shown with one object only */
+        /* Shown only in the single-object view. */
+        const bool is_hidden = field->detail_title && !title;
 
         if (is_json(writer) ? !field->key || is_hidden : !title)
             continue;
@@ -65,7 +69,7 @@ static bool is_number(const struct field *field)
     return field->kind >= FIELD_KIND_SUM && field->kind <= FIELD_KIND_KIBIBYTES;
 }
 
-/* The value as people read it: its own text, or one in `text`. */
+/* Formats a value for human readers. Returns either an existing string or `text`. */
 static const char *format_value(const struct field *field, const struct field_value *value,
                                 char text[DISPLAY_TIME_BYTES])
 {
@@ -89,7 +93,7 @@ static const char *format_value(const struct field *field, const struct field_va
     return text;
 }
 
-/* The first walk: how wide each column is. One of numbers stands right, if there are any. */
+/* First walk: computes the column widths, and right-aligns columns that contain numbers. */
 static void measure_object(struct field_walk *walk)
 {
     struct writer *writer = walk->owner;
@@ -113,7 +117,7 @@ static void write_html_title(const struct column *column, FILE *out)
     fputs("</th>", out);
 }
 
-/* The URL of the object's own page; "": it has none. */
+/* Returns the URL of the object's page, or "" if it has none. */
 static const char *format_link(const struct field *field, const struct field_context *ctx,
                                char url[URL_BYTES])
 {
@@ -127,7 +131,7 @@ static const char *format_link(const struct field *field, const struct field_con
     return url;
 }
 
-/* Where there is no room for the titles above, each cell shows its own. */
+/* Each cell carries its title, for layouts that are too narrow for a heading row. */
 static void write_html_cell(const struct column *column, const struct field_context *ctx,
                             const char *class, const char *text, FILE *out)
 {
@@ -147,7 +151,7 @@ static void write_html_cell(const struct column *column, const struct field_cont
     fputs(url[0] ? "</a></td>" : "</td>", out);
 }
 
-/* The last column is never padded, for long sentences stand there. */
+/* The last column is never padded, because it often holds long messages. */
 static void write_cell(const struct writer *writer, size_t i, const char *text)
 {
     const struct column *column = &writer->columns[i];
@@ -173,7 +177,7 @@ static void write_titles(const struct writer *writer)
     fputs(is_html ? "</tr>\n" : "", writer->out);
 }
 
-/* The second walk. */
+/* Second walk: writes one row. */
 static void write_object(struct field_walk *walk)
 {
     const struct writer *writer = walk->owner;

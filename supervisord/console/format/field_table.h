@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * field_table - a table of fields as people and programs read it: text, JSON or HTML.
+ * format/field_table - renders a table of fields as text, JSON or HTML.
  *
- * Spans are words in text and seconds in JSON; instants are local time and RFC 3339. A field that
- * is not known is "-" and null. Text of others reaches a terminal without control characters.
+ * Durations have units in text and are seconds in JSON. Timestamps are local time in text and RFC
+ * 3339 in JSON. An unknown value is "-" or null. Control characters in untrusted strings never
+ * reach the terminal.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_FIELD_TABLE_H
 #define SUPERVISORD_CONSOLE_FORMAT_FIELD_TABLE_H
@@ -11,18 +12,18 @@
 #include "supervisord/console/format/field.h"
 
 enum field_table_format {
-    FIELD_TABLE_ROWS,        /* text: a line for each object, under titles */
-    FIELD_TABLE_DETAIL,      /* text: one object, a line for each field */
-    FIELD_TABLE_HTML,        /* a table element */
-    FIELD_TABLE_JSON,        /* an array of objects */
-    FIELD_TABLE_JSON_DETAIL, /* one object */
+    FIELD_TABLE_ROWS,        /* Text: a heading line, then one line per object. */
+    FIELD_TABLE_DETAIL,      /* Text: a single object, one line per field. */
+    FIELD_TABLE_HTML,        /* An HTML table element. */
+    FIELD_TABLE_JSON,        /* A JSON array of objects. */
+    FIELD_TABLE_JSON_DETAIL, /* A single JSON object. */
 };
 
-/* Returns 0 or -ENOMEM. JSON ends without a newline. */
+/* Returns 0 or -ENOMEM. JSON output has no trailing newline. */
 int field_table_write(const struct field_table *table, const struct field_context *ctx,
                       enum field_table_format format, FILE *out);
 
-/* `text` as a JSON string, with its quotes. It has no control characters. */
+/* Writes `text`, which must not contain control characters, as a quoted JSON string. */
 void field_table_write_json_text(const char *text, FILE *out);
 
 #endif

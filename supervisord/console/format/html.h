@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* html - text and words of state inside a page; nothing of it can become markup. */
+/* format/html - escapes text for the status page and maps state names to CSS classes. */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_HTML_H
 #define SUPERVISORD_CONSOLE_FORMAT_HTML_H
 
@@ -7,7 +7,10 @@
 
 void html_write(const char *text, FILE *out);
 
-/* The class of a word of state: "good", "bad", "fair", or "" for any other text. */
+/*
+ * Returns the CSS class for a state name: "good", "calm", "fair" or "bad", or "" for any other
+ * text.
+ */
 const char *html_class(const char *state);
 
 #endif

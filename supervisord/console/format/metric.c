@@ -12,7 +12,7 @@ const char *metric_type_name(enum metric_type type)
     return names[type];
 }
 
-/* OpenMetrics names the family without the suffix that the sample has. */
+/* In OpenMetrics, the family name omits the suffix of the sample name. */
 static int family_length(const struct metric *metric, enum metric_type type)
 {
     const size_t length = strlen(metric->name);
@@ -80,13 +80,12 @@ void metric_label(struct metric_labels *labels, const char *name, const char *va
 }
 
 /*
- * A thousand probes are 30,000 lines, so lines are put together from pieces: fprintf() takes three times
- * as long. Nobody else writes to the stream.
+ * Lines are assembled from pieces because fprintf() is three times slower, and a thousand probes
+ * produce 30,000 lines. The stream is not shared, so it needs no locking.
  */
 static void put_text(FILE *out, const char *text)
 {
-    (void)fputs_unlocked(text,
-                         out); /* a stream in memory: its end tells whether all of it fitted */
+    (void)fputs_unlocked(text, out); /* Errors are detected when the memory stream is closed. */
 }
 
 static void put_number(FILE *out, uint64_t number)
@@ -130,7 +129,7 @@ void metric_count_with_label(const struct metric *metric, struct metric_labels *
     labels->used = used;
 }
 
-/* All nanoseconds, without zeros at the end. */
+/* Writes seconds with nanosecond precision and without trailing zeros. */
 static void write_seconds(FILE *out, int64_t duration_ns)
 {
     const uint64_t ns = duration_ns < 0 ? (uint64_t)-duration_ns : (uint64_t)duration_ns;
@@ -170,7 +169,7 @@ static void write_bucket(const struct metric *metric, const struct metric_labels
         put_text(metric->out, "+Inf");
     else
         write_seconds(metric->out, bound_ns);
-    /* OpenMetrics: a bound is a float, "1.0". */
+    /* OpenMetrics requires bucket bounds to be floats, such as "1.0". */
     if (metric->openmetrics && bound_ns != INT64_MAX && bound_ns % NS_PER_S == 0)
         put_text(metric->out, ".0");
     put_text(metric->out, "\"} ");

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * metric - samples in the exposition formats of Prometheus (0.0.4) and OpenMetrics (1.0.0).
+ * format/metric - writes samples in the Prometheus (0.0.4) and OpenMetrics (1.0.0) exposition
+ * formats.
  *
- * Writes one sample at a time and keeps nothing. Label values may be anything.
+ * Writes one sample at a time and keeps no state. Label values are escaped.
  */
 #ifndef SUPERVISORD_CONSOLE_FORMAT_METRIC_H
 #define SUPERVISORD_CONSOLE_FORMAT_METRIC_H
@@ -14,13 +15,13 @@
 #include "base/histogram.h"
 
 enum metric_type {
-    METRIC_COUNTER,   /* its name ends in _total */
-    METRIC_GAUGE,     /* a state set is one series per state, 0 or 1 */
-    METRIC_HISTOGRAM, /* in seconds */
-    METRIC_INFO,      /* always 1; its name ends in _info */
+    METRIC_COUNTER,   /* The name ends in _total. */
+    METRIC_GAUGE,     /* A state set has one series per state, with the value 0 or 1. */
+    METRIC_HISTOGRAM, /* In seconds. */
+    METRIC_INFO,      /* The value is always 1 and the name ends in _info. */
 };
 
-/* One metric being written. */
+/* The metric that is currently being written. */
 struct metric {
     FILE *out;
     bool openmetrics;
@@ -30,20 +31,20 @@ struct metric {
 #define METRIC_LABELS_BYTES 1024
 
 struct metric_labels {
-    size_t used; /* 0: there are none yet */
+    size_t used; /* Bytes used in `text`; 0 if there are no labels. */
     char text[METRIC_LABELS_BYTES];
 };
 
-/* HELP and TYPE lines. */
+/* Writes the HELP and TYPE lines. */
 void metric_header(const struct metric *metric, enum metric_type type, const char *help);
-void metric_end(FILE *out); /* of OpenMetrics */
+void metric_end(FILE *out); /* Writes the "# EOF" line of OpenMetrics. */
 
-/* An empty `value` is no label; one that has no room is left out with its name. */
+/* Appends a label, unless `value` is empty or the label does not fit. */
 void metric_label(struct metric_labels *labels, const char *name, const char *value);
 
-/* `labels` may be NULL. */
+/* Writes an integer sample. `labels` may be NULL. */
 void metric_count(const struct metric *metric, const struct metric_labels *labels, uint64_t value);
-/* With one label more: one of several numbers of an object. */
+/* Like metric_count(), with one additional label. */
 void metric_count_with_label(const struct metric *metric, struct metric_labels *labels,
                              const char *name, const char *value, uint64_t count);
 void metric_seconds(const struct metric *metric, const struct metric_labels *labels,
@@ -51,6 +52,6 @@ void metric_seconds(const struct metric *metric, const struct metric_labels *lab
 void metric_histogram(const struct metric *metric, const struct metric_labels *labels,
                       const struct histogram *histogram);
 
-const char *metric_type_name(enum metric_type type); /* "counter" */
+const char *metric_type_name(enum metric_type type); /* For example "counter". */
 
 #endif

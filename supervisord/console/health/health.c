@@ -8,13 +8,15 @@
 #include "supervisord/console/health/router.h"
 #include "supervisord/world/ready.h"
 
-#define PEER_GRACE_NS          (10 * NS_PER_S)      /* after a start, for all to be heard */
-#define CLOCK_SKEW_NOTE_NS     (30 * NS_PER_S)      /* clocks that differ by less harm nobody */
-#define CLOCK_SKEW_DEGRADED_NS (10 * 60 * NS_PER_S) /* S3 refuses requests at 15 minutes */
+/* Time after startup for all peers to become reachable. */
+#define PEER_GRACE_NS      (10 * NS_PER_S)
+#define CLOCK_SKEW_NOTE_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
+/* S3 rejects requests at a skew of 15 minutes. */
+#define CLOCK_SKEW_DEGRADED_NS (10 * 60 * NS_PER_S)
 #define REJECTED_FRAME_REPORT_NS                                                                   \
-    (30 * NS_PER_S) /* since the last frame of another key; heartbeats may be 10 s apart */
+    (30 * NS_PER_S) /* How long a rejected frame stays reported; heartbeats may be 10 s apart. */
 
-/* An operator's settings hold until they are taken back, and are easily forgotten. */
+/* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_operator_overrides(struct health_report *report)
 {
     const struct operator_state *state = &report->world->operator;
@@ -50,7 +52,10 @@ static void check_operator_overrides(struct health_report *report)
                           "the operator's settings for this node are not saved on the disk");
 }
 
-/* The command leaves regha's tables out; as long as regha runs the kernel has them without the file. */
+/*
+ * The suggested command removes regha's tables from the saved ruleset. regha installs them itself
+ * while it runs.
+ */
 static void check_saved_rules(struct health_report *report)
 {
     const char *path = report->world->saved_rules.path;
@@ -65,7 +70,7 @@ static void check_saved_rules(struct health_report *report)
                       path);
 }
 
-/* With registries it is worse: the secret that they share is made of it. */
+/* A missing key is more severe with registries, because their shared secret is derived from it. */
 static void check_cluster_key(struct health_report *report)
 {
     const struct world *world = report->world;
@@ -102,7 +107,7 @@ static void check_this_node(struct health_report *report)
             "the configuration has neither a virtual router nor a registry for this node");
 }
 
-/* The effect of a program that does not run. */
+/* Health impact of a process that is not running. */
 struct impact {
     enum health_level level;
     const char *effect;
@@ -145,14 +150,14 @@ static void check_processes(struct health_report *report)
     }
 }
 
-/* Its frames arrive, but cannot be read. */
+/* Returns true if the node's frames arrive but fail authentication. */
 static bool has_other_key(struct health_report *report, const struct world_node *node)
 {
     return !node->self && !node->reachable && node->wrong_key_at.ns != 0 &&
            monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
 }
 
-/* regha.conf is the same file on every node. */
+/* regha.conf must be identical on every node. */
 static void compare_settings(struct health_report *report, const struct world_node *node)
 {
     const uint32_t peer_hash = node->status.settings_hash;
@@ -163,7 +168,10 @@ static void compare_settings(struct health_report *report, const struct world_no
             "node %s runs with another regha.conf than this one", node->settings.name);
 }
 
-/* The news are a second old at most, and a heartbeat under way. */
+/*
+ * The measured offset can be wrong by the age of the peer status: one second plus one heartbeat at
+ * most.
+ */
 static void compare_clocks(struct health_report *report, const struct world_node *node)
 {
     const int64_t ahead_ns = node->clock_ahead_ns;
@@ -179,7 +187,7 @@ static void compare_clocks(struct health_report *report, const struct world_node
                           ahead_ns < 0 ? "behind" : "ahead of");
 }
 
-/* The others' files, or this one's, lack a node. */
+/* Reports a sender that has the cluster key but is not listed in `nodes`. */
 static void check_unlisted_sender(struct health_report *report, const struct world_node *self)
 {
     char address[ADDRESS_TEXT_BYTES];
@@ -192,7 +200,10 @@ static void check_unlisted_sender(struct health_report *report, const struct wor
                           address_format_host(&self->unlisted_sender, address));
 }
 
-/* The Active that a virtual router follows is this node: only the way of its frames is closed. */
+/*
+ * Returns true if `node` is the Active router for a local Backup. Its adverts arrive then, and only
+ * its heartbeats are blocked.
+ */
 static bool receives_adverts_from(const struct world *world, const struct world_node *node)
 {
     for (size_t i = 0; i < world->router_count; i++) {

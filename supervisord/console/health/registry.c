@@ -7,10 +7,13 @@
 #include "supervisord/world/clients.h"
 #include "supervisord/world/ready.h"
 
-#define CONNECTION_GRACE_NS (60 * NS_PER_S) /* for connections to storage peers to be seen */
+/* Time after startup for connections to storage peers to appear. */
+#define CONNECTION_GRACE_NS (60 * NS_PER_S)
 #define PROBE_UNKNOWN_S     30
 
-/* The probe fails on every node that reports it, or no other node is heard. */
+/*
+ * Returns true if the probe fails on every node that reports it, or if no other node is reachable.
+ */
 static bool fails_everywhere(struct health_report *report, const char *probe_name)
 {
     size_t peer_count = 0, down_count = 0;
@@ -32,7 +35,10 @@ static bool fails_everywhere(struct health_report *report, const char *probe_nam
     return peer_count == 0 || down_count > 0;
 }
 
-/* A page that only MinIO has says nothing of another store, whose bucket is seen to work. */
+/*
+ * A MinIO health endpoint is meaningless on other S3 storage. Returns true if its content is
+ * unexpected while an s3 probe succeeds.
+ */
 static bool is_non_minio_storage(struct health_report *report,
                                  const struct probe_state *minio_probe)
 {
@@ -49,7 +55,7 @@ static bool is_non_minio_storage(struct health_report *report,
     return false;
 }
 
-/* No node that is heard can read from the storage that this probe, which is down, asks. */
+/* Returns true if no reachable node can read the storage that this failed probe checks. */
 static bool is_unreadable(struct health_report *report, const struct probe_state *probe)
 {
     const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
@@ -66,7 +72,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
     char ago[DISPLAY_DURATION_BYTES + 8], hint[64];
 
     if (world_clients_registry_of_probe(report->world, probe->params.name))
-        return; /* told with its registry, by the word of all nodes */
+        return; /* Reported with its registry, using the results of all nodes. */
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
     if (probe->health == PROBE_DOWN && is_unreadable(report, probe))
@@ -111,14 +117,17 @@ void health_registry_report_probes(struct health_report *report)
         check_probe(report, probe_set_state(probes, i));
 }
 
-/* A fresh process is not known to live yet, but a probe may have found it serving already. */
+/* A registry that is still STARTING counts as running once a probe finds it serving. */
 static bool is_running(const struct world *world, const struct world_registry *registry)
 {
     return registry->status.state == REGISTRY_RUNNING ||
            (registry->status.state == REGISTRY_STARTING && world_ready_serves(world, registry));
 }
 
-/* A registry has its start timeout to serve, but not if it dies again and again. */
+/*
+ * Returns true while a starting registry is within its start timeout. A crash loop does not
+ * qualify.
+ */
 static bool is_still_starting(const struct world_registry *registry, struct monotime now)
 {
     const struct registry_status *status = &registry->status;
@@ -128,8 +137,8 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
 }
 
 /*
- * The registry answers, and its storage fails. Twice is enough to say so, and once after a start: who
- * pulls now gets an error.
+ * Returns true if the registry responds but its storage fails. Pulls are failing already, so two
+ * failed checks suffice, or one after a start.
  */
 static bool do_reads_fail(const struct probe_state *ready_probe)
 {
@@ -139,7 +148,7 @@ static bool do_reads_fail(const struct probe_state *ready_probe)
            (ready_probe->health != PROBE_UP || ready_probe->streak > 1);
 }
 
-/* The storage's own word on it, if it has one, for the registry's is seldom more than "UNKNOWN". */
+/* Prefers the storage probe's error, because the registry rarely reports more than "UNKNOWN". */
 static const char *cause_of(const struct health_report *report,
                             const struct probe_state *ready_probe)
 {
@@ -169,7 +178,10 @@ static void check_gc(struct health_report *report, const struct world_registry *
                           "the last gc of registry %s failed", name);
 }
 
-/* A cache ends at its start if its remote does not answer, and the launcher sees only the status. */
+/*
+ * A pull-through cache exits at startup if its remote is unreachable, and the launcher sees only
+ * the exit status.
+ */
 static const char *cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_cache && registry->status.cause == REGISTRY_CAUSE_EXITED
@@ -217,7 +229,7 @@ static void check_wanted_registry(struct health_report *report,
                           cache_hint(registry));
 }
 
-/* An operator's settings hold until they are taken back, and are easily forgotten. */
+/* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_registry_override(struct health_report *report, const char *name)
 {
     const struct operator_registry *override = operator_registry(&report->world->operator, name);
@@ -235,7 +247,7 @@ static void check_registry_override(struct health_report *report, const char *na
                       (unsigned) override->uid);
 }
 
-/* A new configuration did not serve. Once the files are others, or it does, there is no trouble. */
+/* Reports a new configuration that failed its trial, until the files change or it serves. */
 static void check_trial(struct health_report *report, const struct world_registry *registry)
 {
     const struct bundle_order_trial *trial = &registry->bundle.trial;
@@ -257,7 +269,7 @@ static void check_trial(struct health_report *report, const struct world_registr
             name, (unsigned long long)trial->generation, trial->reason);
 }
 
-/* A registry that is not to run here now may still be unable to. */
+/* Reports a registry that is not wanted here now but could not start if it were. */
 static void check_idle_registry(struct health_report *report, const struct world_registry *registry,
                                 const char *hint)
 {
@@ -274,7 +286,10 @@ static void check_idle_registry(struct health_report *report, const struct world
                           status->detail);
 }
 
-/* The registry answers at its address, and a pull gets no further. False: no node says so. */
+/*
+ * Reports that the registry responds at its virtual address but pulls are blocked. Returns false if
+ * no node sees that.
+ */
 static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
                                const struct probe_state *own_probe, enum world_clients served)
 {
@@ -295,7 +310,10 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
     return true;
 }
 
-/* The holder cannot see that its address reaches nobody; the others can. */
+/*
+ * Uses the probe results of other nodes, because the Active node cannot detect that its address is
+ * unreachable.
+ */
 static void check_clients(struct health_report *report, const struct world_registry *registry)
 {
     const struct probe_state *own_probe =
@@ -321,7 +339,7 @@ static void check_clients(struct health_report *report, const struct world_regis
                       fails_here ? ": " : "", fails_here ? own_probe->text : "");
 }
 
-/* Some weeks before, for people must renew it; from the day on no client trusts the registry. */
+/* Warns weeks ahead because renewal is manual. After the expiry, clients reject the registry. */
 static void check_certificate(struct health_report *report, const struct world_registry *registry)
 {
     const int64_t expiry_s = registry->status.certificate_expiry_s;
@@ -375,7 +393,10 @@ static void check_registry(struct health_report *report, const struct world_regi
         health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config,
                           "the configuration of registry %s cannot be understood: %s", name,
                           registry->facts_error);
-    /* Without the cluster's key its secret is another one: that is told as what it is. */
+    /*
+     * Without the cluster key the derived secret always differs, and the missing key is reported
+     * instead.
+     */
     if (registry->drifted && !report->world->has_no_key)
         health_report_add(report, HEALTH_DEGRADED,
                           registry->bundle.differs ? "reghactl bundle diff"
@@ -389,7 +410,10 @@ void health_registry_report(struct health_report *report)
         check_registry(report, report->world->registries[i]);
 }
 
-/* Connections to a storage peer are seen some time after a start, so their lack is no trouble at once. */
+/*
+ * Connections to a storage peer appear only some time after startup, so their absence is not
+ * reported at once.
+ */
 static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
 {
     const struct breaker_view *view = &report->world->breakers;

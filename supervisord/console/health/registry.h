@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * trouble_service - what is wrong with registries, probes and the storage behind them.
+ * health/registry - health checks for registries, probes and the storage behind them.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REGISTRY_H
 #define SUPERVISORD_CONSOLE_HEALTH_REGISTRY_H

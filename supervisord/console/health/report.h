@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * trouble_report - one pass through all objects, for the troubles of one level.
+ * health/report - collects the health issues of one severity level.
  *
- * trouble.c makes a report for each level, worst first, and hands it to trouble_router.c and
- * trouble_service.c. For each object they call trouble_report_object(), and trouble_report_add() for
- * everything that is wrong with it; a trouble of another level is passed over.
+ * health_list_issues() makes one pass over all objects for each level, most severe first. The
+ * checks call health_report_set_object() for each object and health_report_add() for each problem.
+ * Issues of other levels are ignored in that pass.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REPORT_H
 #define SUPERVISORD_CONSOLE_HEALTH_REPORT_H
@@ -12,45 +12,49 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/world/world.h"
 
-/* Its numbers are the results of trouble_write(). */
+/* The values are also the return values of health_write(). */
 enum health_level {
-    HEALTH_NOTE,     /* well */
-    HEALTH_DEGRADED, /* serves, but the next fault may hurt; or cannot take over */
-    HEALTH_DOWN,     /* what this node ought to serve is not served */
+    HEALTH_NOTE, /* Informational; the node is still healthy. */
+    /* The node serves, but the next fault may cause an outage, or it cannot take over. */
+    HEALTH_DEGRADED,
+    HEALTH_DOWN, /* Something that this node should serve is not served. */
 };
 
 #define HEALTH_TEXT_BYTES 512
 
 struct health_issue {
     enum health_level level;
-    const char *kind;                /* "router", "registry": of which sort the object is */
-    char object[64];                 /* its name; "" for the node */
-    char message[HEALTH_TEXT_BYTES]; /* a sentence */
-    char hint[HEALTH_TEXT_BYTES];    /* what to look at; "" if there is nothing */
+    const char *kind;                /* Kind of object, such as "router" or "registry". */
+    char object[64];                 /* Name of the object; "" for this node. */
+    char message[HEALTH_TEXT_BYTES]; /* Describes the problem. */
+    char hint[HEALTH_TEXT_BYTES];    /* Where to look next; may be "". */
 };
 
-/* A difference that heals within this is no trouble yet. */
+/* A mismatch that resolves within this time is not reported. */
 #define HEALTH_REPORT_SETTLE_NS (2 * NS_PER_S)
 
 struct health_report {
     const struct world *world;
     struct monotime now;
-    enum health_level level; /* others are passed over */
+    enum health_level level; /* Issues of other levels are ignored. */
     void (*add)(void *owner, const struct health_issue *health_issue);
     void *owner;
-    const char *kind, *object; /* the object of the troubles that follow */
+    const char *kind, *object; /* The object that subsequent issues refer to. */
 };
 
-/* `object` lives until another one is named. "": this node. */
+/*
+ * Sets the object for subsequent issues. `object` must stay valid until the next call; "" is this
+ * node.
+ */
 void health_report_set_object(struct health_report *report, const char *kind, const char *object);
 
-/* `look`: what to look at. */
+/* Adds an issue. `hint` suggests where the operator should look next. */
 __attribute__((format(printf, 4, 5))) void health_report_add(const struct health_report *report,
                                                              enum health_level level,
                                                              const char *hint, const char *format,
                                                              ...);
 
-/* "for 3 m 12 s", or "since reghad started". */
+/* Returns "for 3 m 12 s", or "since reghad started" if `at_ns` is not set. */
 const char *health_report_since(int64_t at_ns, struct monotime now,
                                 char text[DISPLAY_DURATION_BYTES + 8]);
 

@@ -5,9 +5,9 @@
 
 #include "base/macro.h"
 
-/* A host with our address is reported for this long after it was last seen. */
+/* An address conflict is reported for this long after it was last seen. */
 #define CONFLICT_REPORT_NS (90 * NS_PER_S)
-/* And a standstill for this long. */
+/* A stall is reported for this long. */
 #define STALL_REPORT_NS (600 * NS_PER_S)
 
 static void list_unsettled(const struct kernel_status *status, char *text, size_t size_bytes)
@@ -50,13 +50,16 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
             status->error ? strerror(status->error) : "somebody else may have put it there");
 }
 
-/* While an address moves, both nodes may seem to be Active for this long. */
+/* During a failover, both nodes may appear Active for this long. */
 static int64_t split_brain_grace_ns(const struct world *world)
 {
     return HEALTH_REPORT_SETTLE_NS + 3 * world->settings->cluster.heartbeat_ns;
 }
 
-/* The nodes hear each other's frames. If adverts passed, too, one of them would yield. */
+/*
+ * Detects split brain: heartbeats pass between the nodes but adverts do not, or one node would step
+ * down.
+ */
 static void check_split_brain(struct health_report *report, const struct world_router *router,
                               const struct world_node *node)
 {
@@ -85,7 +88,10 @@ static void check_split_brain(struct health_report *report, const struct world_r
         params->name, node->settings.name, health_report_since(both_since.ns, report->now, ago));
 }
 
-/* Another host answers for what is held here, or did: the last words of a former Active are over. */
+/*
+ * Reports another host that answers for an address held here. If it has stopped, as a previous
+ * Active does, this is only a note.
+ */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
     for (int i = 0; router->kernel_known && router->kernel.hold && i < router->kernel.address_count;
@@ -131,7 +137,9 @@ static void check_stall(struct health_report *report, const struct vrrp_status *
                           status->name, display_duration(ago_ns, ago));
 }
 
-/* The guard is renewed shortly after a change of goal, interface or ruleset. */
+/*
+ * The guard is reinstalled shortly after a change of goal, interface or ruleset, so wait for that.
+ */
 static void check_guard(struct health_report *report, const struct world_router *router)
 {
     const struct kernel_status *status = &router->kernel;
@@ -148,10 +156,11 @@ static void check_guard(struct health_report *report, const struct world_router 
         status->name, status->interface);
 }
 
-/* Rejected adverts that point to a mistake; with version 2 they can make two routers Active. */
+/* Rejected adverts that indicate a misconfiguration. With VRRPv2 they can cause split brain. */
 static const struct {
-    enum vrrp_drop drop, other_drop; /* VRRP_ACCEPTED is never counted */
-    const char *hint, *message;      /* "N adverts for VRID N ..." */
+    /* VRRP_ACCEPTED marks `other_drop` as unused; its counter is always 0. */
+    enum vrrp_drop drop, other_drop;
+    const char *hint, *message; /* `message` completes "N adverts for VRID N ...". */
 } suspicious_drops[] = {
     {VRRP_DROP_FOREIGN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
      "came from no node and were ignored"},
@@ -165,7 +174,10 @@ static const struct {
      "had another interval or other addresses, which version 2 forbids"},
 };
 
-/* Only an Active advertises. A keepalived sends no frames, so nothing else shows the second holder. */
+/*
+ * Mismatched adverts prove that another router is Active. keepalived sends no heartbeats, so this
+ * is the only sign of such a split brain.
+ */
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
 {
@@ -194,7 +206,7 @@ static void check_discards(struct health_report *report, const struct world_rout
     }
 }
 
-/* Where it shows why this node may not be Active. */
+/* For each cause, where to look for the reason why this node may not be Active. */
 static const char *const cause_hints[ROLE_CAUSES] = {
     [ROLE_HEALTHY] = "reghactl show history",
     [ROLE_WITNESS] = "witness in regha.conf(5)",
@@ -217,7 +229,7 @@ static const char *const cause_hints[ROLE_CAUSES] = {
     [ROLE_READS_FAIL] = "reghactl show probes",
 };
 
-/* Also where other nodes are not heard: this one cannot know better. */
+/* Also returns true if no peer is reachable, because this node cannot determine the answer then. */
 static bool is_held_anywhere(const struct health_report *report, const struct world_router *router)
 {
     size_t reachable_count = 0;
@@ -299,10 +311,10 @@ void health_router_report(struct health_report *report, const struct world_route
  * why a node gets no connections of a shared port.
  */
 
-/* A node that has booted has told of its ports, and answers, by then. */
+/* Time for a node that has booted to report its ports and respond. */
 #define SHARE_SETTLE_NS (10 * NS_PER_S)
 
-/* A node that is not heard has a trouble of its own. */
+/* Skips unreachable nodes, which are reported separately. */
 static void check_share_node(const struct health_report *report,
                              const struct world_share_node *node, const char *port)
 {

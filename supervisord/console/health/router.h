@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * trouble_router - what is wrong with a virtual router, and with its addresses.
+ * health/router - health checks for a virtual router, its addresses and its shared ports.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_ROUTER_H
 #define SUPERVISORD_CONSOLE_HEALTH_ROUTER_H

@@ -13,15 +13,18 @@
 #include "supervisord/world/world.h"
 
 /*
- * the status page: what show says, for a browser.
+ * The HTML status page, with the same content as the `show` commands.
  *
- * One HTML document without scripts, images or anything else to fetch; it loads itself again every
- * few seconds. All text in it is escaped.
+ * A single document without scripts, images or other resources, which reloads itself every few
+ * seconds. All text is escaped.
  */
 
 #define RELOAD_S 5
 
-/* Rows as tiles, each cell below its title: they wrap, so that nothing is cut off. $ is the table. */
+/*
+ * CSS that shows rows as wrapping tiles, each cell below its title, so that nothing is cut off. '$'
+ * stands for the table's selector.
+ */
 static const char tiles_css[] =
     "$,$ tbody{display:block}\n"
     "$ tr{display:grid;grid-template-columns:repeat(auto-fill,minmax(7.2rem,1fr));gap:.3rem .9rem;"
@@ -137,7 +140,7 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         display_duration(monotime_since(world->started, now), uptime), RELOAD_S);
 }
 
-/* Returns 0 or -ENOMEM. `wall_ns`: CLOCK_REALTIME, to say how old the page is. */
+/* Returns 0 or -ENOMEM. `wall_ns` is the CLOCK_REALTIME time shown in the footer. */
 static int page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
 {
     static const enum show_topic parts[] = {
@@ -204,7 +207,10 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
     return is_ok ? 200 : 503;
 }
 
-/* The router asked for, or any of them: is one in `wanted`, and, for Backup, none Active? */
+/*
+ * Succeeds if the requested router, or any router if none is named, is in the state `wanted`. For
+ * Backup, none of them may be Active.
+ */
 static unsigned write_role(struct reply *reply, enum vrrp_state wanted)
 {
     const char *name = reply->request->vrouter;
@@ -237,7 +243,9 @@ static unsigned write_backup(struct reply *reply)
     return write_role(reply, VRRP_BACKUP);
 }
 
-/* reghad sees and steers everything it is there for. */
+/*
+ * Returns true if reghad is connected to all processes and has the status of every virtual router.
+ */
 static bool is_ready(const struct world *world)
 {
     bool ready = !world->stopping && !world->waiting_for_address;
@@ -267,7 +275,7 @@ static unsigned write_health(struct reply *reply)
 struct route {
     const char *path;
     unsigned (*write)(struct reply *reply);
-    bool allows_options; /* answers OPTIONS, too: load balancers ask so */
+    bool allows_options; /* Also accepts OPTIONS, which load balancers use for health checks. */
 };
 
 static const struct route routes[] = {
@@ -324,11 +332,11 @@ static unsigned write_response(struct reply *reply, const char **ret_allow)
 }
 
 /*
- * A text that grows as it is written, of megabytes with a thousand probes: open_memstream() copies
- * and clears all of it each time it has no room.
+ * A growing output buffer. With a thousand probes the output is megabytes, and open_memstream()
+ * would copy and clear all of it on every resize.
  */
 struct text {
-    char *bytes; /* with room for a NUL behind them */
+    char *bytes; /* Has one extra byte for a terminating NUL. */
     size_t used, capacity;
 };
 
@@ -366,7 +374,7 @@ struct http_page_answer http_page_answer(const struct world *world,
         free(text.bytes);
         return response;
     }
-    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES); /* without, it is only slower */
+    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES); /* A failure only costs speed. */
     response.status = write_response(&reply, &response.allow);
     response.type = reply.type;
     const bool is_truncated = ferror(reply.out);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http_page - which request gets which answer; knows the world, and no sockets.
+ * http/page - routes an HTTP request and builds the response from the world; does no socket I/O.
  */
 #ifndef SUPERVISORD_CONSOLE_HTTP_PAGE_H
 #define SUPERVISORD_CONSOLE_HTTP_PAGE_H
@@ -9,21 +9,21 @@
 
 struct http_page_request {
     const char *method;
-    const char *path;    /* without the query */
-    const char *accept;  /* of the header; NULL: none */
-    const char *vrouter; /* of the query; NULL: none */
+    const char *path;    /* Without the query string. */
+    const char *accept;  /* Accept header, or NULL. */
+    const char *vrouter; /* Query parameter "vrouter", or NULL. */
     bool has_body;
 };
 
 struct http_page_answer {
     unsigned status;
     const char *type;  /* Content-Type */
-    const char *allow; /* of 405 and of OPTIONS; NULL: none */
-    char *body;        /* heap, the caller's; NULL: no memory */
+    const char *allow; /* Allow header for 405 and OPTIONS, or NULL. */
+    char *body;        /* The caller frees it; NULL if out of memory. */
     size_t body_bytes;
 };
 
-/* `wall_ns`: CLOCK_REALTIME, for the page. */
+/* `wall_ns` is the CLOCK_REALTIME time to show on the status page. */
 struct http_page_answer http_page_answer(const struct world *world,
                                          const struct http_page_request *request,
                                          struct monotime now, int64_t wall_ns);

@@ -30,7 +30,10 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
     int fd = socket(address->family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return err_errno(err, "cannot open a socket for metrics");
-    /* Connections of a former reghad, and an address that comes later, do not matter: ip(7). */
+    /*
+     * Bind even if connections of a previous reghad linger or the address is not configured yet;
+     * see ip(7).
+     */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
         return err_errno(err, "cannot prepare a socket for metrics");
@@ -45,11 +48,14 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
 
 /* Connections and requests, through libmicrohttpd. */
 
-#define LISTENERS 2 /* the node's address and loopback */
+#define LISTENERS 2 /* The node's address and loopback. */
 
-/* One connection; libmicrohttpd's own timeout is for silence, ours is for the whole request. */
+/*
+ * One connection. libmicrohttpd's timeout covers only idle time; `deadline` covers the whole
+ * request.
+ */
 struct client {
-    int fd; /* -1: free */
+    int fd; /* -1 if the slot is free. */
     struct monotime deadline;
 };
 
@@ -57,8 +63,8 @@ struct listener {
     struct http_server *server;
     struct address address;
     uint16_t port;
-    struct MHD_Daemon *daemon; /* NULL: free */
-    struct loop_io io;         /* of its epoll descriptor */
+    struct MHD_Daemon *daemon; /* NULL if not started. */
+    struct loop_io io;         /* Watches the daemon's epoll descriptor. */
     struct loop_timer timer;
     struct client clients[HTTP_SERVER_CONNECTIONS];
 };
@@ -67,13 +73,14 @@ struct http_server {
     struct loop *loop;
     const struct world *world;
     int64_t request_timeout_ns;
-    struct monotime now; /* of the callback that runs */
+    struct monotime now; /* Time of the current loop callback. */
     struct listener *listeners[LISTENERS];
 };
 
 static void add_header(struct MHD_Response *response, const char *name, const char *value)
 {
-    (void)MHD_add_response_header(response, name, value); /* out of memory: one header less */
+    /* If out of memory, the header is omitted. */
+    (void)MHD_add_response_header(response, name, value);
 }
 
 static struct MHD_Response *make_response(const struct http_page_answer *page)
@@ -92,7 +99,7 @@ static struct MHD_Response *make_response(const struct http_page_answer *page)
                "form-action 'none'; frame-ancestors 'none'");
     if (page->allow)
         add_header(response, "Allow", page->allow);
-    if (page->status >= 400 && page->status != 503) /* a mistake; nothing more is awaited */
+    if (page->status >= 400 && page->status != 503) /* Close the connection after an error. */
         add_header(response, "Connection", "close");
     return response;
 }
@@ -126,8 +133,10 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
     (void)version;
     (void)upload;
     (void)upload_bytes;
-    /* The library keeps a connection only if the answer comes with the second call; but who sends
-     * a body is answered before it is read. */
+    /*
+     * libmicrohttpd keeps a connection alive only if the response is queued in the second call. A
+     * request with a body is rejected in the first call, before the body is read.
+     */
     if (!*state && !request.has_body) {
         *state = listener;
         return MHD_YES;
@@ -155,7 +164,7 @@ static int fd_of(struct MHD_Connection *connection)
     return info ? info->connect_fd : -1;
 }
 
-/* A connection begins or ends. */
+/* Called when a connection is opened or closed. */
 static void handle_connection(void *owner, struct MHD_Connection *connection, void **context,
                               enum MHD_ConnectionNotificationCode event)
 {
@@ -179,7 +188,7 @@ static void handle_connection(void *owner, struct MHD_Connection *connection, vo
     }
 }
 
-/* A request is answered; the next one has its own time. */
+/* Restarts the timeout for the next request on the connection. */
 static void handle_completed(void *owner, struct MHD_Connection *connection, void **state,
                              enum MHD_RequestTerminationCode termination)
 {
@@ -205,7 +214,7 @@ __attribute__((format(printf, 2, 0))) static void handle_log(void *owner, const 
     log_debug("the HTTP library says", "text=\"%s\"", log_quote(text, quoted, sizeof(quoted)));
 }
 
-/* Shuts those whose time is up; returns when the next one's is. */
+/* Shuts down the connections that have timed out. Returns the next deadline. */
 static struct monotime shut_down_expired(struct listener *listener, struct monotime now)
 {
     struct monotime next = MONOTIME_NEVER;
@@ -216,7 +225,7 @@ static struct monotime shut_down_expired(struct listener *listener, struct monot
         if (client->fd < 0)
             continue;
         if (monotime_reached(client->deadline, now)) {
-            (void)shutdown(client->fd, SHUT_RDWR); /* the library sees the end, and closes it */
+            (void)shutdown(client->fd, SHUT_RDWR); /* The library sees EOF and closes the socket. */
             client->deadline = MONOTIME_NEVER;
         }
         next = monotime_earlier(next, client->deadline);
@@ -224,7 +233,7 @@ static struct monotime shut_down_expired(struct listener *listener, struct monot
     return next;
 }
 
-/* Let the library do what is to be done, and come back when it wants. */
+/* Lets libmicrohttpd process its pending work, and schedules the next timeout. */
 static void run_daemon(struct listener *listener, struct monotime now)
 {
     struct monotime next;
@@ -232,11 +241,12 @@ static void run_daemon(struct listener *listener, struct monotime now)
 
     listener->server->now = now;
     next = shut_down_expired(listener, now);
-    (void)MHD_run(listener->daemon); /* fails only for a daemon with threads */
-    next = monotime_earlier(next, shut_down_expired(listener, now)); /* those that have just come */
+    (void)MHD_run(listener->daemon); /* Fails only for a daemon with threads. */
+    /* Include the connections just accepted. */
+    next = monotime_earlier(next, shut_down_expired(listener, now));
     if (MHD_get_timeout(listener->daemon, &timeout_ms) == MHD_YES)
         next = monotime_earlier(next, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
-    /* Without memory for the deadline the next event of a descriptor sets it again. */
+    /* If the timer cannot be allocated, the next I/O event sets it again. */
     (void)loop_timer_set(listener->server->loop, &listener->timer, next);
 }
 
@@ -258,7 +268,7 @@ static void listener_free(struct listener *listener)
     loop_timer_cancel(listener->server->loop, &listener->timer);
     loop_io_stop(listener->server->loop, &listener->io);
     if (listener->daemon)
-        MHD_stop_daemon(listener->daemon); /* closes the listening socket, too */
+        MHD_stop_daemon(listener->daemon); /* Also closes the listening socket. */
     free(listener);
 }
 
@@ -330,7 +340,7 @@ static int listener_new(struct http_server *server, const struct address *addres
     return 0;
 }
 
-/* Where to listen; returns how many. */
+/* Determines the addresses to listen on. Returns their number. */
 static size_t wanted_addresses(const struct settings *settings, struct address wanted[LISTENERS])
 {
     const struct in_addr loopback = {htonl(INADDR_LOOPBACK)};
@@ -345,7 +355,9 @@ static size_t wanted_addresses(const struct settings *settings, struct address w
     return count + !address_is_same(&wanted[0], &wanted[1]);
 }
 
-/* One of the old listeners that may stay; taken out of the old ones. */
+/*
+ * Removes an existing listener with this address and port from the server and returns it, or NULL.
+ */
 static struct listener *detach_matching_listener(struct http_server *server,
                                                  const struct address *address, uint16_t port)
 {
@@ -360,7 +372,7 @@ static struct listener *detach_matching_listener(struct http_server *server,
     return NULL;
 }
 
-/* Undo: what was taken out goes back, what was opened is closed. */
+/* Rolls back a failed update: restores the reused listeners and closes the new ones. */
 static void roll_back(struct http_server *server, struct listener *reused[LISTENERS],
                       struct listener *opened[LISTENERS])
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http_server - /metrics, the status page and the endpoints for load balancers.
+ * http/server - serves /metrics, the status page and the health endpoints for load balancers.
  *
- * reghad owns one server, and calls http_server_apply() after each reload. The server has a listener
- * for the node's address and one for loopback, each with a daemon of libmicrohttpd, which is used
- * here alone. That has no threads: its epoll descriptor is watched by the loop, and its timeout is a
- * timer there. For each request it calls back, http_page.c makes the whole answer from the world, and
- * the library sends it. Connections, bytes and time of a request are bounded, so that no client can
- * hold up another one.
+ * reghad owns one server and calls http_server_apply() after each reload. The server listens on the
+ * node's address and on loopback, each with its own libmicrohttpd daemon; no other module uses that
+ * library. The daemons have no threads: the event loop watches their epoll descriptors and runs
+ * their timeouts. Each response is built completely from the world and then sent by the library.
+ * The number of connections and the size and duration of a request are limited, so that no client
+ * can block another.
  */
 #ifndef SUPERVISORD_CONSOLE_HTTP_SERVER_H
 #define SUPERVISORD_CONSOLE_HTTP_SERVER_H
@@ -17,32 +17,34 @@
 #include "base/net/address.h"
 #include "supervisord/world/world.h"
 
-#define HTTP_SERVER_CONNECTIONS            64    /* on each address */
-#define HTTP_SERVER_CONNECTIONS_PER_CLIENT 16    /* so one host cannot take all of them */
-#define HTTP_SERVER_REQUEST_BYTES          16384 /* line and headers, and what the library needs */
+#define HTTP_SERVER_CONNECTIONS 64 /* Limit per listening address. */
+/* Limit per client, so that one host cannot use all connections. */
+#define HTTP_SERVER_CONNECTIONS_PER_CLIENT 16
+/* Request line, headers and the library's overhead. */
+#define HTTP_SERVER_REQUEST_BYTES 16384
 #define HTTP_SERVER_REQUEST_TIMEOUT_NS                                                             \
-    (10 * NS_PER_S) /* for each request, from the first byte on */
+    (10 * NS_PER_S) /* Timeout of each request, from its first byte. */
 
 struct http_server;
 
 /*
- * Listen on `settings->metrics.port`; 0: nowhere, and that is fine. `world` outlives the server.
- * An address that is not there yet is bound all the same. Returns 0 or a negative errno.
+ * Listens on `settings->metrics.port`, or nowhere if that is 0. `world` must outlive the server. An
+ * address that is not configured yet is bound anyway. Returns 0 or a negative errno.
  */
 int http_server_open(struct loop *loop, const struct world *world, const struct settings *settings,
                      struct http_server **ret_server, struct err *err);
-void http_server_close(struct http_server *server); /* NULL is fine */
+void http_server_close(struct http_server *server); /* Accepts NULL. */
 
 /*
- * After a reload: listen where `settings` says. What stays the same keeps its connections; on
- * failure everything does.
+ * Updates the listeners after a reload. Unchanged listeners keep their connections. On failure
+ * nothing changes.
  */
 int http_server_apply(struct http_server *server, const struct settings *settings, struct err *err);
 
-/* For tests: another limit than HTTP_SERVER_CONNECTION_NS. */
+/* Overrides HTTP_SERVER_REQUEST_TIMEOUT_NS; for tests. */
 void http_server_set_timeout(struct http_server *server, int64_t request_timeout_ns);
 
-/* Returns a descriptor that listens, non-blocking, or a negative errno. */
+/* Returns a non-blocking listening socket, or a negative errno. */
 int http_server_listen(const struct address *address, uint16_t port, struct err *err);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Prints a manual page with the lists of all fields and metrics where its line ".\" fields" is. The
- * build runs it for regha-metrics(7), so that a new row of a table is in there, too.
+ * Prints a manual page, replacing its marker line (MARKER) with the lists of all fields and
+ * metrics. The build runs this for regha-metrics(7), so new table rows are documented
+ * automatically.
  */
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 #include "supervisord/console/fields/fields.h"
 
 #define MARKER ".\\\" fields\n"
-#define WIDTH  60 /* a line of values is ended behind this column */
+#define WIDTH  60 /* Lists of values wrap after this column. */
 
 static const char *type_of(const struct field *field)
 {
@@ -24,7 +25,10 @@ static const char *type_of(const struct field *field)
     return field->kind >= FIELD_KIND_SUM && field->kind <= FIELD_KIND_KIBIBYTES ? "number" : "text";
 }
 
-/* "More labels: interface, reason (ttl, length)." with all values of the last one, if they are known. */
+/*
+ * Prints "More labels: interface, reason (ttl, length).", listing the values of the last label if
+ * they are known.
+ */
 static void print_labels(const struct field *field)
 {
     int column = printf("More labels: %s", field->metric.labels);
