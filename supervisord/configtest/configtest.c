@@ -11,9 +11,9 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/reach.h"
 
-#define PROBED_ADDRESSES_MAX 4 /* each may take half a second */
+#define PROBED_ADDRESSES_MAX 4 /* Each address probe may take half a second. */
 
-/* Each line as a warning. */
+/* Prints each line of `text` as a warning. */
 static void write_warnings(char *text, FILE *err)
 {
     char *rest = text;
@@ -23,13 +23,13 @@ static void write_warnings(char *text, FILE *err)
             fprintf(err, "warning: %s\n", line);
 }
 
-/* While keys are being changed it must be seen what is sent, and what is understood. */
+/* Shows which key is used for sending and which are accepted, which matters during key rotation. */
 static void write_keys(const struct settings *settings, FILE *out)
 {
     const struct settings_cluster *cluster = &settings->cluster;
 
     if (settings->node_count < 2 || access(cluster->key_file, F_OK) < 0)
-        return; /* without one there is a warning */
+        return; /* A missing key is already reported as a warning. */
     fprintf(out, "cluster key: %s seals what this node says", cluster->key_file);
     if (cluster->old_key_file[0] != '\0')
         fprintf(out, "; what others seal with %s is understood, too", cluster->old_key_file);
@@ -48,7 +48,10 @@ static void write_valid(const char *path, const struct settings *settings, FILE 
     settings_write_ports(settings, out);
 }
 
-/* Both would be Active, for they do not hear each other. */
+/*
+ * Warns about another VRRP daemon on this host. Both would become Active, because they do not
+ * receive each other's adverts.
+ */
 static void warn_of_other_daemon(const struct settings *settings, FILE *err)
 {
     struct import_other_daemon other_daemon = {.is_running = false};
@@ -76,7 +79,7 @@ static bool is_any_peer_listening(const struct settings *settings)
     return false;
 }
 
-/* Whether somebody answers for an address that would be held here and is not. */
+/* Whether another host answers on a virtual address that this host does not have. */
 static bool is_address_in_use(const struct settings *settings, const struct settings_host *host,
                               const struct address *address)
 {
@@ -88,7 +91,10 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
            setup_reach_check(address, (uint16_t)settings->cluster.port) != SETUP_REACH_NO_RESPONSE;
 }
 
-/* Where another node runs regha it may be the one that answers, and should. */
+/*
+ * Warns if a virtual address is already in use, unless another node runs regha and may rightly have
+ * it.
+ */
 static void warn_of_address(const struct settings *settings, const struct settings_host *host,
                             FILE *err)
 {
@@ -106,7 +112,9 @@ static void warn_of_address(const struct settings *settings, const struct settin
                 address_format_host(address, text));
 }
 
-/* All that is not as reghad will need it, on a machine that is a node. */
+/*
+ * Warns about problems in the environment that reghad needs. Only applies if this host is a node.
+ */
 static void warn_of_environment(const struct settings *settings, const struct settings_host *host,
                                 FILE *err)
 {

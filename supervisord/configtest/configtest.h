@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * configtest - reghad -t: judge a configuration on this host, change nothing.
+ * configtest - implements reghad -t: validates a configuration on this host without changing
+ * anything.
  */
 #ifndef SUPERVISORD_CONFIGTEST_CONFIGTEST_H
 #define SUPERVISORD_CONFIGTEST_CONFIGTEST_H
@@ -10,12 +11,12 @@
 
 #define CONFIGTEST_VALID 0
 #define CONFIGTEST_INVALID                                                                         \
-    78 /* EX_CONFIG of sysexits.h; systemd does not start us again after it */
+    78 /* EX_CONFIG from sysexits.h; systemd does not restart reghad after this status. */
 
 /*
- * Read the file at `path`. Mistakes and warnings go to `err`; what is valid is said to `out` with
- * the ports to open, or with `dump` to `err`, and `out` is the effective configuration alone.
- * Returns the exit status.
+ * Validates the file at `path` and returns the exit status. Errors and warnings go to `err`. The
+ * summary with the ports to open goes to `out`; with `dump` it goes to `err`, and `out` receives
+ * only the effective configuration.
  */
 int configtest_run(const char *path, bool dump, FILE *out, FILE *err);
 

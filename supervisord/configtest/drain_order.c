@@ -68,7 +68,7 @@ static bool is_ordered_after(const char *unit)
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(DROP_IN_DIR);
     const struct dirent *entry;
-    bool found = strcmp(unit, "minio.service") == 0; /* in the unit itself */
+    bool found = strcmp(unit, "minio.service") == 0; /* Named in the unit file itself. */
 
     while (!found && dir && (entry = readdir(dir))) {
         CLEANUP(file_free)
@@ -84,7 +84,7 @@ static bool is_ordered_after(const char *unit)
     return found;
 }
 
-/* The first line of a file of a process; false: it has ended. */
+/* Reads the first line of /proc/`pid`/`name`. Returns false if the process has exited. */
 static bool read_line(const char *pid, const char *name, char line[DRAIN_ORDER_UNIT_BYTES])
 {
     char path[NAME_MAX + 16];

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * drain_order - whether regha-drain.service ends before the MinIO of this machine does.
+ * drain_order - checks that at shutdown regha-drain.service finishes before the local MinIO stops.
  *
- * It is ordered after minio.service. A MinIO of another name, or in a container, is stopped beside it at a
- * shutdown, and the registry that still serves loses its storage, unless a drop-in names that unit.
+ * The unit is ordered after minio.service. A MinIO with another unit name, or in a container, is
+ * stopped in parallel unless a drop-in names its unit. The registry, which is still serving, would
+ * then lose its storage.
  */
 #ifndef SUPERVISORD_CONFIGTEST_DRAIN_ORDER_H
 #define SUPERVISORD_CONFIGTEST_DRAIN_ORDER_H
@@ -14,15 +15,15 @@
 #define DRAIN_ORDER_UNIT_BYTES 256
 
 /*
- * The unit that a stop of the system ends, by a line of /proc/PID/cgroup: for a container that docker keeps
- * it is docker.service. False: the line names none.
+ * Extracts from a line of /proc/PID/cgroup the unit that stops the process at shutdown; for a
+ * Docker container that is docker.service. Returns false if the line names no unit.
  */
 bool drain_order_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES]);
 
-/* Whether a drop-in with this text has it in After=. */
+/* Whether the drop-in `text` lists `unit` in After=. */
 bool drain_order_lists_unit(const char *text, const char *unit);
 
-/* Warns of each MinIO that runs here as a unit that no drop-in in /etc names. */
+/* Warns about each local MinIO whose unit is not named by any drop-in in /etc. */
 void drain_order_warn(FILE *err);
 
 #endif

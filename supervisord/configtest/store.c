@@ -25,7 +25,7 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     loop_stop(owner, 0);
 }
 
-/* One attempt of the probe, which ends by its timeout at the latest. */
+/* Runs one attempt of the probe, bounded by the probe's timeout. */
 static void try_bucket(const struct probe_params *probe, struct s3_config *s3, FILE *err)
 {
     struct loop *loop = NULL;
@@ -64,7 +64,7 @@ static void warn_of_bucket(const struct settings *settings,
     explicit_bzero(&storage, sizeof(storage));
 }
 
-/* Only what is to be on this machine: what others have is for the probes. */
+/* Checks only a storage on this host; remote ones are left to the probes. */
 static void warn_of_store(const struct settings *settings, const struct settings_registry *registry,
                           const struct settings_host *host, FILE *err)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * configtest_store - reghad -t asks a registry's S3 store, if that is on this machine: whether it
- * listens, has the bucket and takes the keys of config.yml. It waits, and writes nothing.
+ * store - checks a registry's S3 storage for reghad -t, if it is on this host: whether it listens,
+ * has the bucket and accepts the credentials in config.yml. Blocks, and writes nothing to the
+ * storage.
  */
 #ifndef SUPERVISORD_CONFIGTEST_STORE_H
 #define SUPERVISORD_CONFIGTEST_STORE_H

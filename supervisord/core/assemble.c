@@ -12,7 +12,10 @@
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/leader.h"
 
-/* Free the objects of `world` that `kept` has not. A registry's environment may hold its secret. */
+/*
+ * Frees the objects of `world` that are not in `kept`. Registries are wiped, because their
+ * environment may hold secrets.
+ */
 static void free_unused_objects(const struct world *world, const struct world *kept)
 {
     for (size_t i = 0; i < world->router_count; i++) {
@@ -82,13 +85,16 @@ static bool add_node(const struct world *world, const struct settings_node *conf
     return node;
 }
 
-/* calloc() of nothing may be NULL, and that is no failure. */
+/* Allocates one extra element, because calloc(0) may return NULL without having failed. */
 static void *pointers_new(size_t count)
 {
     return calloc(count + 1, sizeof(void *));
 }
 
-/* The objects that `settings` name: those that are there already, as they are, and new ones. */
+/*
+ * Collects the objects named in `settings` into `next`, reusing existing ones unchanged and
+ * allocating new ones.
+ */
 static bool collect_objects(const struct world *world, const struct settings *settings,
                             struct world *next)
 {
@@ -111,7 +117,10 @@ static bool collect_objects(const struct world *world, const struct settings *se
     return found;
 }
 
-/* A hand-over refers to nodes by their index, so it cannot outlive a change of that. */
+/*
+ * Whether the node list is unchanged. A handover refers to nodes by index, so it cannot survive a
+ * change.
+ */
 static bool has_same_nodes(const struct world *world, const struct world *next)
 {
     bool same = next->node_count == world->node_count;
@@ -121,7 +130,7 @@ static bool has_same_nodes(const struct world *world, const struct world *next)
     return same;
 }
 
-/* End a hand-over that the new settings have made meaningless. */
+/* Aborts a handover that the new settings have invalidated. */
 static void abort_handover(struct world_router *router, const char *reason)
 {
     struct handover *handover = &router->handover;
@@ -139,8 +148,8 @@ static void abort_handover(struct world_router *router, const char *reason)
 }
 
 /*
- * Nodes tell each other of virtual routers by VRID. A second one with the same VRID gets the
- * highest free number instead; all nodes with these settings find the same one.
+ * Assigns aliases. Nodes identify virtual routers to each other by VRID, so a second router with
+ * the same VRID gets the highest free number. All nodes with these settings choose the same one.
  */
 static void assign_aliases(const struct world *world)
 {
@@ -168,8 +177,8 @@ static void assign_aliases(const struct world *world)
 }
 
 /*
- * The first of the virtual routers that move as one keeps their memory. If another one is first
- * now, it goes on with that.
+ * Copies each leader's policy state to its members, so that the state survives if another router
+ * becomes the leader.
  */
 static void copy_leader_state(const struct world *next)
 {
@@ -179,7 +188,7 @@ static void copy_leader_state(const struct world *next)
         if (router->leader && router->leader != router)
             router->memory = router->leader->memory;
         router->memory.failure_expired = false;
-        router->memory.last_verdict.cause_index = -1; /* it may be another one now */
+        router->memory.last_verdict.cause_index = -1; /* The index may no longer be valid. */
     }
 }
 
@@ -232,8 +241,8 @@ static void set_nodes(const struct settings *settings, struct world *next)
 }
 
 /*
- * Whether the settings list no node with this one's former name or address any more. A node whose
- * address has not come yet is still listed.
+ * Whether the new settings have no node with this node's previous name or address. A node whose
+ * address is not configured yet is still listed.
  */
 static bool is_self_removed(const struct settings *previous, const struct settings *settings)
 {
@@ -247,7 +256,7 @@ static bool is_self_removed(const struct settings *previous, const struct settin
     return true;
 }
 
-/* regha-vrrp forgets its virtual routers, and says no more of them. */
+/* Resets the router states, because regha-vrrp drops these routers and stops reporting them. */
 static void release_routers(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++) {

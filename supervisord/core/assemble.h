@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * assemble - from new settings to a new world, with everything carried over that goes on.
+ * assemble - rebuilds the world from new settings, carrying over all state that still applies.
  *
- * A virtual router, registry, probe or node is the same if its name is: its state, counters and
- * memory stay, whatever else of it changed.
+ * Virtual routers, registries, probes and nodes are matched by name. A matched object keeps its
+ * state and counters, whatever else about it has changed.
  */
 #ifndef SUPERVISORD_CORE_ASSEMBLE_H
 #define SUPERVISORD_CORE_ASSEMBLE_H
@@ -11,12 +11,12 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Replace the core's settings, which it takes, by `settings`; frees the former ones. On failure
- * (-ENOMEM, or what the probes say) nothing has changed, and `settings` stays the caller's.
+ * Takes ownership of `settings`, installs them and frees the previous ones. On failure (-ENOMEM, or
+ * an error from the probes), nothing has changed and the caller keeps `settings`.
  */
 int assemble_apply(struct core *core, struct settings *settings, struct err *err);
 
-/* Free what assemble_apply() made. */
+/* Frees everything that assemble_apply() has created. */
 void assemble_free(struct core *core);
 
 #endif

@@ -28,9 +28,9 @@
 #define TICK_NS       (1 * NS_PER_S)
 #define READY_POLL_NS (20 * NS_PER_MS)
 
-/* Reading, reloading, completing. */
+/* Loading, reloading and rederiving the settings. */
 
-/* All of what fopen_memstream() collected; NULL without memory. */
+/* Output collected with open_memstream(); `text` is NULL if out of memory. */
 struct collected {
     char *text;
     size_t length;
@@ -43,7 +43,7 @@ static bool start_collecting(struct collected *collected)
     return collected->out;
 }
 
-/* A line each: they hold quotes, and a field must end at its own. */
+/* Logs each line as a separate warning, escaping the quotes that would end the log field. */
 static void log_warnings(char *text)
 {
     char *rest = text, *line, quoted[1024];
@@ -54,7 +54,10 @@ static void log_warnings(char *text)
                         log_quote(line, quoted, sizeof(quoted)));
 }
 
-/* -ESTALE: the text is not that of `text_hash`; 0: any will do. */
+/*
+ * Reads the settings. Returns -ESTALE if `text_hash` is nonzero and the file's text no longer
+ * matches it.
+ */
 static int read_settings(struct core *core, uint32_t text_hash, FILE *errors,
                          struct settings **ret_settings)
 {
@@ -156,13 +159,16 @@ int core_check(struct core *core, FILE *out)
 
     if (r < 0)
         return r;
-    /* No mistake of the file: only root can allow it, and a reload is refused until then. */
+    /* Not an error in the file: only root can allow it, and reloads are refused until then. */
     (void)allowlist_check(settings, core->policy_path, out);
     settings_free(settings);
     return 0;
 }
 
-/* While the node waits for its address this is tried each second: tell each reason once. */
+/*
+ * Logs why the settings cannot be derived again. Logs each reason once, because this is retried
+ * every second while the node waits for its address.
+ */
 static void log_postponed(struct core *core, const char *reason, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING,
@@ -198,7 +204,7 @@ void core_rederive_settings(struct core *core, struct monotime now)
     free(errors.text);
 }
 
-/* Deadlines. */
+/* Timers. */
 
 static void handle_recheck(struct loop_timer *timer, struct monotime now)
 {
@@ -258,7 +264,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     other_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
     reports_expire(core, now);
-    core->is_dirty = true; /* what the other nodes are told grows old */
+    core->is_dirty = true; /* The status sent to the other nodes must be refreshed. */
     notify_status(core);
     (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_NS));
 }
@@ -274,7 +280,7 @@ static void handle_pass_end(void *owner, struct monotime now)
         reconcile_run(core, now);
 }
 
-/* Channels. */
+/* Channels to the other processes. */
 
 static void handle_ready(struct core *core, enum world_process_kind kind, struct monotime now)
 {
@@ -357,7 +363,7 @@ static int open_channels(struct core *core, struct err *err)
     return 0;
 }
 
-/* Start and end. */
+/* Startup and shutdown. */
 
 static void init_world(struct core *core, const char *path)
 {

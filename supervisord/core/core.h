@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core - opens and closes reghad's middle, reads the configuration, and keeps its deadlines.
+ * core - starts and stops reghad's core, loads the configuration and runs the periodic timers.
  *
- * The other files of this folder each do one step on struct core: assemble makes the objects that the
- * settings name, reports takes in what processes and probes say, gather collects the evidence of a
- * virtual router, steer judges it, steer_goals tells regha-vrrp and regha-launcher what follows.
+ * The other modules in this directory each perform one step on struct core: assemble creates the
+ * objects named in the settings, reports applies what processes and probes report, gather collects
+ * the evidence for a virtual router, reconcile evaluates it, and reconcile_goals sends the
+ * resulting goals to regha-vrrp and regha-launcher.
  */
 #ifndef SUPERVISORD_CORE_CORE_H
 #define SUPERVISORD_CORE_CORE_H
@@ -12,26 +13,29 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Read the settings, open channels and probes. Without a valid configuration there is nothing to
- * run: -EINVAL, with the mistakes on `mistakes`. Another negative errno: something else is missing.
+ * Loads the settings and opens the channels and probes. Returns -EINVAL for an invalid
+ * configuration, with the details written to `errors`, or another negative errno if something else
+ * fails.
  */
 int core_open(struct core *core, struct loop *loop, const char *path, FILE *errors);
 void core_close(struct core *core);
 
-/* Read the file again; apply the difference, or refuse it whole and keep the old one. */
+/*
+ * Rereads the configuration and applies the changes, or rejects it entirely and keeps the old one.
+ */
 int core_reload(struct core *core, struct monotime now, struct err *err);
 
 /*
- * A registry's own configuration became known or changed, or this node's address came: derive again
- * the settings that depend on it, such as port, probes and secret. The launcher has read that
- * configuration as the registry's user; reghad never opens the file. A regha.conf, or a
- * file it includes, that has been edited since it was read waits for the reload.
+ * Derives dependent settings such as port, probes and secret again, after a registry's own
+ * configuration became known or changed, or this node's address appeared. The launcher reads that
+ * configuration as the registry's user; reghad never opens it. If regha.conf or an included file
+ * was edited since it was loaded, nothing changes until the next reload.
  */
 void core_rederive_settings(struct core *core, struct monotime now);
 
 /*
- * Judge the file as it is now; changes nothing. Writes mistakes, warnings, and what only root may
- * allow. 0 or -EINVAL.
+ * Validates the configuration file without applying it. Writes errors, warnings, and what needs
+ * root's permission. Returns 0 or -EINVAL.
  */
 int core_check(struct core *core, FILE *out);
 

@@ -9,7 +9,10 @@
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/core/state/state.h"
 
-/* The program is in the url, behind its scheme; its arguments follow. */
+/*
+ * Builds the goal's argv from the program, which is the URL without its scheme, and the probe's
+ * arguments.
+ */
 static bool make_goal(const struct probe_params *params, uint32_t serial,
                       struct registry_exec_goal *ret_goal)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * exec_probes - takes the commands of exec probes to regha-launcher, and their results back.
+ * exec_probes - sends the commands of exec probes to regha-launcher, and passes the results back to
+ * the probes.
  */
 #ifndef SUPERVISORD_CORE_EXEC_PROBES_H
 #define SUPERVISORD_CORE_EXEC_PROBES_H
@@ -10,12 +11,12 @@
 
 struct core;
 
-/* The probes' door: call before any probe is there. */
+/* Registers the exec runner with the probe set. Call before any probe is added. */
 void exec_probes_open(struct core *core);
 
 /*
- * Send the attempts under way, as a part of a whole set of goals. Returns how many; -1: the channel
- * is lost.
+ * Sends the pending attempts as part of a complete set of goals. Returns their number, or -1 if the
+ * channel is lost.
  */
 int exec_probes_send(struct core *core);
 

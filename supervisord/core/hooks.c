@@ -13,18 +13,20 @@ _Static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HO
 static void append_programs(struct registry_hook_goal *goal, const char *paths, size_t paths_bytes)
 {
     if (paths_bytes > sizeof(goal->programs) - goal->programs_bytes)
-        return; /* the settings' check has seen to it that there is room */
+        return; /* Cannot happen: settings validation ensures that the paths fit. */
     memcpy(goal->programs + goal->programs_bytes, paths, paths_bytes);
     goal->programs_bytes = (uint16_t)(goal->programs_bytes + paths_bytes);
 }
 
-/* The two families of one virtual router are told as one. */
+/*
+ * Whether this is the second family of a dual-stack router. Hooks see both families as one router.
+ */
 static bool is_second_family(const struct world_router *router, const struct world *world)
 {
     return world_find_router(world, router->settings.params.name, AF_UNSPEC) != router;
 }
 
-/* Whole ones, as many as there is room for. */
+/* Appends as many complete addresses as fit. */
 static void add_addresses(const struct vrrp_params *params, char *text, size_t size_bytes)
 {
     char address[ADDRESS_TEXT_BYTES];
@@ -44,14 +46,15 @@ static const char *node_name(const struct settings *settings)
 }
 
 /*
- * Fill in the virtual router: the one that has the hooks, or that the registry with hooks follows.
+ * Fills in the goal's router fields, from the router that has the hooks or that the registry
+ * follows.
  */
 static void fill_router_fields(const struct world *world, const struct world_router *router,
                                struct registry_hook_goal *goal)
 {
     const struct vrrp_params *params = &router->settings.params;
 
-    /* The launcher may report a registry before regha-vrrp has reported the virtual router. */
+    /* The launcher may report a registry before regha-vrrp has reported its router. */
     snprintf(goal->interface, sizeof(goal->interface), "%s",
              router->status.interface[0] != '\0' ? router->status.interface : params->interface);
     for (size_t i = 0; i < world->router_count; i++)
@@ -71,13 +74,13 @@ static void set_hook_state(struct registry_hook_goal *goal, const struct hook_st
     goal->since_ns = state->since_ns;
 }
 
-/* False: it has no hooks. */
+/* Returns false if the router has no hooks. */
 static bool make_goal(const struct core *core, const struct world_router *router,
                       struct registry_hook_goal *ret_goal)
 {
     const struct settings *settings = core->world.settings;
 
-    memset(ret_goal, 0, sizeof(*ret_goal)); /* compared as a whole */
+    memset(ret_goal, 0, sizeof(*ret_goal)); /* The goal is compared with memcmp(). */
     fill_router_fields(&core->world, router, ret_goal);
     set_hook_state(ret_goal, &router->hooks.state);
     append_programs(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
@@ -106,7 +109,7 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
     return ret_goal->programs_bytes > 0;
 }
 
-/* How many: one or none; -1: the channel is lost. */
+/* Returns the number of goals sent (0 or 1), or -1 if the channel is lost. */
 static int send_goal(struct core *core, const struct registry_hook_goal *goal,
                      struct world_hooks *hooks, bool all)
 {
@@ -152,7 +155,7 @@ int hooks_send(struct core *core, bool all)
         struct registry_hook_goal goal;
 
         if (is_second_family(router, &core->world))
-            continue; /* it moves with the first, and they are told as one */
+            continue; /* Covered by the goal for the first family. */
         hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
                                  router->is_decided);
         const int added = make_goal(core, router, &goal) ? send_goal(core, &goal, hooks, all) : 0;
@@ -161,7 +164,9 @@ int hooks_send(struct core *core, bool all)
     return sent;
 }
 
-/* Where the status of this one's hooks is kept; NULL: it is gone. */
+/*
+ * Returns where the hook status of this router or registry is stored; NULL if it no longer exists.
+ */
 static struct registry_hook_status *find_hook_status(struct world *world,
                                                      const struct registry_hook_status *status)
 {

@@ -11,7 +11,7 @@ static bool has_changed(const struct settings *settings)
     struct err err;
 
     if (networks_new(&networks, &err) < 0)
-        return false; /* the next change, or the next second, leads here again */
+        return false; /* Retried at the next change or tick. */
     const bool has_changed = networks_exclude_vips(networks, settings) == 0 &&
                              networks_hash(networks) != settings->host_hash;
     networks_free(networks);

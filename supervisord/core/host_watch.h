@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * host_watch - takes changes of this host's networks in: where a virtual address belongs follows from
- * them.
+ * host_watch - tracks changes of this host's networks, which determine the interface of each
+ * virtual address.
  *
- * regha-net hears of each change from the kernel, and says so (kernel_macs). Several come at once, so
- * the addresses are listed a moment later. If another network is there than when the settings were read,
- * they are completed anew, as after a reload; containers that come and go change nothing.
+ * regha-net reports each change that the kernel announces (kernel_macs). Changes come in bursts, so
+ * the addresses are listed after a short delay. If the networks differ from when the settings were
+ * read, the settings are derived again, as after a reload. Containers that come and go change
+ * nothing.
  */
 #ifndef SUPERVISORD_CORE_HOST_WATCH_H
 #define SUPERVISORD_CORE_HOST_WATCH_H
@@ -15,10 +16,13 @@
 void host_watch_open(struct core *core);
 void host_watch_close(struct core *core);
 
-/* Something has changed. */
+/* Schedules a rescan after a network change. */
 void host_watch_schedule_scan(struct core *core, struct monotime now);
 
-/* Each second, while the node waits for its address: regha-net may not be there to say that it came. */
+/*
+ * Call every second. Rescans while the node waits for its address, because regha-net may not be
+ * running to report it.
+ */
 void host_watch_tick(struct core *core);
 
 #endif

@@ -44,8 +44,9 @@ void core_operator_open(struct core *core, const char *path)
     world->operator_state_lost = operator_save_read(path, &world->operator, & err) < 0;
     if (world->operator_state_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
+    /* The mode was only meant to last until this restart. */
     if (world->operator.mode_is_transient)
-        world->operator.mode = OPERATOR_READY; /* that was said for the time until now */
+        world->operator.mode = OPERATOR_READY;
     world->operator.mode_is_transient = false;
 }
 
@@ -81,8 +82,9 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     state->mode = mode;
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
+    /* The new mode supersedes a forced handover. */
     for (size_t i = 0; i < core->world.router_count; i++)
-        core->world.routers[i]->pinned_until = (struct monotime){0}; /* this is the newer word */
+        core->world.routers[i]->pinned_until = (struct monotime){0};
     journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
                 flags & CORE_OPERATOR_FORCED ? ", forced" : "");
     save_overrides(core, now);
@@ -164,7 +166,7 @@ int core_operator_enable_probe(struct core *core, const char *name, bool enabled
     struct operator_state *state = &core->world.operator;
     struct operator_probe probe = {.wall_ns = wall_clock_ns(), .uid = uid};
 
-    /* One that the configuration has no more may be enabled all the same. */
+    /* A disabled probe can be enabled even if it is no longer configured. */
     if (!probe_set_find(core->world.probes, name) && (!enabled || !operator_probe(state, name)))
         return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", name);
     snprintf(probe.name, sizeof(probe.name), "%s", name);
@@ -189,7 +191,7 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
             continue;
         role_clear_failure(&registry->follows->leader->memory, &registry->recovery, now);
         registry->failed_at = (struct monotime){0};
-        /* One that the launcher gave up is started anew. */
+        /* Restart a registry that the launcher has given up on. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
     }
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core_operator - what operators say about this node takes effect, is told, and is kept.
+ * operator - applies, logs and persists operator overrides.
  *
- * Each of these functions changes world->operator at once and has it written to
- * /var/lib/regha/operator; world->operator_unsaved tells whether it is on the disk. policy/role
- * judges what follows from it.
+ * Each setter changes world->operator immediately and schedules a write to /var/lib/regha/operator.
+ * world->operator_unsaved is set until that write succeeds. policy/role evaluates the consequences.
  */
 #ifndef SUPERVISORD_CORE_OPERATOR_H
 #define SUPERVISORD_CORE_OPERATOR_H
@@ -12,41 +11,52 @@
 #include "supervisord/core/state/state.h"
 
 enum core_operator_flags {
-    CORE_OPERATOR_ONCE = 1 << 0,   /* only until reghad starts again */
-    CORE_OPERATOR_FORCED = 1 << 1, /* even if nobody takes over */
+    CORE_OPERATOR_ONCE = 1 << 0,   /* The mode lasts only until reghad restarts. */
+    CORE_OPERATOR_FORCED = 1 << 1, /* Apply the mode even if no node takes over. */
 };
 
-/* Reads what was said before; one that cannot be understood is told. Without a path nothing is kept. */
+/*
+ * Loads the saved overrides, and logs an error if they are invalid. If `path` is NULL, nothing is
+ * persisted.
+ */
 void core_operator_open(struct core *core, const char *path);
 void core_operator_close(struct core *core);
 
-/* Each second. Somebody may set the clock: a pause lasts as long as was said. */
+/*
+ * Call every second. Compensates for clock jumps, so that a pause lasts as long as was requested.
+ */
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now);
 
-/* Ready, drained or in maintenance, from now on. `flags` of enum core_operator_flags. */
+/* Sets the mode: ready, drained or maintenance. `flags` is a mask of enum core_operator_flags. */
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now);
 
-/* `until_wall_ns`: 0 resumes; OPERATOR_FOR_EVER. */
+/* Pauses until `until_wall_ns`. 0 resumes, and OPERATOR_FOREVER pauses indefinitely. */
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now);
 
-/* -ENOENT: there is no such registry; -ENOSPC: something was said of too many. */
+/* These return -ENOENT if there is no such registry or too many registries have overrides. */
 int core_operator_set_run(struct core *core, const char *name, enum operator_run run, uid_t uid,
                           struct err *err);
 int core_operator_set_write(struct core *core, const char *name, enum operator_write write,
                             uid_t uid, struct err *err);
 
-/* Whether probe `name` is asked and counts. -ENOENT: there is none; -ENOSPC: too many are disabled. */
+/*
+ * Enables or disables probe `name`. Returns -ENOENT if it does not exist, or -ENOSPC if too many
+ * are disabled.
+ */
 int core_operator_enable_probe(struct core *core, const char *name, bool enabled, uid_t uid,
                                struct err *err);
 
-/* Restart registry `name`, forgetting its failures. -ENOENT: there is none. */
+/* Restarts registry `name` and clears its failures. Returns -ENOENT if it does not exist. */
 int core_operator_restart(struct core *core, const char *name, struct err *err);
 
-/* Forget that registry `name` failed here; NULL: all of them. */
+/*
+ * Clears the recorded failures of registry `name` on this node, or of all registries if `name` is
+ * NULL.
+ */
 void core_operator_clear_failures(struct core *core, const char *name, uid_t uid);
 
-/* It has had its effect. */
+/* Removes a registry's write override once it has served its purpose. */
 void core_operator_clear_write(struct core *core, const char *name, struct monotime now);
 
 #endif

@@ -7,7 +7,7 @@
 
 #define VRIDS_BYTES 160
 
-/* "51 52", those of ours that it holds. */
+/* Lists our VRIDs that the other daemon uses, for example "51 52". */
 static const char *list_used_vrids(const struct world *world, char text[VRIDS_BYTES])
 {
     size_t used = 0;
@@ -18,7 +18,7 @@ static const char *list_used_vrids(const struct world *world, char text[VRIDS_BY
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
         if (params->vrid == last || !import_other_daemon_uses_vrid(&world->other_daemon, params))
             continue;
-        last = params->vrid; /* which both families have */
+        last = params->vrid; /* Both families have the same VRID; list it once. */
         used += (size_t)snprintf(text + used, VRIDS_BYTES - used, "%s%u", used > 0 ? " " : "",
                                  params->vrid);
     }

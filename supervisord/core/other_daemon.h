@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rivals - looks for another VRRP daemon on this machine, and tells when one comes or goes.
+ * other_daemon - detects another VRRP daemon on this host, and logs when one appears or disappears.
  *
- * policy/role judges what that means: a virtual router whose VRID it holds is left alone.
+ * policy/role handles the consequence: regha does not run a virtual router whose VRID that daemon
+ * uses.
  */
 #ifndef SUPERVISORD_CORE_OTHER_DAEMON_H
 #define SUPERVISORD_CORE_OTHER_DAEMON_H
 
 #include "supervisord/core/state/state.h"
 
-/* Each second. */
+/* Call every second. */
 void other_daemon_poll(struct core *core, struct monotime now);
 
 #endif

@@ -14,19 +14,20 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/leader.h"
 
-/* crypto_kdf derives subkeys of the cluster's key by number; 1 is the registries' secret. */
+/* Subkey ID for crypto_kdf. ID 1 is the registries' secret. */
 #define FRAMES_SUBKEY       2
 #define FRAMES_CONTEXT      "frames.."
 #define SHORT_DIGEST_LENGTH 12
 #define RESEND_NS           NS_PER_S
 #define DRIFT_GRACE_NS                                                                             \
-    (3 * NS_PER_S) /* a node that starts knows its digest, and ours, a little later */
+    (3 *                                                                                           \
+     NS_PER_S) /* Grace period for drift: a starting node learns its own digest and ours with some delay. */
 
 _Static_assert(PEER_STATUS_REGISTRIES == SETTINGS_REGISTRIES_MAX, "each is told of");
 _Static_assert(PEER_STATUS_PROBES == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
 _Static_assert(PEER_STATUS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
-/* The cluster's keys themselves, as long as subkeys are made of them. */
+/* The raw cluster keys, kept only while subkeys are derived. */
 struct cluster_keys {
     size_t count;
     uint8_t keys[REQUESTS_KEYS][HOST_KEY_BYTES];
@@ -50,7 +51,8 @@ static void add_key(struct core *core, const char *path, bool already_logged,
 
 static void derive_keys(struct core *core, const struct cluster_keys *keys)
 {
-    explicit_bzero(core->keys, sizeof(core->keys)); /* also of an old key that is out of use now */
+    /* Also wipes an old key that is no longer in use. */
+    explicit_bzero(core->keys, sizeof(core->keys));
     core->key_count = keys->count;
     for (size_t i = 0; i < keys->count; i++)
         (void)crypto_kdf_derive_from_key(core->keys[i].bytes, sizeof(core->keys[i].bytes),
@@ -131,14 +133,17 @@ static uint32_t hash_of(const struct world *world, int node)
                : 0;
 }
 
-/* Without a link or regha-net it takes no address, however healthy the node is. */
+/*
+ * Whether the router can take addresses. Without a link or regha-net it cannot, however healthy the
+ * node is.
+ */
 static bool can_hold(const struct world_router *router)
 {
     return router->is_reported && router->status.kernel_ready &&
            router->status.state != VRRP_INITIALIZE;
 }
 
-/* Both families of a virtual router share one entry, and the first one has the hand-over. */
+/* Both families of a virtual router share one entry; the first one holds the handover. */
 static void collect_routers(const struct world *world, struct peer_status *status)
 {
     for (size_t i = 0; i < world->router_count; i++) {
@@ -173,10 +178,10 @@ static void collect_shares(const struct core *core, struct peer_status *status)
     }
 }
 
-/* This node's news, without the serial. */
+/* Builds this node's status, except for the serial. */
 static void collect_status(const struct core *core, struct peer_status *status, struct monotime now)
 {
-    memset(status, 0, sizeof(*status)); /* it is compared as bytes */
+    memset(status, 0, sizeof(*status)); /* The status is compared with memcmp(). */
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
     status->mode = (uint8_t)core->world.operator.mode;
     status->settings_hash = core->world.settings->text_hash;
@@ -189,7 +194,10 @@ static void collect_status(const struct core *core, struct peer_status *status, 
     collect_shares(core, status);
 }
 
-/* Since when the probe of this name fails here; if it is disabled, a probe that depends on it. */
+/*
+ * Returns since when the named probe has failed locally. If it is disabled, a probe that depends on
+ * it is used instead.
+ */
 static struct monotime local_failure_start(const struct probe_set *probes, uint32_t name_hash)
 {
     struct monotime dependent_failure = {0};
@@ -215,7 +223,10 @@ static struct monotime previous_contradiction(const struct world_node *node, uin
     return (struct monotime){0};
 }
 
-/* Since when its probes have succeeded, without a gap, while ours of that name fail. */
+/*
+ * Tracks since when each of the node's probes has succeeded without interruption while our probe of
+ * the same name fails.
+ */
 static void update_contradictions(const struct probe_set *ours, struct world_node *node,
                                   const struct peer_status *status, bool had_gap,
                                   struct monotime now)
@@ -240,8 +251,9 @@ static void update_contradictions(const struct probe_set *ours, struct world_nod
 static void store_status(struct world_node *node, const struct peer_status *status)
 {
     node->status = *status;
+    /* Treat an unknown mode from a later version as unavailable. */
     if (node->status.mode >= OPERATOR_MODES)
-        node->status.mode = OPERATOR_MAINTENANCE; /* a word of a later version: rather not */
+        node->status.mode = OPERATOR_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));
     node->registry_state = status->registries[0].state < REGISTRY_STATES
@@ -250,8 +262,9 @@ static void store_status(struct world_node *node, const struct peer_status *stat
 }
 
 /*
- * A change is sent at once. Ages grow by themselves, and readers date them by the serial, so they
- * are sent again only each second, and when a failure begins or ends.
+ * Whether the status must be sent again. Changes are sent at once. Ages grow constantly and
+ * receivers date them by the serial, so they are resent only once per second, or when a failure
+ * begins or ends.
  */
 static bool needs_resend(const struct peer_status *status, const struct peer_status *sent,
                          struct monotime sent_at, struct monotime now)
@@ -290,7 +303,7 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
 
     if (core->key_count == 0 || settings->self == SETTINGS_NO_NODE)
         return false;
-    memset(ret_goal, 0, sizeof(*ret_goal)); /* it is compared as bytes */
+    memset(ret_goal, 0, sizeof(*ret_goal)); /* The goal is compared with memcmp(). */
     ret_goal->self = (uint8_t)settings->self;
     ret_goal->port = (uint16_t)settings->cluster.port;
     ret_goal->heartbeat_ns = settings->cluster.heartbeat_ns;
@@ -308,7 +321,7 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
     return true;
 }
 
-/* The role of a node is that of its first virtual router. */
+/* A node's role is the state of its first virtual router. */
 static uint8_t role_of(const struct core *core, const struct vrrp_peer_state *state)
 {
     const struct vrrp_params *first =
@@ -333,7 +346,7 @@ static void log_reachability(struct core *core, const struct world_node *node, b
                                 : "three of its frames are missing");
 }
 
-/* Whether the news may change a judgement here. */
+/* Whether the difference between two statuses can affect a local verdict. */
 static bool affects_verdict(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
@@ -365,7 +378,7 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
         log_reachability(core, node, state->leaving, now);
     core->is_dirty |= changed || node->is_overdue != (state->missed_ns != 0);
     node->is_overdue = state->missed_ns != 0;
-    /* While its reghad is away, frames come without news. */
+    /* While the node's reghad is down, its heartbeats carry no status. */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
         return;
     if (node->status_at.ns == 0 || status.serial != node->status.serial) {
@@ -394,8 +407,8 @@ static void fill_self(struct core *core, struct world_node *node, struct monotim
 }
 
 /*
- * Say how the registry's files here differ from what runs, or from another node's; "" if they do
- * not.
+ * Describes how the registry's local files differ from the running configuration or from another
+ * node's; empty if they do not.
  */
 static void describe_drift(const struct world *world, size_t i, char *description,
                            size_t size_bytes)
@@ -431,7 +444,7 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     }
 }
 
-/* Returns when to look again. */
+/* Updates a registry's drift state. Returns when to check again. */
 static struct monotime update_drift(struct world *world, size_t i, struct monotime now)
 {
     struct world_registry *registry = world->registries[i];

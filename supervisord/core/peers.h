@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * peers - what this node tells the others, and what it learns of them.
+ * peers - builds this node's status for the other nodes, and processes theirs.
  *
- * The frames are regha-vrrp's; their content of up to VRRP_PEER_BLOB_BYTES is from here, as
- * peers_news.h lays it out: version, what people said of this node, each registry with its state and
- * the digest of what a start would use, how probes of what is shared do, whether this node could
- * hold a virtual router. So each node can say whether another one would run something else, and
- * whether a failure is its own or everybody's.
+ * regha-vrrp sends the heartbeats; their payload of up to VRRP_PEER_BLOB_BYTES comes from here, in
+ * the format of peer_status.h. It contains the version, the operator mode, each registry's state
+ * and configuration digest, the results of shared probes, and the routers for which this node is
+ * eligible. Each node can thus detect whether another would run a different configuration, and
+ * whether a failure is local or global.
  */
 #ifndef SUPERVISORD_PEERS_H
 #define SUPERVISORD_PEERS_H
@@ -14,21 +14,24 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Read the cluster key and keep the subkey for frames. Without a readable key there are no frames,
- * which is said once.
+ * Reads the cluster key and derives the subkey for heartbeats. Without a readable key there are no
+ * heartbeats, which is logged once.
  */
 void peers_read_key(struct core *core);
 
-/* Make the goal for regha-vrrp's peer frames. False: there is no key, and so no frames. */
+/*
+ * Builds regha-vrrp's goal for the heartbeats. Returns false if there is no key, and so no
+ * heartbeats.
+ */
 bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now);
 
-/* regha-vrrp reports another node. */
+/* Handles regha-vrrp's report on another node. */
 void peers_handle_state(struct core *core, const struct vrrp_peer_state *state,
                         struct monotime now);
 
 /*
- * Fill in our own row of the nodes, and what differs between them, once it has for some seconds.
- * Returns when to look again.
+ * Updates the local node's entry, and flags configuration drift that has lasted a few seconds.
+ * Returns when to check again.
  */
 struct monotime peers_check_drift(struct core *core, struct monotime now);
 

@@ -27,8 +27,8 @@
  */
 
 /*
- * With `yield` the addresses are removed first and the resignation follows, so that the successor
- * finds them free.
+ * With `yield`, the addresses are removed before the resignation, so that the successor finds them
+ * free.
  */
 static struct vrrp_goal router_goal(const struct core *core, const struct world_router *router)
 {
@@ -47,7 +47,7 @@ static struct vrrp_goal router_goal(const struct core *core, const struct world_
     return goal;
 }
 
-/* Returns whether there was something to say. */
+/* Returns whether a goal was sent. */
 static bool send_cluster(struct core *core, bool all, struct monotime now)
 {
     struct vrrp_cluster_goal goal;
@@ -61,7 +61,7 @@ static bool send_cluster(struct core *core, bool all, struct monotime now)
     return true;
 }
 
-/* memcmp() sees padding, and sending a goal once too often does no harm. */
+/* memcmp() also compares padding, but sending a goal needlessly is harmless. */
 static void send_routers(struct core *core, bool all, struct monotime now)
 {
     struct channel_client *client = core->clients[WORLD_VRRP];
@@ -78,7 +78,7 @@ static void send_routers(struct core *core, bool all, struct monotime now)
             (!all && router->is_goal_sent && memcmp(&goal, &router->last_goal, sizeof(goal)) == 0))
             continue;
         if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
-            return; /* lost: everything is sent again */
+            return; /* The channel is lost; everything is sent again after reconnecting. */
         router->last_goal = goal;
         router->is_goal_sent = true;
         sent++;
@@ -88,9 +88,9 @@ static void send_routers(struct core *core, bool all, struct monotime now)
 }
 
 /*
- * The first set on a connection restarts nothing, so a restart that is due goes into the next one.
- * The bytes of a bundle are sent along, unless the launcher captured the very same from this node's
- * files.
+ * The first goal set on a connection restarts nothing, so a due restart is deferred to the next
+ * set. The bundle's content is sent too, unless the launcher has captured an identical one from the
+ * local files.
  */
 static void send_registries(struct core *core, bool all, struct monotime now)
 {
@@ -137,7 +137,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
         (void)loop_timer_set(core->loop, &core->recheck_timer, now);
 }
 
-/* A whole set without goals takes all former goals back. */
+/* An empty complete goal set withdraws all previous goals. */
 static void withdraw_all_goals(struct core *core)
 {
     static const enum world_process_kind kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
@@ -151,8 +151,8 @@ static void withdraw_all_goals(struct core *core)
 }
 
 /*
- * Send the goals that changed, or all of them to a process that has just connected; clears
- * `is_new`. Nothing is sent before the processes have told what they found running.
+ * Sends the changed goals, or all goals to a process that has just connected, and clears
+ * `needs_all_goals`. Sends nothing until the processes have reported what they found running.
  */
 static void reconcile_goals_send(struct core *core, struct monotime now)
 {
@@ -173,10 +173,13 @@ void reconcile_goals_send_all(struct core *core)
 
 /* Evaluation of virtual routers and registries. */
 
-/* A registry outlives the Active role by this, so that a flap of the role restarts nothing. */
+/*
+ * A registry keeps running this long after the Active role is lost, so that a brief flap restarts
+ * nothing.
+ */
 #define LINGER_NS (250 * NS_PER_MS)
 
-/* Tell a new decision, with its evidence. */
+/* Logs a new decision with its evidence. */
 static void log_decision(struct core *core, struct world_router *router,
                          const struct gather *gather, const struct role_verdict *verdict,
                          struct monotime now)
@@ -199,8 +202,8 @@ static void log_decision(struct core *core, struct world_router *router,
 }
 
 /*
- * A node that steps aside, for others hand over to each other, could still take over and may be
- * asked to.
+ * A node that steps aside for a handover between other nodes remains eligible, and may be chosen as
+ * a successor.
  */
 static bool is_eligible(const struct role_verdict *verdict)
 {
@@ -225,7 +228,7 @@ static void record_verdict(struct core *core, struct world_router *router,
     router->verdict = *verdict;
 }
 
-/* An operator's word on pushes goes before the state of the store. */
+/* An operator's write override takes precedence over the state of the storage. */
 static bool wants_readonly(struct core *core, const char *name, const struct role_verdict *verdict,
                            struct monotime now)
 {
@@ -235,12 +238,13 @@ static bool wants_readonly(struct core *core, const char *name, const struct rol
         return verdict->readonly;
     if (override->write == OPERATOR_WRITE_READONLY)
         return true;
+    /* The storage is healthy again, so the override has expired. */
     if (!verdict->readonly)
-        core_operator_clear_write(core, name, now); /* the store is well: the word is done with */
+        core_operator_clear_write(core, name, now);
     return false;
 }
 
-/* A registry becomes read-only, or read-write again, by a restart. */
+/* Switches a registry between read-only and read-write by restarting it. */
 static void apply_readonly(struct core *core, struct world_registry *registry,
                            const struct gather *gather, const struct role_verdict *verdict,
                            struct monotime now)
@@ -260,14 +264,16 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
         return;
     }
     if (registry->mode_switch_pid == registry->status.pid)
-        return; /* it has been told */
+        return; /* The restart has already been requested. */
     gather_describe(gather, now, evidence, sizeof(evidence));
     journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : evidence);
     registry->mode_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
 
-/* A registry that reghad finds read-only at its start stays so until the store has been seen. */
+/*
+ * A registry found read-only when reghad starts stays read-only until the storage has been probed.
+ */
 static void adopt_readonly(struct world_router *router, const struct gather *gather)
 {
     for (size_t index_in_group = 0; index_in_group < gather->evidence.registry_count;
@@ -281,7 +287,10 @@ static void adopt_readonly(struct world_router *router, const struct gather *gat
     }
 }
 
-/* Do what the verdict says about each registry that follows: restart it, or try it again. */
+/*
+ * Applies the verdict to each registry of the group: restarts, retries, recorded failures and
+ * read-only mode.
+ */
 static void apply_verdict_to_registries(struct core *core, const struct gather *gather,
                                         const struct role_verdict *verdict, struct monotime now)
 {
@@ -335,8 +344,8 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
 }
 
 /*
- * Judge again when it has lingered. During a hand-over it lingers for longer, up to the deadlines
- * of that.
+ * Schedules an evaluation for the end of the linger time. During a handover the registry lingers
+ * longer, until the handover's deadlines.
  */
 static void schedule_linger_end(struct core *core, const struct world_router *router,
                                 struct monotime now)
@@ -348,7 +357,7 @@ static void schedule_linger_end(struct core *core, const struct world_router *ro
                              monotime_earlier(core->recheck_timer.deadline, end));
 }
 
-/* `why` of a registry, for people. */
+/* Sets the registry's human-readable `reason`. */
 static void explain_run(const struct core *core, struct world_registry *registry,
                         enum run_reason reason)
 {
@@ -384,7 +393,7 @@ static void explain_run(const struct core *core, struct world_registry *registry
         snprintf(text, bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_LINGERING:
-        return; /* what was true stays so for a moment */
+        return; /* Keep the previous text for the moment. */
     case RUN_BY_ROLE:
         snprintf(text, bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
@@ -408,8 +417,7 @@ static void decide_run(struct core *core, struct world_registry *registry, struc
 }
 
 /*
- * The registry of the Active node purges uploads. After a failover that moves there by restarts,
- * later.
+ * Only the Active node's registry purges uploads. After a failover, later restarts move that duty.
  */
 static void move_purging(struct core *core, struct world_registry *registry, struct monotime now)
 {
@@ -469,7 +477,7 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
                 registry->settings.no_cache ? "without" : "with");
 }
 
-/* Virtual routers that move as one have one verdict. */
+/* Copies the leader's verdict, because routers that fail over together share it. */
 static void copy_leader_verdict(struct world_router *router)
 {
     const struct world_router *leader = router->leader;
@@ -522,7 +530,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        /* A cluster that starts serves nobody yet. */
+        /* A cluster that is starting does not serve clients yet. */
         probe_set_grace_period(
             probes, registry->settings.vip_probe,
             monotime_add(core->world.started, registry->settings.start_timeout_ns));
@@ -531,7 +539,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         probe_set_grace_period(core->world.probes, registry->settings.ready,
                                monotime_add((struct monotime){registry->status.started_ns},
                                             registry->settings.start_timeout_ns));
-        /* Without a ready probe a registry that has survived its start is ready. */
+        /* Without a ready probe, a registry that has survived its start counts as ready. */
         if (registry->status.state == REGISTRY_RUNNING &&
             !world_ready_probe(&core->world, registry))
             core->world.registries[i]->ready_pid = registry->status.pid;
@@ -541,7 +549,10 @@ static void update_probe_schedules(struct core *core, struct monotime now)
     }
 }
 
-/* regha-vrrp and regha-launcher have told what they found running, or startup_hold is over. */
+/*
+ * Whether regha-vrrp and regha-launcher have reported what they found running, or startup_hold has
+ * expired.
+ */
 static bool may_send_goals(const struct core *core, struct monotime now)
 {
     const struct monotime deadline =

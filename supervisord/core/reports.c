@@ -17,9 +17,12 @@
 #include "supervisord/core/share/shares.h"
 #include "supervisord/world/journal.h"
 
-/* Between two words about the same foreign host. */
+/* Minimum interval between log messages about the same conflicting host. */
 #define CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
-/* 3 s for regha-net to miss regha-vrrp, 9 s that a guarded address lives, and some more. */
+/*
+ * 3 s for regha-net to notice that regha-vrrp is gone, 9 s lifetime of a guarded address, and a
+ * margin.
+ */
 #define STATUS_EXPIRY_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_states[] = {
@@ -53,9 +56,12 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
     process->state = *state;
 }
 
-/* regha-vrrp. */
+/* Reports from regha-vrrp. */
 
-/* Another node is Active: what the former one answered clients says nothing of it. */
+/*
+ * Runs the client probes now, because results for the previous Active node do not apply to the new
+ * one.
+ */
 static void run_client_probes(struct core *core, const struct world_router *router,
                               struct monotime now)
 {
@@ -71,12 +77,12 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
     struct world_router *router = world_find_router(&core->world, status->name, status->family);
 
     if (!router)
-        return; /* of a router that a reload has taken away meanwhile */
+        return; /* A reload has removed the router in the meantime. */
     if (status->state == VRRP_ACTIVE)
         router->left_active_at = (struct monotime){0};
     else if (router->is_reported && router->status.state == VRRP_ACTIVE)
         router->left_active_at = now;
-    /* A regha-vrrp that was restarted tells later whether it resumes. */
+    /* A restarted regha-vrrp reports only later whether it resumes. */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
         run_client_probes(core, router, now);
@@ -94,7 +100,7 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
         transition->reason >= VRRP_REASONS)
         return;
     if (transition->at_ns <= router->last_transition_ns)
-        return; /* told again on connect */
+        return; /* A duplicate, sent again after reconnecting. */
     router->last_transition_ns = transition->at_ns;
     router->last_reason = transition->reason;
     router->previous_active_seen_ns =
@@ -121,7 +127,7 @@ static void handle_strays(struct world *world, const struct vrrp_strays *strays)
         world->stray_count++;
 }
 
-/* Where this address is counted; the one that was met longest ago makes room. */
+/* Returns the conflict entry for this address, evicting the least recently seen one if needed. */
 static struct world_conflict *find_conflict(struct world_router *router,
                                             const struct vrrp_address_conflict *host)
 {
@@ -157,7 +163,10 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
                 display_times(host->count, times));
 }
 
-/* Tell of another host at once, and of the same one again only after a while. */
+/*
+ * Records an address conflict. A new host is logged at once, the same host again only after a
+ * while.
+ */
 static void handle_conflict(struct world *world, const struct vrrp_address_conflict *host,
                             struct monotime now)
 {
@@ -168,7 +177,8 @@ static void handle_conflict(struct world *world, const struct vrrp_address_confl
         return;
     conflict = find_conflict(router, host);
     const bool is_same_host = memcmp(conflict->host.mac, host->mac, sizeof(host->mac)) == 0;
-    const bool is_duplicate = conflict->host.at_ns == host->at_ns; /* told on connect */
+    /* A duplicate, sent again after reconnecting. */
+    const bool is_duplicate = conflict->host.at_ns == host->at_ns;
     if (!is_duplicate)
         conflict->previous_ns = conflict->host.at_ns;
     conflict->host = *host;
@@ -206,7 +216,7 @@ void reports_handle_vrrp(void *owner, struct channel_message *state, struct mono
     }
 }
 
-/* regha-net. */
+/* Reports from regha-net. */
 
 static void log_kernel_change(struct world *world, const struct kernel_status *before,
                               const struct kernel_status *status, struct monotime now)
@@ -269,7 +279,7 @@ void reports_handle_net(void *owner, struct channel_message *state, struct monot
         host_watch_schedule_scan(core, now);
 }
 
-/* regha-launcher. */
+/* Reports from regha-launcher. */
 
 static enum log_level level_of(enum registry_state state)
 {
@@ -277,14 +287,17 @@ static enum log_level level_of(enum registry_state state)
                                                                  : LOG_LEVEL_INFO;
 }
 
-/* It ended, and nobody had asked for that. */
+/* Whether the registry exited without being requested to. */
 static bool has_died(const struct registry_status *before, const struct registry_status *status)
 {
     return status->cause != REGISTRY_CAUSE_ASKED &&
            status->exits[status->cause] != before->exits[status->cause];
 }
 
-/* How it ended says nothing of why it is started again, or for the first time. */
+/*
+ * Describes the reason for a state change. For a requested start or stop, the last exit is
+ * irrelevant.
+ */
 static void describe_change(const struct world_registry *registry,
                             const struct registry_status *status, char *text, size_t size_bytes)
 {
@@ -301,7 +314,7 @@ static void describe_change(const struct world_registry *registry,
         snprintf(text, size_bytes, "%s", status->detail[0] != '\0' ? status->detail : "as asked");
 }
 
-/* `registry` is as it was before. */
+/* Logs a change of state. `registry` still holds the previous status. */
 static void log_registry_change(struct world *world, const struct world_registry *registry,
                                 const struct registry_status *status, struct monotime now)
 {
@@ -325,7 +338,8 @@ static void handle_registry_status(struct core *core, const struct registry_stat
 
     if (!registry)
         return;
-    if (registry->status.name[0] != '\0') /* it may have changed while the launcher was away */
+    /* The state may have changed while the launcher was disconnected. */
+    if (registry->status.name[0] != '\0')
         log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
     registry->is_reported = true;
@@ -342,7 +356,7 @@ static void handle_capture(struct core *core, const struct registry_bundle *capt
     if (!registry || strcmp(capture->path, registry->settings.params.config) != 0)
         return;
     const int changed = facts_update(&core->facts, capture->path, fd, capture->bundle_bytes, &err);
-    core->is_dirty = true; /* one that cannot be understood counts, too */
+    core->is_dirty = true; /* An invalid configuration also affects the verdict. */
     if (changed < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, capture->name, "",
                                             ""};
@@ -372,9 +386,9 @@ void reports_handle_launcher(void *owner, struct channel_message *state, struct 
         handle_capture(core, state->value, state->fd, now);
 }
 
-/* Probes. */
+/* Probe results. */
 
-/* The failovers that this registry ends. */
+/* Ends the failover measurements of router `name`, and records them if `is_measurable`. */
 static void end_failovers(struct core *core, const char *name, struct monotime ready,
                           bool is_measurable)
 {
@@ -389,7 +403,7 @@ static void end_failovers(struct core *core, const char *name, struct monotime r
     }
 }
 
-/* The first success after a start: how long it took, and how long the failover. */
+/* On the first probe success after a start, records the startup and failover times. */
 static void record_ready(struct core *core, struct world_registry *registry,
                          const struct probe_state *state)
 {
@@ -398,8 +412,8 @@ static void record_ready(struct core *core, struct world_registry *registry,
         state->started.ns < registry->status.started_ns)
         return;
     /*
-     * When a registry became ready that ran before the failover, or before this reghad, is not
-     * known.
+     * The time to readiness is unknown for a registry that ran before the failover or before this
+     * reghad.
      */
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
                                registry->status.started_ns >= core->world.started.ns;
@@ -411,7 +425,10 @@ static void record_ready(struct core *core, struct world_registry *registry,
     end_failovers(core, registry->settings.follows, state->ended, is_measurable);
 }
 
-/* Find the former health in the journal; "": it was not told, or too long ago. */
+/*
+ * Looks up the probe's previous health in the journal; empty if it was not logged or has been
+ * evicted.
+ */
 static void find_previous_health(const struct world *world, const char *probe, char *to,
                                  size_t size_bytes)
 {
@@ -436,7 +453,10 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
     for (size_t i = 0; i < core->world.registry_count; i++)
         record_ready(core, core->world.registries[i], state);
     store_watch_handle_result(core, state, now);
-    /* Its health does not change, so nothing else would tell. A store need not be MinIO. */
+    /*
+     * Log a persistently inconclusive probe, because its health never changes. Unexpected content
+     * is exempt, because the storage need not be MinIO.
+     */
     const bool is_inconclusive = state->misconfigured_streak > 0 &&
                                  state->misconfigured_streak == state->params.fall &&
                                  state->reason != PROBE_REASON_CONTENT;
@@ -468,7 +488,7 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");
-    /* An Active may be resumed; one that comes back says what it is. */
+    /* A restarted regha-vrrp may resume as Active; the state is undecided until it reports. */
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_VRRP; i++)
         if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
             core->world.routers[i]->is_decided = false;
@@ -481,8 +501,8 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
 }
 
 /*
- * regha-vrrp has been away for so long that its addresses have expired. Another node may hold them,
- * so the registries that follow must end here.
+ * Once regha-vrrp has been gone long enough for its addresses to expire, another node may have
+ * them, so the registries that follow must stop here.
  */
 void reports_expire(struct core *core, struct monotime now)
 {

@@ -35,7 +35,7 @@ static bool has_peer(const struct vrrp_params *params, const struct address *add
     return false;
 }
 
-/* Returns whether it told where its adverts of this family come from, and there was room for all. */
+/* Returns whether the node has reported sources of this family and all of them fit. */
 static bool add_sources(struct vrrp_params *params, const struct peer_status *status)
 {
     bool is_reported = false, all_fit = true;
@@ -53,7 +53,10 @@ static bool add_sources(struct vrrp_params *params, const struct peer_status *st
 
 void sources_update_peers(const struct world *world, struct vrrp_params *params)
 {
-    /* Over IPv6 another transport is another source: a node that has not changed yet is heard, too. */
+    /*
+     * With IPv6, changing the transport changes the source, and a node that has not switched yet
+     * must still be accepted.
+     */
     const bool adds_reported = params->accept_any_source || params->family == AF_INET6;
     bool are_all_known = true;
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sources - where the nodes' adverts come from, by their own word.
+ * sources - the source addresses of the nodes' adverts, as reported by the nodes themselves.
  *
- * For virtual routers in networks of which the configuration does not name the nodes' addresses.
+ * This is needed for virtual routers in networks where the configuration does not list the nodes'
+ * addresses.
  */
 #ifndef SUPERVISORD_SOURCES_H
 #define SUPERVISORD_SOURCES_H
@@ -10,14 +11,15 @@
 #include "supervisord/world/world.h"
 
 /*
- * Add all sources of this node, or none: a node that knows all sources of all others hears adverts
- * from nowhere else.
+ * Adds either all of this node's sources or none, because a node that has all sources of all others
+ * accepts adverts only from those.
  */
 void sources_collect(const struct world *world, struct peer_status *status);
 
 /*
- * If `params` hears anybody: now only those that the other nodes name, if each of them is heard and
- * has named some. Over IPv6 those are heard besides the ones of the configuration.
+ * Restricts a router that accepts adverts from any sender to the sources that the other nodes
+ * report, provided that all of them are reachable and have reported some. For IPv6, the reported
+ * sources are accepted in addition to the configured ones.
  */
 void sources_update_peers(const struct world *world, struct vrrp_params *params);
 

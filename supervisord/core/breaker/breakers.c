@@ -14,14 +14,12 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world.h"
 
-/*
- * what happened to a storage peer, with its evidence, for the journal.
- */
+/* Writes journal entries about a storage peer's breaker, with the evidence. */
 
 struct breaker_log {
     size_t peer_index;
     enum breaker_state previous_state;
-    enum breaker_reason *logged_reason; /* why it is not cut off, as told last */
+    enum breaker_reason *logged_reason; /* The last logged reason for not opening the breaker. */
 };
 
 static long long ms_since(struct monotime since, struct monotime now)
@@ -76,7 +74,7 @@ static void log_state_change(struct world *world, const struct breaker_log *chan
                     breaker_reason_name(peer->verdict.reason));
 }
 
-/* That it stays as it is, if it has been silent for long, is worth a line as well. */
+/* Logs that the breaker stays closed although the peer has been silent for a long time. */
 static void log_not_opened(struct world *world, const struct breaker_evidence *evidence,
                            const struct breaker_log *change, struct monotime now)
 {
@@ -93,7 +91,7 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *e
 
     if (reason == BREAKER_REASON_NONE)
         *change->logged_reason = BREAKER_REASON_NONE;
-    /* Once for each silence: the reason may change with every probe. */
+    /* Log once per period of silence, because the reason may change with every probe. */
     if (!messages[reason] || *change->logged_reason != BREAKER_REASON_NONE ||
         monotime_since(peer->unanswered_since, now) < evidence->params.answer_timeout_ns)
         return;
@@ -101,7 +99,10 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *e
     journal_add(world, now, &entry, "%s", messages[reason]);
 }
 
-/* After the world's view of the peer is that of the last judgement, of this evidence. */
+/*
+ * Logs any change of one peer. Call after the world's view has been updated from the evaluation of
+ * `evidence`.
+ */
 static void breaker_log_peer(struct world *world, const struct breaker_evidence *evidence,
                              const struct breaker_log *change, struct monotime now)
 {
@@ -121,25 +122,27 @@ static void breaker_log_peer(struct world *world, const struct breaker_evidence 
 #define SUSPECT_INTERVAL_NS (100 * NS_PER_MS)
 #define SECOND_ATTEMPT_NS   (75 * NS_PER_MS)
 #define SLOW_INTERVAL_NS    (500 * NS_PER_MS)
-/* A peer that has not answered for longer is asked each SLOW_NS only. */
+/* A peer that has not answered for longer than this is probed only every SLOW_INTERVAL_NS. */
 #define FAST_PROBING_NS (5 * NS_PER_S)
-/* Four goals in KERNEL_BREAKER_LIFE_NS. */
+/* Repeat the goal four times per lifetime of the kernel rules. */
 #define GOAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
 /*
- * A peer that the former reghad had cut off stays so for this long, unless another one is opened.
+ * Delay of the first goal. A peer cut off by the previous reghad stays cut off this long, unless
+ * another breaker opens.
  */
 #define FIRST_GOAL_NS KERNEL_BREAKER_LIFETIME_NS
-/* Reads of a store may wait 38 s for a silent peer; this is that and a reserve. */
+/* Storage reads may wait 38 s for a silent peer; this adds a margin. */
 #define IN_DOUBT_NS (60 * NS_PER_S)
 
 struct breakers_peer {
     struct breaker_probe probe;
     enum breaker_host host;
     struct monotime missed_at;
-    struct monotime last_recorded_reply; /* the answer that was looked at last */
+    /* Time of the last reply whose response time was recorded. */
+    struct monotime last_recorded_reply;
     struct breaker_timeout response_times;
-    struct monotime
-        suspect_since; /* when it began to be, or changed its state meanwhile; 0: it is not */
+    /* When the peer became suspect or last changed state while suspect; 0 if it is not suspect. */
+    struct monotime suspect_since;
     enum breaker_reason logged_reason;
 };
 
@@ -149,9 +152,9 @@ struct breakers {
     size_t count;
     struct breakers_peer *peers[BREAKER_PEERS];
     struct loop_timer timer;
-    struct monotime goal_sent_at; /* the last goal; 0: none yet */
+    struct monotime goal_sent_at; /* When the last goal was sent; 0 if none was sent yet. */
     bool goal_pending;
-    unsigned read_quorum; /* as MinIO said last */
+    unsigned read_quorum; /* As last reported by MinIO. */
 };
 
 _Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
@@ -159,7 +162,7 @@ _Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
                "all peers of the settings are watched and can be cut off");
 _Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
-/* Soon, but after all that has come in by now. */
+/* Schedules an evaluation after all events that have already arrived. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)
 {
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, now);
@@ -170,9 +173,9 @@ static void handle_response(void *owner, struct monotime now)
     schedule_evaluation(owner, now);
 }
 
-/* Evidence. */
+/* Collecting evidence. */
 
-/* MinIO tells it in the answer to a cluster health probe; the greatest one counts. */
+/* Returns the highest read quorum that MinIO has reported to a cluster health probe. */
 static unsigned read_quorum(struct breakers *breakers)
 {
     const struct probe_set *probes = breakers->core->world.probes;
@@ -188,7 +191,10 @@ static unsigned read_quorum(struct breakers *breakers)
     return breakers->read_quorum;
 }
 
-/* An answer that was late because the peer was cut off does not show that the store is busy. */
+/*
+ * Records a new response time. A reply that was late because the peer was cut off does not indicate
+ * a busy storage, and is ignored.
+ */
 static void record_response_time(struct breakers_peer *peer,
                                  const struct breaker_peer_state *peer_state, struct monotime now)
 {
@@ -245,7 +251,7 @@ static void gather_evidence(struct breakers *breakers, struct breaker_evidence *
     }
 }
 
-/* Asking. */
+/* Probing. */
 
 static int64_t interval_ns(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
                            size_t i, struct monotime now)
@@ -272,7 +278,7 @@ static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_
            monotime_reached(monotime_add(last_attempt, interval_ns(peer, verdict, i, now)), now);
 }
 
-/* Failures from before a peer was cut off, or let go, say nothing about it now: count anew. */
+/* Whether to restart probing after a state change, because earlier failures no longer count. */
 static bool should_restart_probe(const struct breakers_peer *peer,
                                  const struct breaker_verdict *verdict, size_t i)
 {
@@ -292,9 +298,9 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
     }
 }
 
-/* The view, for `show` and metrics. */
+/* The view for `show` commands and metrics. */
 
-/* Returns whether the peer became silent, refusing, well, cut off, or let go. */
+/* Returns whether the peer's state changed: silent, refusing, healthy, cut off or released. */
 static bool update_view(struct breakers *breakers, const struct breaker_verdict *verdict, size_t i,
                         struct monotime now)
 {
@@ -344,16 +350,16 @@ static void update_views(struct breakers *breakers, const struct breaker_evidenc
         breaker_log_peer(&breakers->core->world, evidence,
                          &(struct breaker_log){i, before, &breakers->peers[i]->logged_reason}, now);
     }
+    /* Probe the storage now, because its set of peers has changed. */
     if (has_changed)
-        store_watch_probe_now(breakers->core,
-                              now); /* not when it is due: the store is another one now */
+        store_watch_probe_now(breakers->core, now);
     if (has_changed || view->in_doubt != is_in_doubt(breakers, now)) {
         view->in_doubt = is_in_doubt(breakers, now);
         breakers->core->is_dirty = true;
     }
 }
 
-/* The kernel. */
+/* Goals for regha-net. */
 
 static bool is_goal_due(const struct breakers *breakers, size_t open_count, struct monotime now)
 {
@@ -397,7 +403,8 @@ static void evaluate(struct breakers *breakers, struct monotime now)
     const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &evidence, now);
     for (size_t i = 0; i < breakers->count; i++)
         breakers->goal_pending |= verdict.peers[i].has_changed;
-    send_goal(breakers, verdict.open_count, now); /* first: it is what others wait for */
+    /* Send first, because stalled reads are waiting for it. */
+    send_goal(breakers, verdict.open_count, now);
     update_views(breakers, &evidence, &verdict, now);
     probe_peers(breakers, &verdict, now);
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_check);
@@ -408,7 +415,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     evaluate(timer->owner, now);
 }
 
-/* Peers come and go with the settings. */
+/* Adding and removing peers when the settings change. */
 
 static struct breakers_peer *peer_new(struct breakers *breakers,
                                       const struct settings_breaker_peer *configured)
@@ -444,7 +451,7 @@ static size_t find_peer(struct breakers_peer *const *peers, size_t count,
     return BREAKER_PEERS;
 }
 
-/* Those that stay are taken out of `old`. */
+/* Builds the new peer list. Peers that remain are removed from `old`. */
 static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old, size_t old_count)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
@@ -457,7 +464,7 @@ static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old,
             position < BREAKER_PEERS ? old[position] : peer_new(breakers, &settings->watch[i]);
 
         if (!peer)
-            continue; /* without memory it is not watched */
+            continue; /* Out of memory: the peer is not monitored. */
         if (position < BREAKER_PEERS)
             old[position] = NULL;
         old_index[breakers->count] = position;
@@ -497,8 +504,9 @@ static void rebuild_view(struct breakers *breakers)
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
         set_node_name(core->world.settings, peer);
+        /* No heartbeats will be reported for this host any more. */
         if (peer->node[0] == '\0')
-            forget_host(breakers->peers[i]); /* nobody speaks of it any more */
+            forget_host(breakers->peers[i]);
     }
     view->is_off = core->key_count == 0 || core->world.settings->breaker.max_open == 0;
     snprintf(view->off_reason, sizeof(view->off_reason), "%s",
@@ -578,7 +586,7 @@ void breakers_handle_channel(struct core *core, enum world_process_kind kind, bo
         schedule_evaluation(breakers, now);
     }
     for (size_t i = 0; i < breakers->count && kind == WORLD_VRRP && !connected; i++)
-        forget_host(breakers->peers[i]); /* nobody listens */
+        forget_host(breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
 }
 
 int breakers_new(struct core *core, struct err *err)

@@ -6,7 +6,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* MinIO answers it without looking at a drive; any other server says something, too. */
+/*
+ * MinIO answers this request without touching a drive, and any other server also sends some reply.
+ */
 static const char health_request[] = "GET /minio/health/live HTTP/1.0\r\n\r\n";
 
 static void close_attempt(struct breaker_probe_attempt *attempt)
@@ -25,7 +27,7 @@ static void close_all_attempts(struct breaker_probe *probe)
         close_attempt(&probe->attempts[i]);
 }
 
-/* Nothing is open any more; what was asked before this one needs no answer now. */
+/* Closes all pending attempts, which no longer need a reply. */
 static void reset_pending(struct breaker_probe *probe)
 {
     probe->results.unanswered_since = probe->results.second_attempt_at =
@@ -58,13 +60,19 @@ static void record_refusal(struct breaker_probe_attempt *attempt, struct monotim
     probe->on_response(probe->owner, now);
 }
 
-/* Only the host itself can reset; what a router or our own kernel says of it is no answer. */
+/*
+ * Whether the error is a reset from the peer host itself. Errors from a router or our own kernel
+ * are not a response.
+ */
 static bool is_reset_by_peer(int error)
 {
     return error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
 }
 
-/* No port is free, or no memory: nothing was asked, and the peer is not to blame. */
+/*
+ * Whether the error is local, such as no free port or no memory. Nothing was sent then, so it does
+ * not count against the peer.
+ */
 static bool is_local_error(int error)
 {
     return error == EADDRNOTAVAIL || error == EADDRINUSE || error == ENOBUFS || error == ENOMEM ||
@@ -86,7 +94,7 @@ static void send_request(struct breaker_probe_attempt *attempt, struct monotime 
     attempt->is_connected = true;
     if (probe->results.connected_at.ns == 0)
         probe->results.connected_at = now;
-    /* So short a text fits into an empty buffer as a whole. */
+    /* The request is short enough to fit into an empty socket buffer. */
     if (send(attempt->io.fd, health_request, strlen(health_request), MSG_NOSIGNAL | MSG_DONTWAIT) <
         0) {
         handle_error(attempt, errno, now);
@@ -135,8 +143,8 @@ static socklen_t socket_address(const struct breaker_probe *probe, struct sockad
 }
 
 /*
- * The first one that nobody answered goes on, for it has all the time an answer may take; of the
- * others the oldest makes room.
+ * Returns a free slot, evicting the oldest attempt if needed. The first unanswered attempt is kept,
+ * so that it gets the full reply timeout.
  */
 static struct breaker_probe_attempt *take_free_slot(struct breaker_probe *probe)
 {
@@ -152,12 +160,12 @@ static struct breaker_probe_attempt *take_free_slot(struct breaker_probe *probe)
             oldest = attempt;
     }
     if (!oldest)
-        oldest = &probe->attempts[0]; /* all began in one instant */
+        oldest = &probe->attempts[0]; /* All attempts started at the same instant. */
     close_attempt(oldest);
     return oldest;
 }
 
-/* A host without a route to it is not asked; that counts as asked in vain. */
+/* Counts an attempt as unanswered, even if there is no route to the host. */
 static void count_attempt(struct breaker_probe *probe, struct monotime now)
 {
     probe->last_attempt_at = now;
@@ -176,7 +184,7 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
     const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
-        return; /* without a descriptor nothing was asked: that is our trouble, not the peer's */
+        return; /* A local error: nothing was sent, so it does not count against the peer. */
     attempt->io =
         (struct loop_io){.name = "breaker", .fd = fd, .handle = handle_io, .owner = attempt};
     attempt->started_at = now;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * breaker_ask - fresh connections to one storage peer, and whether anything comes back.
+ * breaker/probe - probes one storage peer with new connections to see whether it responds at all.
  *
- * Each question is a connection of its own: the one that is made is told from the one that is
- * answered. Any byte, an end, or a reset is an answer; what a store says does not matter here. The
- * questions pass the rules that cut the peer off, for those let reghad's user through. Never waits.
+ * Each attempt uses its own connection, so that connecting and replying can be distinguished. Any
+ * byte, EOF or reset counts as a response; the content does not matter. The attempts bypass the
+ * rules that cut the peer off, because those rules exempt reghad's user. Never blocks.
  */
 #ifndef SUPERVISORD_CORE_BREAKER_PROBE_H
 #define SUPERVISORD_CORE_BREAKER_PROBE_H
@@ -12,23 +12,24 @@
 #include "base/loop.h"
 #include "base/net/address.h"
 
-#define BREAKER_PROBE_MAX 8 /* connections at a time; one more ends the second oldest */
+/* Maximum concurrent connections; a further one replaces the second oldest. */
+#define BREAKER_PROBE_MAX 8
 
 struct breaker_probe;
 
 struct breaker_probe_attempt {
-    struct loop_io io; /* fd -1: free */
+    struct loop_io io; /* An fd of -1 marks a free slot. */
     struct breaker_probe *probe;
     struct monotime started_at;
     bool is_connected;
 };
 
-/* See struct breaker_peer of breaker.h; instants are 0 for never. */
+/* Probe results; see struct breaker_peer for the fields. A timestamp of 0 means never. */
 struct breaker_probe_results {
     struct monotime unanswered_since, second_attempt_at, connected_at;
     unsigned attempt_count;
     struct monotime answered_probe_start, answered_at;
-    int64_t response_ns; /* from the first question without answer to that one */
+    int64_t response_ns; /* Time from the first unanswered attempt to the reply. */
     struct monotime refused_probe_start, refused_at;
 };
 
@@ -36,21 +37,22 @@ struct breaker_probe {
     struct loop *loop;
     struct address address;
     uint16_t port;
-    void (*on_response)(void *owner, struct monotime now); /* it answered, or refused */
+    /* Called when the peer replies or refuses. */
+    void (*on_response)(void *owner, struct monotime now);
     void *owner;
     struct breaker_probe_results results;
-    struct monotime last_attempt_at; /* the newest one; 0: none yet */
+    struct monotime last_attempt_at; /* Start of the latest attempt; 0 if there was none yet. */
     struct breaker_probe_attempt attempts[BREAKER_PROBE_MAX];
 };
 
-/* All but the tries is set by the caller. It must not move from here on. */
+/* The caller sets all fields except `attempts` first. The struct must not move afterwards. */
 void breaker_probe_init(struct breaker_probe *probe);
 void breaker_probe_fini(struct breaker_probe *probe);
 
-/* One more connection. */
+/* Starts another connection attempt. */
 void breaker_probe_start(struct breaker_probe *probe, struct monotime now);
 
-/* Forget those on their way, and begin anew. */
+/* Abandons the pending attempts and starts a new one. */
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now);
 
 #endif

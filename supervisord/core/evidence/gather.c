@@ -11,13 +11,13 @@
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
 
-/* A storage node that falls silent may stall reads for 18 to 38 s; this is that and a reserve. */
+/* A storage node that falls silent may stall reads for 18 to 38 s; this adds a margin. */
 #define STALL_NS (60 * NS_PER_S)
 
-/* A registry that serves for so long again has not failed here any more. */
+/* A registry counts as recovered after serving for this long. */
 #define RECOVERED_NS (5 * NS_PER_S)
 
-/* The nodes need so long to agree on the former configuration. */
+/* Time that the nodes need to agree on a rollback. */
 #define ROLLBACK_NS (3 * NS_PER_S)
 
 #define GATEWAY_PROBE "gateway"
@@ -29,7 +29,7 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
                    (int)ROLE_MODE_MAINTENANCE == OPERATOR_MAINTENANCE,
                "what people say means the same in both");
 
-/* Find nodes whose success contradicts a failure here, and since when they do. */
+/* Finds the nodes whose success contradicts our failure, and records since when they do. */
 static void add_peer_successes(struct role_shared_probe *shared, const struct world *world,
                                const char *probe, struct monotime now)
 {
@@ -71,7 +71,10 @@ static struct role_shared_probe shared_of(const struct core *core, const struct 
     return shared;
 }
 
-/* Not only started once more: it has served for some time without a failure, by its ready probe. */
+/*
+ * Whether the registry has passed its ready probe without failure for some time, rather than merely
+ * restarted.
+ */
 static bool is_healthy(const struct world *world, const struct world_registry *registry,
                        struct monotime now)
 {
@@ -84,7 +87,10 @@ static bool is_healthy(const struct world *world, const struct world_registry *r
            (!ready || monotime_since(ready->health_changed_at, now) >= RECOVERED_NS);
 }
 
-/* With a new configuration that does not serve it is the former one that comes first. */
+/*
+ * Returns the start timeout, extended during a bundle trial so that a rollback happens before a
+ * failover.
+ */
 static int64_t start_timeout_of(const struct world_registry *registry)
 {
     const uint8_t trial = registry->bundle.trial.state;
@@ -131,7 +137,9 @@ static int registry_index_of(const struct gather *gather, const char *probe)
     return ROLE_NO_REGISTRY;
 }
 
-/* The probe of the store behind it is disabled here: the results of other nodes count instead. */
+/*
+ * Uses the other nodes' results for the underlying storage probe, which is disabled on this node.
+ */
 static void use_peer_results(const struct core *core, const struct probe_state *state,
                              struct monotime now, struct role_store_backend *backend)
 {
@@ -142,7 +150,7 @@ static void use_peer_results(const struct core *core, const struct probe_state *
     backend->changed = backend->success_started = shared.contradicted_since;
 }
 
-/* The store that the probe's target reads from may be to blame. */
+/* Whether the storage behind the probe's target may have caused the failure. */
 static bool is_storage_in_doubt(const struct core *core, const struct probe_state *state,
                                 struct monotime now)
 {
@@ -219,8 +227,9 @@ static void add_store(struct gather *gather, const char *name, unsigned uses,
 }
 
 /*
- * The probe of a bucket is DOWN as soon as writes fail. If it knows how reads are, they count as a
- * store of their own. A full store turns no registry read-only, for that would refuse deletions, too.
+ * Adds a storage probe to the evidence. A bucket probe is DOWN as soon as writes fail, so if its
+ * read state is known, reads get a separate entry. A full storage does not make registries
+ * read-only, because that would also block deletions.
  */
 static void gather_store(const struct core *core, struct gather *gather,
                          const struct probe_state *state, struct monotime now)
@@ -255,7 +264,7 @@ static void gather_stores(const struct core *core, struct gather *gather, struct
     }
 }
 
-/* Take from a node's news how the registries that follow are there. */
+/* Extracts the states of the group's registries from a node's status. */
 static void gather_peer_status(const struct core *core, const struct gather *gather,
                                const struct world_node *node, struct monotime now,
                                struct role_peer *peer)
@@ -278,8 +287,8 @@ static void gather_peer_status(const struct core *core, const struct gather *gat
 }
 
 /*
- * A storage peer is silent or being cut off, as the breaker knows. Nearly every node carries a
- * storage peer, so a node that has just fallen silent counts, too.
+ * Whether the breaker sees a storage peer as silent or cut off. A node that has just fallen silent
+ * counts too, because nearly every node hosts a storage peer.
  */
 static bool is_store_silent(const struct world *world, struct monotime now)
 {
@@ -294,7 +303,7 @@ static bool is_store_silent(const struct world *world, struct monotime now)
     return silent;
 }
 
-/* The node is Active: its frames say so, or its adverts, where no frames come. */
+/* Whether the node is Active, according to its heartbeats or, failing those, its adverts. */
 static bool holds_address(const struct world_router *router, const struct world_node *node)
 {
     const struct vrrp_status *status = &router->status;
@@ -336,7 +345,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
     evidence->is_alone = silent > 0 && gather->reachable_count == 0;
 }
 
-/* Nodes that may hold addresses and have a higher priority than this one. */
+/* Counts the non-witness nodes with a higher priority than this one. */
 static size_t count_higher_priority(const struct settings *settings,
                                     const struct settings_router *router)
 {
@@ -362,8 +371,8 @@ static struct role_policy policy_of(const struct settings_policy *policy)
 }
 
 /*
- * Virtual routers that move as one are judged as one: a probe that any of them requires counts for
- * all, and so does a keepalived that holds the VRID of any.
+ * Routers that fail over together are evaluated as one: a probe required by any of them counts for
+ * all, and so does a keepalived that uses any of their VRIDs.
  */
 static void gather_members(const struct core *core, const struct world_router *router,
                            struct gather *gather, struct monotime now)
@@ -409,7 +418,7 @@ void gather_evidence(const struct core *core, const struct world_router *router,
     gather_members(core, router, ret_gather, now);
     gather_stores(core, ret_gather, now);
     gather_peers(core, router, now, ret_gather);
-    /* Adverts of another Active are heard: this node is not alone. */
+    /* This node is not alone if it receives adverts from another Active node. */
     ret_gather->evidence.is_alone &=
         router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
 }
@@ -428,7 +437,7 @@ const char *gather_cause_name(const struct gather *gather, const struct role_ver
     return gather->registries[cause_index]->settings.params.name;
 }
 
-/* In words. */
+/* A bounded text buffer for describing the evidence. */
 
 struct text_buffer {
     char *text;

@@ -1,33 +1,36 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gather - collects what is known of one virtual router for policy/role, and describes it in words.
+ * evidence/gather - collects the evidence for one virtual router for policy/role, and describes it
+ * as text.
  *
- * Reads the core and changes nothing. Clocks of two nodes have nothing to do with each other, so a
- * success that another node reports is dated by when the serial of its news was first heard here.
+ * It only reads the core. Because the nodes' clocks are unrelated, a success reported by another
+ * node is dated from when the serial of that status was first received here.
  */
 #ifndef SUPERVISORD_CORE_EVIDENCE_GATHER_H
 #define SUPERVISORD_CORE_EVIDENCE_GATHER_H
 
 #include "supervisord/core/state/state.h"
 
-/* The evidence of one router, and what each part of it is called. */
+/* The evidence for one router, with the names of its parts. */
 struct gather {
     struct role_evidence evidence;
-    struct world_registry *registries[ROLE_REGISTRIES]; /* of each service */
+    struct world_registry *registries[ROLE_REGISTRIES]; /* Parallel to evidence.registries. */
     const char *requirements[ROLE_REQUIREMENTS];
     const char *stores[ROLE_STORES];
-    size_t node_count, reachable_count; /* others, and those that are heard */
+    /* Number of other nodes, and how many of them are reachable. */
+    size_t node_count, reachable_count;
 };
 
-/* `router` is one that leads; the evidence is that of all that move with it. */
+/* Collects the evidence for all routers in the group of `router`, which must be a leader. */
 void gather_evidence(const struct core *core, const struct world_router *router,
                      struct monotime now, struct gather *ret_gather);
 
-/* The object that decided, in words; "" if none did. */
+/* Returns the name of the probe or registry that caused the verdict; empty if there is none. */
 const char *gather_cause_name(const struct gather *gather, const struct role_verdict *verdict);
 
 /*
- * Describe the evidence: probes that are not UP and for how long, registries, nodes that are heard.
+ * Describes the evidence: probes that are not UP and for how long, registry states and reachable
+ * nodes.
  */
 void gather_describe(const struct gather *gather, struct monotime now, char *text,
                      size_t size_bytes);

@@ -22,7 +22,10 @@ void store_watch_open(struct core *core)
                          (struct probe_key_source){.owner = &core->facts, .find = find_keys});
 }
 
-/* The virtual address, too, as clients see it: what one node finds the others confirm at once. */
+/*
+ * Includes the client probes of the virtual address, so that the other nodes confirm a finding at
+ * once.
+ */
 static bool is_shared(const struct probe_state *state)
 {
     return state->params.scope == PROBE_SCOPE_SHARED;
@@ -62,7 +65,10 @@ void store_watch_handle_peer_status(struct core *core, const struct peer_status 
     }
 }
 
-/* The first failure, or success, of a probe that asks a part of the store, or depends on it. */
+/*
+ * Reacts to the first failure or success of a probe that tests a part of the storage or depends on
+ * it.
+ */
 void store_watch_handle_result(struct core *core, const struct probe_state *state,
                                struct monotime now)
 {
@@ -74,7 +80,7 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
         store_watch_probe_now(core, now);
 }
 
-/* A bucket that fails is asked more often, for registries that were told so shall hear of its cure. */
+/* A failing bucket is probed more often, so that the affected registries recover promptly. */
 static bool is_due(const struct probe_state *state, struct monotime now)
 {
     return state->health == PROBE_DOWN && state->params.type == PROBE_TYPE_S3 &&

@@ -13,14 +13,15 @@
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
 
-/* A collector reports several times a second, unless it hangs in a mount. */
+/* A collector reports several times per second, unless it is stuck in a mount. */
 #define COLLECTOR_TIMEOUT_NS (5 * NS_PER_MINUTE)
 
 struct gc_coordinator {
     struct core *core;
     struct gc_gate *gate;
-    struct loop_io io;          /* to the collector; fd -1: none runs */
-    struct gc_order base_order; /* at its start */
+    struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
+    /* Template for all orders, filled in at the start of the collection. */
+    struct gc_order base_order;
     struct gc_round_client round_client;
     struct monotime last_seen;
     bool is_stopped;
@@ -47,7 +48,7 @@ static void disconnect_collector(struct gc_coordinator *coordinator)
     coordinator->io.fd = -1;
 }
 
-/* `why` counts if the collector has not told its result. */
+/* Ends the collection. `reason` is used if the collector has not reported a result. */
 static void finish_collection(struct gc_coordinator *coordinator, const char *reason,
                               struct monotime now)
 {
@@ -77,7 +78,7 @@ static void handle_report(struct gc_coordinator *coordinator, const struct gc_re
     struct world_registry *registry = world_find_registry(world, coordinator->base_order.registry);
 
     if (!registry)
-        return; /* its next order is refused */
+        return; /* The collector's next order will be refused. */
     const bool has_marked =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
@@ -111,7 +112,7 @@ static void reply_to_collector(void *owner, const char *refusal)
     snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
     coordinator->last_seen = monotime_now();
     (void)gc_message_send(coordinator->io.fd, &gc_message_answer,
-                          &reply); /* without one it gives up */
+                          &reply); /* If the reply is lost, the collector gives up. */
 }
 
 static void handle_order(struct gc_coordinator *coordinator, const struct gc_order *received,
@@ -187,7 +188,8 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
-    struct gc_order order = {.readonly = job.readonly || job.dry_run}; /* neither needs a drain */
+    /* Neither mode needs to drain the registry. */
+    struct gc_order order = {.readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_order(&core->world, registry, &order);
     int r = gc_precondition_check(core, &order, err);
@@ -227,7 +229,10 @@ void gc_coordinator_stop(struct core *core)
     core->gc_coordinator->is_stopped = true;
 }
 
-/* The times follow from the clock alone, so all nodes know the same ones, also after a restart. */
+/*
+ * Returns the next scheduled time. It depends only on the clock, so all nodes compute the same
+ * times, even after a restart.
+ */
 static int64_t next_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 {
     if (settings->every_ns == 0)
@@ -235,7 +240,7 @@ static int64_t next_time_ns(const struct settings_gc *settings, int64_t wall_ns)
     return wall_ns - (wall_ns - settings->offset_ns) % settings->every_ns + settings->every_ns;
 }
 
-/* A collection that is due waits on the Active node until nothing there speaks against it. */
+/* Starts a due collection on the Active node, or postpones it until the preconditions are met. */
 static void run_schedule(struct core *core, struct world_registry *registry, struct monotime now)
 {
     struct world *world = &core->world;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_lead - has a collector started on this node, by command or schedule, and serves it.
+ * gc/coordinator - has a collector started on this node, by command or schedule, and serves it.
  *
- * The collector decides everything (gc/gc_run.h). Its reports go into the world, and its orders to
+ * The collector decides everything (gc/run.h). Its reports go into the world, and its orders to
  * all nodes, with the bundle and the list of nodes of its start, so that a change of those ends it.
  */
 #ifndef SUPERVISORD_CORE_GC_COORDINATOR_H
@@ -18,9 +18,9 @@ struct gc_coordinator_offenders {
     struct gc_offender first[GC_LEAD_OFFENDERS_KEPT];
 };
 
-/* Also makes this node's gc_gate, so before the first goal is sent. */
+/* Also creates this node's gc_gate, so call it before the first goal is sent. */
 int gc_coordinator_new(struct core *core, struct err *err);
-void gc_coordinator_free(struct core *core); /* before the requests are freed */
+void gc_coordinator_free(struct core *core); /* Call before the requests module is freed. */
 
 /* `job` has `settings` and the options. Returns 0, or a negative errno and the reason. */
 int gc_coordinator_start(struct core *core, struct world_registry *registry, struct gc_job job,
@@ -30,10 +30,13 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
 const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
                                                                 const char *registry);
 
-/* Refuse the collector's next order, unless that opens the nodes. */
+/*
+ * Aborts the collection by refusing the collector's next order, unless that order resumes the
+ * nodes.
+ */
 void gc_coordinator_stop(struct core *core);
 
-/* Each second: the schedule. */
+/* Call every second to run the schedule. */
 void gc_coordinator_tick(struct core *core, struct monotime now);
 
 #endif

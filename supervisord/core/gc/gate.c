@@ -12,9 +12,13 @@
 #include "supervisord/world/ready.h"
 
 #define STEP_NS (10 * NS_PER_MS)
-/* A registry that ends drops connections whose first request it has not read yet. */
-#define FIRST_REQUEST_NS  (100 * NS_PER_MS)
-#define RESUME_TIMEOUT_NS (2 * NS_PER_S) /* at most, for its ready probe may be held, too */
+/*
+ * Delay before stopping, because a registry that exits drops connections whose first request it has
+ * not read yet.
+ */
+#define FIRST_REQUEST_NS (100 * NS_PER_MS)
+/* Upper limit, because the ready probe's connections may be held too. */
+#define RESUME_TIMEOUT_NS (2 * NS_PER_S)
 
 enum state { GATE_RUNNING, GATE_HOLDING, GATE_STOPPING, GATE_PAUSED, GATE_RESUMING };
 
@@ -22,13 +26,16 @@ struct gc_gate {
     struct core *core;
     enum state state;
     struct monotime since;
-    struct gc_order order;        /* that closed it */
-    bool is_restored;             /* from the note: this reghad has not seen the registry end */
-    uint64_t resumed_token;       /* the token of the last OPEN, which may overtake its CLOSE */
-    struct monotime held_at;      /* when regha-net confirmed; 0: not yet */
-    uint32_t read_serial;         /* 0: not asked for yet */
-    uint32_t exits;               /* of the registry before the close */
-    struct gc_gate_client client; /* answer NULL: nobody waits */
+    struct gc_order order; /* The order that started the pause. */
+    /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
+    bool is_restored;
+    /* Token of the last resume order, which may arrive before its pause order. */
+    uint64_t resumed_token;
+    struct monotime held_at; /* When regha-net confirmed the hold; 0 until then. */
+    uint32_t read_serial;    /* Serial of the query to the launcher; 0 if none was sent yet. */
+    uint32_t exits;          /* The registry's exit count before the pause. */
+    /* The client that waits for a reply; its `reply` is NULL if there is none. */
+    struct gc_gate_client client;
     struct gc_marker marker;
     struct loop_timer timer;
 };
@@ -112,8 +119,8 @@ static void step_holding(struct gc_gate *gate, struct monotime now)
 }
 
 /*
- * A status may be older than a start that is on its way. The launcher takes goals in order, so one
- * that answers a question sent behind our goal is not.
+ * Waits until the registry cannot write. A status may predate a start that is in flight. The
+ * launcher handles goals in order, so a status that answers a query sent after our goal is current.
  */
 static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
                           struct monotime now)
@@ -141,7 +148,7 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
     reply_to_client(gate, "");
 }
 
-/* The order KEEP waits for the disk. */
+/* Replies to a GC_ORDER_KEEP once the marker file is on disk. */
 static void step_paused(struct gc_gate *gate)
 {
     struct err err = {""};
@@ -159,7 +166,7 @@ static bool has_resumed(const struct gc_gate *gate, const struct world_registry 
     if (!registry || monotime_since(gate->since, now) >= RESUME_TIMEOUT_NS)
         return true;
     if (gate->core->is_dirty)
-        return false; /* `wanted` is not judged yet */
+        return false; /* `should_run` has not been evaluated yet. */
     return !registry->should_run ||
            (world_ready_is_alive(registry) && world_ready_serves(&gate->core->world, registry));
 }
@@ -191,7 +198,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     gc_gate_step(timer->owner, now);
 }
 
-/* Orders. */
+/* Handling orders. */
 
 static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order,
                               struct monotime now, struct err *err)

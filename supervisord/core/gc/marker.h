@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_note - the order KEEP on the disk, so that a node stays closed through a restart or a reboot.
+ * gc/marker - persists a GC_ORDER_KEEP in a marker file, so that the node stays paused across a
+ * restart or reboot.
  *
- * A child writes and removes the file. Its bytes are those of the order on the wire.
+ * A child process writes and removes the file, which contains the order in its wire format.
  */
 #ifndef SUPERVISORD_CORE_GC_MARKER_H
 #define SUPERVISORD_CORE_GC_MARKER_H
@@ -13,18 +14,18 @@
 struct gc_marker {
     const char *dir;
     struct work work;
-    struct gc_order wanted, writing, written; /* token 0: no file */
-    int error;                                /* errno of the last attempt; 0: none */
+    struct gc_order wanted, writing, written; /* A token of 0 means no file. */
+    int error;                                /* errno of the last attempt; 0 on success. */
 };
 
-/* Reads the file into `written`. `folder` stays the caller's. */
+/* Reads the file into `written`. `dir` remains owned by the caller. */
 void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir);
 void gc_marker_fini(struct gc_marker *marker);
 
-/* `order` NULL: remove the file. */
+/* Starts writing `order` to the file, or removing the file if `order` is NULL. */
 void gc_marker_set(struct gc_marker *marker, const struct gc_order *order, struct monotime now);
 
-/* The disk has the close that is wanted, with at least its span. */
+/* Whether the file holds the wanted pause, with at least its duration. */
 bool gc_marker_is_written(const struct gc_marker *marker);
 
 #endif

@@ -10,7 +10,7 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* The addresses of the nodes that may run a registry, in any order. */
+/* Computes an order-independent digest of the addresses of all nodes that may run a registry. */
 static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
     char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES], text[sizeof(addresses) + 1];
@@ -62,7 +62,10 @@ static int check_storage(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_state(world->probes, i);
-        /* A store that only refuses writes may be full, which is the time to collect. */
+        /*
+         * A storage that only refuses writes may be full, which is exactly when a collection is
+         * needed.
+         */
         const bool may_be_full =
             probe->params.type == PROBE_TYPE_FILE ||
             (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ABILITY_YES);
@@ -83,7 +86,7 @@ static int check_storage(const struct world *world, struct err *err)
     return 0;
 }
 
-/* NULL: they are not known. */
+/* Returns the registry's facts, or NULL if they are unknown. */
 static const struct registry_facts *facts_of(const struct core *core,
                                              const struct world_registry *registry)
 {
@@ -94,7 +97,7 @@ static const struct registry_facts *facts_of(const struct core *core,
     return entry && entry->is_captured ? &entry->facts : NULL;
 }
 
-/* Slashes do not count. */
+/* Compares two paths, ignoring slashes. */
 static bool is_same_path(const char *a, const char *b)
 {
     for (;; a++, b++) {
@@ -114,7 +117,7 @@ static int check_other_registries(const struct core *core, const struct world_re
         const struct world_registry *other = core->world.registries[i];
         const struct registry_facts *theirs = facts_of(core, other);
 
-        /* One store may have several endpoints, so those prove nothing. */
+        /* Endpoints are not compared, because one storage may have several. */
         if (other != registry &&
             (!ours || !theirs ||
              (strcmp(ours->bucket, theirs->bucket) == 0 && is_same_path(ours->root, theirs->root))))

@@ -5,12 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A node that fails at the deadline of a close has so long to say why. */
+/* Extra time for a node that fails at the pause's deadline to report the reason. */
 #define REFUSAL_GRACE_NS (200 * NS_PER_MS)
 
-/* Lives until its last answer, so that a late one never counts for the next order. */
+/* Lives until its last reply, so that a late reply is never attributed to the next order. */
 struct gc_round {
-    struct gc_round_client *client; /* NULL: it has its result */
+    /* NULL once the result has been delivered or the round was abandoned. */
+    struct gc_round_client *client;
     size_t pending_replies;
     char names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
 };
@@ -90,7 +91,7 @@ void gc_round_start(struct gc_round_client *client, struct core *core, struct gc
     }
     client->round = round;
     round->client = client;
-    round->pending_replies = 1; /* this node, which is asked last */
+    round->pending_replies = 1; /* Counts this node, which gets the order last. */
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 

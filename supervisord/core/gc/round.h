@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_round - passes one order to every node that may run a registry, this one too.
+ * gc/round - sends one order to every node that may run a registry, including this one.
  *
- * The result is the first refusal, at once, or the consent of all. Silence is a refusal.
+ * The round fails at the first refusal, and succeeds once all nodes have accepted. A missing reply
+ * counts as a refusal.
  */
 #ifndef SUPERVISORD_CORE_GC_ROUND_H
 #define SUPERVISORD_CORE_GC_ROUND_H
@@ -11,20 +12,20 @@
 
 struct gc_round;
 
-/* `refusal` names the node; "": all have done it. */
+/* `refusal` includes the node's name; it is empty if all nodes have executed the order. */
 typedef void gc_round_done(void *owner, const char *refusal);
 
-/* The caller's. */
+/* The caller's handle for a round; owned by the caller. */
 struct gc_round_client {
-    struct gc_round *round; /* NULL: no result is awaited */
-    gc_round_done *done;    /* perhaps from within gc_round_start() */
+    struct gc_round *round; /* NULL if no round is in progress. */
+    gc_round_done *done;    /* May be called from within gc_round_start(). */
     void *owner;
 };
 
 void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
                     const struct gc_order *order, struct monotime now);
 
-/* done() is not called any more. */
+/* Abandons the round; done() will not be called. */
 void gc_round_abandon(struct gc_round_client *client);
 
 #endif

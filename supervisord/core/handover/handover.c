@@ -18,7 +18,7 @@ _Static_assert(HANDOVER_PEERS >= SETTINGS_NODES_MAX, "each node has its bit");
 #define PREPARE_MARGIN_NS (5 * NS_PER_S)
 #define DRAIN_MARGIN_NS   (5 * NS_PER_S)
 
-/* No registry that runs on the Active node only is left here. */
+/* Whether all registries that should run only on the Active node have stopped here. */
 static bool is_drained_here(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
@@ -35,8 +35,8 @@ static bool is_drained_here(const struct world *world, const struct world_router
 }
 
 /*
- * Each registry that follows serves here, as its ready probe says; without a probe it runs. One
- * that an operator has stopped is not waited for.
+ * Whether all registries of the group pass their ready probe here, or run if they have none.
+ * Registries stopped by an operator are ignored.
  */
 static bool is_ready_here(const struct world *world, const struct world_router *router)
 {
@@ -148,7 +148,7 @@ int core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-/* Each phase with how long the one before it took. */
+/* Logs a phase change with the duration of the previous phase. */
 static void log_phase_change(struct core *core, struct world_router *router,
                              enum handover_phase before, struct monotime since, struct monotime now)
 {
@@ -175,7 +175,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
                 reason, retry_delay[0] ? "; tried again in " : "", retry_delay);
 }
 
-/* The former successor did not get ready in time, or is no longer well. */
+/* Logs a change of successor because the previous one was not ready in time or became unhealthy. */
 static void log_new_successor(struct core *core, struct world_router *router, int previous,
                               struct monotime now)
 {
@@ -189,8 +189,8 @@ static void log_new_successor(struct core *core, struct world_router *router, in
 }
 
 /*
- * Clients' reads are tried before and after the addresses move, by new connections each time: the
- * old ones lead to the former Active.
+ * Starts or stops the test reads for the new phase. They use new connections after the addresses
+ * have moved, because the old ones lead to the previous Active node.
  */
 static void update_test_reads(struct core *core, struct world_router *router)
 {
@@ -208,7 +208,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
     const struct handover_evidence evidence = evidence_of(core, router, now);
     const struct handover before = *handover;
 
-    /* It depends on the successor whether connections have to wait. By force nothing does. */
+    /* Whether connections are held depends on the successor. A forced handover holds none. */
     if (handover->phase == HANDOVER_PREPARING)
         handover->hold_ns = !handover->is_forced && holds_is_possible(core, router)
                                 ? core->world.settings->policy.handover_hold_ns
@@ -217,7 +217,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
         log_phase_change(core, router, before.phase, before.since, now);
         update_test_reads(core, router);
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             now); /* the next step may be due already */
+                             now); /* The next step may already be due. */
     } else if (before.successor >= 0 && handover->successor != before.successor) {
         log_new_successor(core, router, before.successor, now);
     }
@@ -227,8 +227,8 @@ static void advance_handover(struct core *core, struct world_router *router, str
 }
 
 /*
- * A node that is drained or in maintenance hands over what it holds, and tries again after a
- * failure, until an operator says that it is ready.
+ * On a node that is drained or in maintenance, hands over its routers and retries after failures
+ * until an operator sets it to ready.
  */
 static void apply_operator_mode(struct core *core, struct world_router *router, struct monotime now)
 {
@@ -249,7 +249,7 @@ static void apply_operator_mode(struct core *core, struct world_router *router, 
     }
 }
 
-/* This node's part in a hand-over that another node has announced in its news. */
+/* Returns this node's part in a handover that another node has announced in its status. */
 static enum role_handover part_in_remote_handover(const struct world *world,
                                                   const struct world_router *router,
                                                   struct monotime now, bool *ret_forced)
@@ -265,8 +265,8 @@ static enum role_handover part_in_remote_handover(const struct world *world,
             continue;
         *ret_forced = theirs->flags & PEER_STATUS_FORCED;
         /*
-         * That node handed it to this one, finds no read through the address answered, and can take
-         * it back.
+         * That node handed the router to us, but its test reads fail, so it requests the router
+         * back.
          */
         if (router->status.state == VRRP_ACTIVE &&
             theirs->successor_hash == peer_status_hash(node->settings.name))
@@ -280,8 +280,8 @@ static enum role_handover part_in_remote_handover(const struct world *world,
 }
 
 /*
- * A virtual router that was forced to this node stays for `forget`, whatever its health, or until
- * an operator says otherwise.
+ * Pins a router that was forced onto this node. It stays for `forget` regardless of health, or
+ * until the next operator command.
  */
 static void update_pinning(struct core *core, struct world_router *router, bool is_forced,
                            struct gather *gather, struct monotime now)

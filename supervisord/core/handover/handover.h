@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core_handover - hand-overs of virtual routers, as this node gives them, takes them or stands
- * aside.
+ * handover/handover - carries out handovers of virtual routers, with this node as the source, the
+ * successor or a bystander.
  *
- * policy/handover decides on the steps. Here they reach the other processes and nodes:
+ * policy/handover decides the phases. This module applies them to the other processes and nodes:
  *
- *     PREPARES  peer frames name the successor: it starts the registry, and its frames say when
- *               that is ready. The other nodes step aside.
- *     EMPTIES   regha-net delays new connections (holds), and the registry here ends what it has
- *               begun, until clients have got all of it.
- *     GIVES     regha-vrrp goes on advertising while regha-net removes the addresses, then resigns
- *               (vrrp_goal.yield). The successor is Active at once, the others wait Skew_Time.
- *     VERIFIES  vip_ask reads through the address what the ready probes read.
- *     RETURNS   no read was answered: peer frames name this node as the successor.
- *     DRAINS    another node serves: the registry here ends.
+ *     PREPARING  Our heartbeats name the successor. It starts the registry and reports
+ *                when that is ready. The other nodes step aside.
+ *     QUIESCING  regha-net holds new connections, and the local registry finishes its
+ *                requests until clients have received all data.
+ *     RELEASING  regha-vrrp keeps advertising while regha-net removes the addresses, then
+ *                resigns (vrrp_goal.yield). The successor becomes Active at once; the
+ *                other nodes wait for Skew_Time.
+ *     VERIFYING  vip_probe runs the ready probes through the virtual address.
+ *     REVERTING  No read succeeded: our heartbeats name this node as the successor.
+ *     DRAINING   Another node serves: the local registry stops.
  *
- * A node that is drained or in maintenance begins hand-overs by itself, `switchover` begins one,
- * and so does core_preempt. Commands follow them in world->routers[].handover.
+ * Handovers are started automatically on a node that is drained or in maintenance, by `switchover`,
+ * and by handover/preempt. Commands track the progress in world->routers[].handover.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 #define SUPERVISORD_CORE_HANDOVER_HANDOVER_H
@@ -24,24 +25,28 @@
 #include "supervisord/core/evidence/gather.h"
 
 struct core_handover_request {
-    int node;       /* its index, or HANDOVER_ANYBODY */
-    bool is_forced; /* then it is a node: whether or not it is well */
+    int node;       /* Index of the target node, or HANDOVER_ANY_NODE. */
+    bool is_forced; /* Hand over even if the target is unhealthy. Requires a specific node. */
 };
 
 /*
- * Hand router `router` over, with all that moves with it. 0: it has begun. -ENOENT: nobody could
- * take it, or not that one; -EALREADY: one is under way; -EPERM: it is not held here. The sentence
- * is in `err`.
+ * Starts a handover of `router` and all routers that move with it. Returns 0, or sets `err` and
+ * returns:
+ * - -ENOENT if the target, or any node, cannot take over;
+ * - -EALREADY if a handover is in progress;
+ * - -EPERM if this node is not Active for the router.
  */
 int core_handover_begin(struct core *core, struct world_router *router,
                         const struct core_handover_request *request, struct monotime now,
                         struct err *err);
 
-/* Which node could take `router` over, `asked` or the best one; -1: none. */
+/*
+ * Returns the node that could take over `router`: `target` or the best candidate; -1 if none can.
+ */
 int core_handover_choose(const struct core *core, const struct world_router *router, int target,
                          struct monotime now);
 
-/* Goes on with it, and says in the evidence what it means for the role. */
+/* Advances the handover, and records its effect on the role in the evidence. */
 void core_handover_advance(struct core *core, struct world_router *router, struct gather *gather,
                            struct monotime now);
 

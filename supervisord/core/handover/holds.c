@@ -8,7 +8,10 @@
 #include "supervisord/core/share/shares.h"
 #include "supervisord/world/leader.h"
 
-/* The goal is repeated so often that its answers show soon when clients have got everything. */
+/*
+ * The goal is repeated this often, so that the replies show promptly when clients have received all
+ * data.
+ */
 #define REPEAT_NS (25 * NS_PER_MS)
 
 static uint16_t port_of(const struct settings_registry *registry)
@@ -23,7 +26,10 @@ static bool follows(const struct world_registry *registry, const struct world_ro
     return strcmp(registry->settings.follows, router->settings.params.name) == 0;
 }
 
-/* 0: no connection of it has to wait for the hand-over of this virtual router. */
+/*
+ * Returns the registry's port to hold during this router's handover; 0 if its connections need no
+ * hold.
+ */
 static uint16_t held_port(const struct world *world, const struct world_registry *registry,
                           const struct world_router *router)
 {
@@ -43,7 +49,7 @@ bool holds_is_possible(const struct core *core, const struct world_router *route
     return false;
 }
 
-/* The hand-over of the one that leads is that of all. */
+/* The leader's handover applies to the whole group. */
 static bool is_holding(const struct world_router *router)
 {
     const struct handover *handover = &router->leader->handover;
@@ -62,7 +68,10 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
             (struct kernel_hold_endpoint){params->addresses[i], port};
 }
 
-/* Clients come by the virtual addresses and by the node's own. */
+/*
+ * Adds the endpoints of a registry paused for garbage collection. Clients use both the virtual
+ * addresses and the node's own.
+ */
 static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
     const struct world_registry *registry = world_find_registry(world, world->gc_pause.registry);
@@ -100,8 +109,8 @@ bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_go
 }
 
 /*
- * The next goal is due AGAIN_NS after one that is answered, at once when the registry has ended,
- * and later while an answer is missing.
+ * Returns when the next goal is due: REPEAT_NS after an answered one, immediately once the registry
+ * has exited, and later while a reply is outstanding.
  */
 static struct monotime next_goal_time(const struct core *core)
 {
@@ -112,7 +121,7 @@ static struct monotime next_goal_time(const struct core *core)
         if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
             core->world.routers[i]->handover.quiesced_since.ns >= holds->sent_at.ns)
             return holds->sent_at;
-    /* A registry that is stopped for gc waits for no answer. */
+    /* Fast replies are not needed for a registry that is stopped for garbage collection. */
     const bool needs_fast_reply = is_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
     return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFETIME_NS / 4);
 }
@@ -157,7 +166,7 @@ void holds_handle_status(struct core *core, const struct kernel_hold_status *sta
 }
 
 /*
- * Each registry that follows runs on the Active node only, and finishes its requests when it is
+ * Whether all registries of the group run only on the Active node and finish their requests when
  * stopped.
  */
 static bool all_stop_gracefully(const struct core *core, const struct world_router *router)

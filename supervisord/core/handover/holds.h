@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * holds - has regha-net delay new connections while virtual routers are handed over.
+ * handover/holds - makes regha-net delay new connections while virtual routers are handed over.
  *
- * These are connections to the addresses of a virtual router whose hand-over is in EMPTIES or
- * GIVES, at the ports of the registries that follow it. The goal is repeated, for the kernel ends
- * the delay a second after the last one. Each answer tells whether a client has not got yet what
- * was written for it. Connections to a registry that is closed for gc wait in the same way.
+ * A hold covers the addresses of a router whose handover is quiescing or releasing, on the ports of
+ * the registries that follow it. The goal is repeated, because the kernel lifts the hold one second
+ * after the last one. Each reply reports whether any client still has unsent data. Connections to a
+ * registry that is paused for garbage collection are held in the same way.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_HOLDS_H
 #define SUPERVISORD_CORE_HANDOVER_HOLDS_H
 
 #include "supervisord/core/state/state.h"
 
-/* Say what is to be held now, if it is time for that. */
+/* Sends the hold goal if it has changed or is due for repetition. */
 void holds_send(struct core *core, struct monotime now);
 
 void holds_handle_status(struct core *core, const struct kernel_hold_status *status);
 
-/* How connections to this router are delayed, by the last answer. */
+/* Returns the state of this router's hold, according to the last reply. */
 struct handover_hold holds_get_state(const struct core *core, const struct world_router *router);
 
-/* Collect the addresses and ports whose connections are to be delayed now, of all families. */
+/* Collects the addresses and ports, of all families, whose connections must be held now. */
 void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal);
 
-/* Whether both name the same addresses and ports. */
+/* Whether both goals list the same addresses and ports. */
 bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b);
 
-/* Whether there is anything to hold: a registry that follows it, with a port. */
+/* Whether there is anything to hold, that is, a registry with a port follows the router. */
 bool holds_is_possible(const struct core *core, const struct world_router *router);
 
 #endif

@@ -23,8 +23,8 @@ static bool is_node(const struct world *world, const struct address *source)
 }
 
 /*
- * The Active is no node of this cluster, so it hands nothing over. It may hold only one of a
- * group.
+ * Whether the Active router of any group member is not a node of this cluster, and so will not hand
+ * over.
  */
 static bool is_foreign_router_active(const struct world *world, const struct world_router *router)
 {
@@ -42,14 +42,15 @@ bool core_preempt_by_election(const struct core *core, const struct world_router
     const struct world *world = &core->world;
     const struct world_router *leader = router->leader;
 
-    /* No node hands over to one that is not eligible, though its priority may be the higher one. */
+    /* No node hands over to an ineligible one, even if that has the higher priority. */
     return core->key_count == 0 || !has_registry(world, leader) || !router->eligible ||
            is_foreign_router_active(world, leader);
 }
 
 /*
- * No operator keeps it here or has paused the node, and no hand-over has failed since this node
- * became Active: the other node's registry may not start.
+ * Whether a preemptive handover may start. The router must not be pinned nor the node paused, and
+ * no handover may have failed recently while this node was Active, because the other node's
+ * registry may be unable to start.
  */
 static bool may_start_handover(const struct core *core, const struct world_router *router,
                                struct monotime now)
@@ -68,8 +69,9 @@ static bool may_start_handover(const struct core *core, const struct world_route
 }
 
 /*
- * The best node that could take it, if its priority is higher than this one's; else -1. Only nodes
- * with the same regha.conf count: with different ones each might give it to the other.
+ * Returns the best candidate if its priority is higher than ours; otherwise -1. It must have the
+ * same regha.conf, because nodes with different priorities configured could hand the router back
+ * and forth.
  */
 static int find_preferred_node(const struct core *core, const struct world_router *router,
                                struct monotime now)

@@ -21,7 +21,10 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     core->is_dirty = true;
 }
 
-/* The first of its name that has an address; of two families that is the first one. NULL: none. */
+/*
+ * Returns the router that the registry follows, in the first family that has an address; NULL if
+ * there is none.
+ */
 static const struct vrrp_params *followed_router(const struct world *world,
                                                  const struct settings_registry *registry)
 {
@@ -33,7 +36,10 @@ static const struct vrrp_params *followed_router(const struct world *world,
     return NULL;
 }
 
-/* Aim the ready probes of the registries that follow it, or one that it leads, at the address. */
+/*
+ * Copies the ready probes of the group's registries, directed at the virtual address. Returns their
+ * number.
+ */
 static size_t collect_probes(const struct world *world, const struct world_router *router,
                              struct probe_params *params)
 {

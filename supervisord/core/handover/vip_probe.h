@@ -1,24 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vip_ask - reads from the registries that follow a virtual router as clients do: through its
- * address.
+ * handover/vip_probe - tests the registries of a virtual router the way clients reach them, through
+ * the virtual address.
  *
- * Each router that is asked for has a probe set of its own, with its own connections. The questions
- * are those of the registries' ready probes, at the virtual address instead of the loopback.
- * Nothing is judged here: core_handover looks at the results.
+ * Each tested router gets its own probe set with its own connections. The probes are the
+ * registries' ready probes, directed at the virtual address instead of the loopback.
+ * handover/handover evaluates the results.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_VIP_PROBE_H
 #define SUPERVISORD_CORE_HANDOVER_VIP_PROBE_H
 
 #include "supervisord/core/state/state.h"
 
-/* Begin to ask, anew if it is asked already. Not from a callback of a probe. */
+/*
+ * Starts the probes, or restarts them if they are running. Must not be called from a probe
+ * callback.
+ */
 void vip_probe_start(struct core *core, struct world_router *router);
 
-/* No more of it; nothing if it is not asked. Not from a callback of a probe. */
+/* Stops the probes if they are running. Must not be called from a probe callback. */
 void vip_probe_stop(struct world_router *router);
 
-/* The result so far, and the last answer in words, which is good until vip_ask_end(). */
+/*
+ * Returns the result so far. `ret_text` describes the last reply and is valid until
+ * vip_probe_stop().
+ */
 enum handover_read vip_probe_result(const struct world_router *router, const char **ret_text);
 
 #endif

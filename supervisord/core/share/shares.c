@@ -9,26 +9,29 @@
 #include "supervisord/world/ready.h"
 #include "supervisord/world/world.h"
 
-/*
- * gathers the evidence on each node of a shared port, and keeps policy/share's verdicts.
- */
+/* Collects the evidence for each node of a shared port, and stores the verdicts of policy/share. */
 
-/* A node that has not told of a port by then is older, or has another configuration. */
+/*
+ * A node that has not reported a port within this time runs an older version or another
+ * configuration.
+ */
 #define STARTUP_WAIT_NS (3 * NS_PER_S)
-/* Unless it says that it is starting, too. */
+/* Longer wait for a node that reports that it is starting too. */
 #define PEER_STARTING_WAIT_NS (30 * NS_PER_S)
-/* A node that was cut off has tested all others by then. */
+/* A node that was isolated has tested all others within this time. */
 #define REJOIN_NS (1500 * NS_PER_MS)
-/* The news of a reghad that starts lack its ports. */
+/*
+ * A node's last report is kept this long, because the status of a starting reghad lacks its ports.
+ */
 #define REPORT_EXPIRY_NS (30 * NS_PER_S)
-/* A restart of regha-net takes less. */
+/* A restart of regha-net takes less than this. */
 #define NET_RESTART_NS (3 * NS_PER_S)
-/* Each client's keepalive has come by then. */
+/* Every client has sent a keepalive within this time. */
 #define LOSS_WINDOW_NS (60 * NS_PER_S)
 
-/* This node. */
+/* The local node. */
 
-/* A probe that people have disabled counts for nothing. */
+/* Whether this node can serve the port. A probe that an operator has disabled is ignored. */
 static bool is_ready(const struct world *world, const struct world_share *share)
 {
     const struct world_registry *registry = share->registry;
@@ -42,7 +45,10 @@ static bool is_ready(const struct world *world, const struct world_share *share)
            world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
 }
 
-/* The address takes pushes if its holder does, as it is without sharing. */
+/*
+ * Whether our read-only mode matches the Active node's. The address must accept pushes exactly if
+ * the Active node does, as without load balancing.
+ */
 static bool readonly_matches_active(const struct world_share *share, struct monotime now)
 {
     for (size_t i = 0; i < share->node_count && share->router->status.state != VRRP_ACTIVE; i++) {
@@ -59,8 +65,8 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
 }
 
 /*
- * All that would take the address from this node takes its new connections, too. So does a new bundle that
- * others run already: clients are to meet one configuration, not both.
+ * Whether this node is only a reserve. Whatever would cause a failover also stops new connections.
+ * So does a new bundle that other nodes already run, so that clients see only one configuration.
  */
 static bool is_reserve(const struct world_share *share, struct monotime now)
 {
@@ -104,9 +110,9 @@ build_own_report(const struct world *world, const struct world_share *share, str
     };
 }
 
-/* Each node. */
+/* All nodes. */
 
-/* Ended connections are put down to the node that was lost last. */
+/* Attributes reset connections to the node that was lost last. */
 static void count_reset_connections(struct world_share *share, uint32_t count, struct monotime now)
 {
     struct world_share_node *last = &share->nodes[0];
@@ -135,7 +141,10 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
     node->path = VRRP_RING_UNTESTED;
 }
 
-/* Without its reghad a node passes packets on by a ring that no longer changes. */
+/*
+ * Whether the node's reghad has been down for long. The node then forwards packets by a ring that
+ * is no longer updated.
+ */
 static bool is_unmanaged(const struct world *world, const struct world_node *node,
                          struct monotime now)
 {
@@ -176,7 +185,10 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
     return share_evaluate(&evidence);
 }
 
-/* Steps into and out of the ring are told; those within it come with each late frame. */
+/*
+ * Sets a node's state. Only joining and leaving the ring are logged, because other changes occur
+ * with every late heartbeat.
+ */
 static void set_state(struct world *world, const struct world_share *share,
                       struct world_share_node *node, enum share_state state, struct monotime now)
 {
@@ -201,7 +213,7 @@ static void set_state(struct world *world, const struct world_share *share,
     node->lost_connections = 0;
 }
 
-/* Nodes that are up are heard within three heartbeats. */
+/* Whether the wait for the other nodes is over. Running nodes are seen within three heartbeats. */
 static bool is_startup_complete(const struct world *world, const struct world_share *share,
                                 struct monotime now)
 {
@@ -236,7 +248,7 @@ static void count_failovers(struct world_share *share)
     share->active_address = *active_address;
 }
 
-/* Sets what this node tells, the state of each node, and `begun`. */
+/* Updates this node's own report, the state of each node, and `started_at`. */
 static void share_nodes_evaluate(struct world *world, struct world_share *share,
                                  struct monotime now)
 {
@@ -251,7 +263,8 @@ static void share_nodes_evaluate(struct world *world, struct world_share *share,
         if (!node->report.is_reserve)
             set_state(world, share, node, evaluate_node(world, share, node, now), now);
     }
-    for (size_t i = 0; i < share->node_count; i++) /* these depend on the others */
+    /* Reserves depend on the states of the other nodes. */
+    for (size_t i = 0; i < share->node_count; i++)
         if (share->nodes[i].report.is_reserve)
             set_state(world, share, &share->nodes[i],
                       evaluate_node(world, share, &share->nodes[i], now), now);
@@ -262,16 +275,20 @@ static void share_nodes_evaluate(struct world *world, struct world_share *share,
 
 /* Goals and states of shared ports. */
 
-#define BUNDLE_APPLY_NS (2 * NS_PER_S) /* from a bundle in force to settings with its port */
+/* Time from activating a bundle until the settings include its port. */
+#define BUNDLE_APPLY_NS (2 * NS_PER_S)
 
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES == KERNEL_SHARES,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
 _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
 
-/* Objects. */
+/* Creating and finding ports. */
 
-/* Not by the name of the virtual router, which a reload may change on one node after the other. */
+/*
+ * Computes a port's ID. It omits the router's name, which a reload may change on one node after
+ * another.
+ */
 static uint32_t id_of(const struct world_router *router, const struct settings_share *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
@@ -294,7 +311,10 @@ static struct world_share_node *find_node(struct world_share *share, uint32_t id
     return NULL;
 }
 
-/* A port that a reload adds has no rules yet that could be harmed. */
+/*
+ * Builds a port's state. A port added by a reload starts at once, because it has no rules to
+ * preserve.
+ */
 static void make_share(struct core *core, const struct settings_share *settings,
                        struct world_share *share, struct monotime now)
 {
@@ -320,7 +340,10 @@ static void make_share(struct core *core, const struct settings_share *settings,
     }
 }
 
-/* Without a key no node hears of another; a witness neither holds nor serves. */
+/*
+ * A node takes no part without a cluster key, because there are no heartbeats, or if it is a
+ * witness.
+ */
 void shares_apply(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
@@ -340,7 +363,7 @@ void shares_apply(struct core *core, struct monotime now)
     world->share_count = count;
 }
 
-/* States of the other processes. */
+/* Reports from the other processes. */
 
 void shares_handle_status(struct core *core, const struct kernel_share_status *status,
                           struct monotime now)
@@ -365,7 +388,10 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
                 share->settings.port, (long long)(share->syn_backoff.backoff_ns / NS_PER_S));
 }
 
-/* A regha-vrrp that has just started knows less than its predecessor did. */
+/*
+ * Ignores untested paths, because a restarted regha-vrrp has not yet repeated its predecessor's
+ * tests.
+ */
 void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
 {
     struct world_share *share = find_share(&core->world, state->id);
@@ -383,7 +409,7 @@ void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
     }
 }
 
-/* This node. */
+/* The local node. */
 
 static void schedule_recheck(struct core *core, struct monotime when)
 {
@@ -413,13 +439,13 @@ void shares_evaluate_leave(struct core *core, struct monotime now)
     }
 }
 
-/* Goals. */
+/* Sending goals. */
 
 static void make_goal(const struct world_share *share, struct kernel_share_goal *goal)
 {
     const struct vrrp_params *params = &share->router->settings.params;
 
-    memset(goal, 0, sizeof(*goal)); /* it is compared as bytes */
+    memset(goal, 0, sizeof(*goal)); /* The goal is compared with memcmp(). */
     goal->id = share->id;
     memcpy(goal->interface, params->interface, sizeof(goal->interface));
     goal->port = share->settings.port;
@@ -444,7 +470,7 @@ static void make_goal(const struct world_share *share, struct kernel_share_goal 
     }
 }
 
-/* A process that is away is sent all when it is back. */
+/* A disconnected process gets all goals when it reconnects. */
 static void send_goals(struct core *core, enum world_process_kind kind)
 {
     static const struct kernel_share_goal empty_goal;
@@ -461,7 +487,10 @@ static void send_goals(struct core *core, enum world_process_kind kind)
     (void)channel_client_commit(client, true);
 }
 
-/* The port of a registry is in its own configuration, which regha-launcher reads, or in its bundle. */
+/*
+ * Whether all registries' ports are known. A port comes from the registry's configuration, which
+ * regha-launcher reads, or from its bundle.
+ */
 static bool are_all_ports_known(const struct core *core, struct monotime now)
 {
     for (size_t i = 0; i < core->world.registry_count && !core->any_share_sent; i++) {

@@ -26,7 +26,7 @@ int launcher_read_files(struct core *core, struct world_registry *registry, uint
 {
     struct registry_read_goal goal = {.serial = 0};
 
-    /* The launcher may know a greater one, which a reghad before this one asked for. */
+    /* The launcher may have a higher serial from a previous reghad. */
     if (registry->read_serial < registry->status.read_serial)
         registry->read_serial = registry->status.read_serial;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));

@@ -8,7 +8,7 @@
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
 
-/* MinIO waits 10 s for a peer that is silent; longer, and the answer says nothing any more. */
+/* MinIO waits 10 s for a silent peer; a reply that takes much longer is meaningless. */
 #define TIMEOUT_NS  (12 * NS_PER_S)
 #define INTERVAL_NS (3600 * NS_PER_S)
 
@@ -64,7 +64,10 @@ void maint_query_fini(struct maint_query *query)
     query->probes = NULL;
 }
 
-/* A probe of the cluster is shared by default, though it may ask the MinIO on this host. */
+/*
+ * Whether the probe targets this host. A cluster probe has shared scope by default, even if its URL
+ * is local.
+ */
 static bool is_local(const struct probe_params *minio)
 {
     struct address address;
@@ -78,7 +81,7 @@ static bool is_local(const struct probe_params *minio)
            (address_parse(url.host, &address) == 0 && address_is_loopback(&address));
 }
 
-/* The one on this host, or else the first one. */
+/* Returns the probe of the local MinIO, or else the first MinIO probe. */
 static const struct probe_params *find_minio(const struct settings *settings)
 {
     const struct probe_params *found = NULL;
@@ -96,8 +99,8 @@ static const struct probe_params *find_minio(const struct settings *settings)
 }
 
 /*
- * Find the MinIO to ask. It subtracts its own drives, so it must be this node's: if the settings
- * name one elsewhere, this node's address is asked at the same port.
+ * Chooses the MinIO to query. It subtracts its own drives, so it must be this node's. If the
+ * settings name a remote one, this node's address is used with the same port.
  */
 static bool choose_target(struct maint_query *query, const struct settings *settings,
                           const struct probe_params *minio, struct probe_params *ret_params)
@@ -110,7 +113,10 @@ static bool choose_target(struct maint_query *query, const struct settings *sett
     if (settings->self == SETTINGS_NO_NODE ||
         !probe_retarget_to(minio, &settings->nodes[settings->self].address, ret_params))
         return false;
-    /* The certificate may be for the other name only; this node asks itself, and sends no secret. */
+    /*
+     * The certificate may cover only the other name. This is safe, because the node queries itself
+     * and sends no secret.
+     */
     ret_params->tls_verify = false;
     return true;
 }

@@ -12,8 +12,8 @@
 #define RETRY_NS (5 * NS_PER_S)
 
 /*
- * A line of words each: what, then its values. The first line names the format, the last one shows
- * that nothing is missing.
+ * File format: one record per line, a keyword followed by its values. The first line names the
+ * format; the last line shows that the file is complete.
  */
 #define FILE_HEADER  "regha-operator 1"
 #define FILE_TRAILER "end"
@@ -84,7 +84,7 @@ static bool parse_paused(const struct line *line, struct operator_state *state)
            parse_uid(line->tokens[3], &state->paused_uid);
 }
 
-/* registry NAME RUN WRITE WHEN UID */
+/* Parses "registry NAME RUN WRITE WHEN UID". */
 static bool parse_registry(const struct line *line, struct operator_state *state)
 {
     int64_t run, write;
@@ -202,7 +202,7 @@ int operator_save_write(const char *path, const struct operator_state *state, st
 
 /* Saving in the background. */
 
-/* In the child; what it returns becomes the exit status. */
+/* Runs in the child process; the return value becomes its exit status. */
 static int write_state(void *argument)
 {
     const struct operator_save *save = argument;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core_state - reghad's state: what it knows (world), and the processes and nodes it talks to.
+ * state/state - the state of reghad: the world, and its connections to other processes and nodes.
  *
- * Owned by core.c, which opens and closes it. All of it lives on one loop: a message, a probe's result,
- * a deadline or a command changes the state and sets `is_dirty`, and at the end of the pass steer_judge()
- * turns what is known into goals. So no callback judges, and each pass judges once.
+ * core.c owns, opens and closes it. Everything runs on one event loop. A message, probe result,
+ * timer or command changes the state and sets `is_dirty`; at the end of the loop pass,
+ * reconcile_run() turns the state into goals. Callbacks therefore never evaluate, and each pass
+ * evaluates once.
  */
 #ifndef SUPERVISORD_CORE_STATE_STATE_H
 #define SUPERVISORD_CORE_STATE_STATE_H
@@ -20,21 +21,19 @@
 #include "supervisord/world/world.h"
 #include "vrrp/kernel/message.h"
 
-/*
- * what regha-net was told of connections that wait, and what it answered; see holds.h.
- */
+/* The last hold goal sent to regha-net, and its reply; see handover/holds.h. */
 
 struct holds {
     struct kernel_hold_goal sent;
     struct kernel_hold_status status;
-    struct monotime sent_at; /* 0: never */
-    struct monotime
-        confirmed_goal_at; /* when the goal was sent that `status` answers; 0: none is answered */
+    struct monotime sent_at; /* When the last goal was sent; 0 means never. */
+    /* Send time of the goal that `status` answers; 0 if none has been answered. */
+    struct monotime confirmed_goal_at;
 };
 
 /* The state of the core. */
 
-/* The handler of a type of requests; without one they are answered with -EOPNOTSUPP. */
+/* The handler for one request type. Types without a handler are answered with -EOPNOTSUPP. */
 struct core_request_handler {
     requests_handler *handle;
     void *owner;
@@ -49,41 +48,43 @@ struct core {
     struct service service;
     struct world world;
     struct facts facts;
-    const char *policy_path;         /* what root allows the launcher to run */
-    struct vrrp_cluster_key keys[2]; /* subkeys for peer frames */
+    const char *policy_path;         /* File in which root lists what the launcher may run. */
+    struct vrrp_cluster_key keys[2]; /* Subkeys for heartbeats. */
     size_t key_count;
-    bool missing_key_logged; /* and it has been said */
-    bool is_removed;         /* a reload has left this node out: it holds and runs nothing */
+    bool missing_key_logged; /* The cluster key is missing, and that has been logged. */
+    /* A reload has removed this node from the cluster: it holds no address and runs nothing. */
+    bool is_removed;
     bool is_cluster_sent;
     struct requests *requests;
-    struct core_request_handler request_handlers[REQUESTS_TYPES]; /* put there while opening */
-    struct vrrp_cluster_goal cluster_sent; /* what regha-vrrp was told last of the other nodes */
+    struct core_request_handler request_handlers[REQUESTS_TYPES]; /* Registered during startup. */
+    struct vrrp_cluster_goal cluster_sent; /* The last cluster goal sent to regha-vrrp. */
     struct breakers *breakers;
     struct bundles *bundles;
     struct gc_coordinator *gc_coordinator;
-    struct channel_client *clients[WORLD_PROCESSES]; /* none to ourselves */
+    struct channel_client *clients[WORLD_PROCESSES]; /* The entry for reghad itself is NULL. */
     struct operator_save operator_save;
-    struct monotime store_failed_at; /* when a probe of the store last failed; 0: never */
+    struct monotime store_failed_at; /* When a storage probe last failed; 0 means never. */
     struct maint_query maint_query;
-    struct holds holds;        /* new connections that wait for a hand-over */
-    bool are_shares_sent;      /* the goals of shared ports, as they are now */
-    bool any_share_sent;       /* any have been sent since the start */
-    struct peer_status status; /* as told to the other nodes last */
+    struct holds holds;        /* Holds on new connections during a handover. */
+    bool are_shares_sent;      /* The current goals for the shared ports have been sent. */
+    bool any_share_sent;       /* A goal for a shared port has been sent since startup. */
+    struct peer_status status; /* The status last sent to the other nodes. */
     struct monotime status_at;
-    int64_t wall_ahead_ns;         /* of the monotonic clock, at the last tick */
-    struct monotime probing_since; /* when evidence was first asked for */
-    bool may_send_goals;           /* goals may be sent */
-    bool is_dirty;                 /* something changed: judge at the end of the pass */
-    bool needs_all_goals
-        [WORLD_PROCESSES];      /* its channel: with the next judgement it is told everything */
-    bool settings_stale;        /* a registry's facts changed: complete the settings again */
-    char postponed_reason[160]; /* why the settings could not be completed; "": they could */
-    struct loop_timer recheck_timer; /* judge even if nothing happens */
-    struct loop_timer tick_timer;    /* each second */
+    int64_t wall_ahead_ns; /* Offset of the wall clock from the monotonic clock at the last tick. */
+    struct monotime probing_since; /* When reghad began to collect evidence. */
+    bool may_send_goals;           /* Goals may be sent. */
+    bool is_dirty;                 /* Something has changed; evaluate at the end of the pass. */
+    /* The process has just connected; the next evaluation sends it all goals. */
+    bool needs_all_goals[WORLD_PROCESSES];
+    bool settings_stale;        /* A registry's facts have changed; derive the settings again. */
+    char postponed_reason[160]; /* Why the settings could not be derived again; empty on success. */
+    struct loop_timer recheck_timer; /* Triggers an evaluation even if no event occurs. */
+    struct loop_timer tick_timer;    /* Fires every second. */
     struct loop_timer
-        ready_poll_timer; /* ask the ready probe of a registry that has just started */
-    struct loop_timer network_scan_timer;  /* at the networks of this host, which have changed */
-    void (*settings_changed)(void *owner); /* to open what serves elsewhere now */
+        ready_poll_timer; /* Polls the ready probe of a registry that has just started. */
+    struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
+    /* Called after a settings change, to reopen listeners that have moved. */
+    void (*settings_changed)(void *owner);
     void *owner;
 };
 
