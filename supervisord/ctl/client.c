@@ -13,13 +13,15 @@
 #include "base/cleanup.h"
 #include "base/monotime.h"
 
-/* EAGAIN: the backlog is full, for reghad is busy or stands still. */
+/*
+ * Delay before retrying connect() after EAGAIN. The backlog is full if reghad is busy or stalled.
+ */
 #define RETRY_NS    (50 * NS_PER_MS)
 #define CHUNK_BYTES 65536
 
 struct response {
     char *text;
-    size_t used, scanned; /* bytes there; bytes whose lines were looked at for progress */
+    size_t used, scanned; /* Bytes received, and bytes already scanned for progress lines. */
 };
 
 static int set_socket_error(struct err *err, int code, const char *path)
@@ -46,7 +48,7 @@ static void sleep_ns(int64_t duration_ns)
 {
     const struct timespec duration = {duration_ns / NS_PER_S, duration_ns % NS_PER_S};
 
-    (void)nanosleep(&duration, NULL); /* a signal only makes it shorter */
+    (void)nanosleep(&duration, NULL); /* A signal only shortens the sleep. */
 }
 
 static int connect_control_socket(const struct ctl_client_params *params, struct err *err)
@@ -72,7 +74,7 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
     return cleanup_take_fd(&fd);
 }
 
-/* Returns 1 when `events` came, or a negative errno. */
+/* Returns 1 once one of `events` occurs, or a negative errno. */
 static int wait_for(int fd, short events, int64_t idle_timeout_ns)
 {
     struct pollfd poll_fd = {.fd = fd, .events = events};
@@ -99,8 +101,9 @@ static int send_line(int fd, const struct ctl_client_params *params, const char 
             sent += (size_t)bytes;
             continue;
         }
+        /* On EPIPE reghad has already refused the request, and its response gives the reason. */
         if (errno != EAGAIN)
-            return errno == EPIPE ? 0 : -errno; /* refused already: its answer says why */
+            return errno == EPIPE ? 0 : -errno;
         ready = wait_for(fd, POLLOUT, params->idle_timeout_ns);
         if (ready < 0)
             return ready;
@@ -113,7 +116,7 @@ static bool is_progress(const char *line)
     return strncmp(line, "# ", 2) == 0 && strncmp(line, "# rc=", 5) != 0;
 }
 
-/* Tell the lines of progress that are complete, and take them out of the answer. */
+/* Passes complete progress lines to the callback and removes them from the response. */
 static void extract_progress(const struct ctl_client_params *params, struct response *response)
 {
     char *newline;
@@ -159,7 +162,10 @@ static int receive_response(int fd, const struct ctl_client_params *params,
         received = recv(fd, response->text + response->used, CHUNK_BYTES, 0);
         if (received < 0 && (errno == EAGAIN || errno == EINTR))
             continue;
-        /* unix(7): what is told to a line that is not read comes with a reset behind it. */
+        /*
+         * If reghad responds without reading the request, a reset follows the response (see
+         * unix(7)).
+         */
         if (received < 0 && errno == ECONNRESET && response->used > 0)
             return 0;
         if (received < 0)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * client - one question to reghad's control socket, and its whole answer.
+ * client - sends one request to reghad's control socket and reads the complete response.
  *
- * Waits as long as reghad says something now and then; it does at least each second while a
- * command is at work.
+ * The client keeps waiting as long as data arrives. While a command is running, reghad sends
+ * something at least once per second.
  */
 #ifndef SUPERVISORD_CTL_CLIENT_H
 #define SUPERVISORD_CTL_CLIENT_H
@@ -17,16 +17,17 @@
 
 struct ctl_client_params {
     const char *path;
-    int64_t idle_timeout_ns; /* so long without a byte is a timeout */
-    /* Called with each "# ..." line of progress, without its newline; NULL: not wanted. */
+    int64_t idle_timeout_ns; /* Time out after this long without data. */
+    /* Optional. Called for each "# ..." progress line, without its newline. */
     void (*progress)(void *owner, const char *line);
     void *owner;
 };
 
 /*
- * Send `line` (with its newline) and read until the end. `ret_answer` is heap, ends with NUL.
- * -ENOENT, -ECONNREFUSED: reghad does not run; -EACCES: not allowed; -ETIMEDOUT; -ECONNRESET: the
- * answer was cut; `err` has the sentence.
+ * Sends `line`, which includes its newline, and reads until end of file. `ret_response` is a
+ * NUL-terminated heap string. On failure, sets `err` and returns -ENOENT or -ECONNREFUSED if reghad
+ * is not running, -EACCES if access is denied, -ETIMEDOUT, or -ECONNRESET if the response was cut
+ * off.
  */
 int ctl_client_request(const struct ctl_client_params *params, const char *line,
                        char **ret_response, struct err *err);

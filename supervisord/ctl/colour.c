@@ -44,7 +44,10 @@ static bool is_blank(char character)
     return character == ' ' || character == '\n';
 }
 
-/* Only a cell of a table, two blanks or an end of line behind it, or the first word of a line. */
+/*
+ * Returns true if the word is a table cell (followed by two spaces or the end of the line) or
+ * starts a line.
+ */
 static bool is_cell(const char *text, size_t bytes, size_t offset, size_t length)
 {
     const size_t end = offset + length;

@@ -15,9 +15,10 @@
 #include "base/os/confine.h"
 #include "base/os/process.h"
 
-#define KEY_BYTES         32
-#define TEXT_BYTES        (2 * KEY_BYTES + 1) /* digits, and a newline in the file or a NUL */
-#define FINGERPRINT_BYTES 16                  /* the least crypto_generichash() gives */
+#define KEY_BYTES 32
+/* The digits, plus a newline in the file or a NUL in memory. */
+#define TEXT_BYTES        (2 * KEY_BYTES + 1)
+#define FINGERPRINT_BYTES 16 /* The shortest output of crypto_generichash(). */
 #define FILE_BYTES        4096
 
 static void print_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
@@ -35,7 +36,8 @@ static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
 {
     if (sodium_init() < 0)
         return err_set(err, EIO, "libsodium cannot be used");
-    if (getrandom(key, KEY_BYTES, 0) != KEY_BYTES) /* so few bytes come whole: getrandom(2) */
+    /* A request this small is never cut short; see getrandom(2). */
+    if (getrandom(key, KEY_BYTES, 0) != KEY_BYTES)
         return err_errno(err, "the kernel gives no random bytes");
     return 0;
 }
@@ -48,8 +50,9 @@ static int chown_to_daemon(int fd, struct err *err)
 
     if (geteuid() != 0)
         return 0;
+    /* If regha is not installed the user does not exist, and root may keep the file. */
     if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &unused) < 0)
-        return 0; /* root's is fine, too: where regha is not installed there is no such user */
+        return 0;
     if (fchown(fd, uid, gid) < 0)
         return err_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);
     return 0;
@@ -92,7 +95,7 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
         return err_errno(err, "cannot create %s", path);
     result = write_key_file(fd, key, err);
     if (result < 0) {
-        (void)unlink(path); /* half a key is none */
+        (void)unlink(path); /* Do not leave a partial key behind. */
         return result;
     }
     fprintf(out, "made %s; copy it to every node\n", path);
@@ -147,8 +150,9 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
 
     if (sodium_init() < 0)
         return err_set(err, EIO, "libsodium cannot be used");
+    /* O_NONBLOCK, so that opening a FIFO does not block. */
     CLEANUP(cleanup_close)
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a FIFO must not hold us up */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return err_errno(err, "cannot open %s", path);
     result = check_file_mode(fd, path, err);

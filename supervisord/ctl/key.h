@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * key - makes and checks the cluster key, a file of 64 hexadecimal digits.
+ * key - creates and checks the cluster key, a file of 64 hexadecimal digits.
  *
- * Never prints the key; its fingerprint, which gives nothing away, is there to be compared.
+ * The key is never printed. Its fingerprint reveals nothing, and can be compared between nodes.
  */
 #ifndef SUPERVISORD_CTL_KEY_H
 #define SUPERVISORD_CTL_KEY_H
@@ -12,12 +12,12 @@
 #include "base/err.h"
 
 /*
- * A fresh key into a file that must not exist yet; 0600, of user regha if we are root. Says so, and
- * the fingerprint, on `out`. Returns 0 or a negative errno.
+ * Writes a new key to `path`, which must not exist, with mode 0600 and, if run as root, owner
+ * regha. Prints a confirmation and the fingerprint to `out`. Returns 0 or a negative errno.
  */
 int ctl_key_create(const char *path, FILE *out, struct err *err);
 
-/* Is the file a key that only its owner can read? Says the fingerprint. */
+/* Checks that the file is a valid key that only its owner can read, and prints the fingerprint. */
 int ctl_key_check(const char *path, FILE *out, struct err *err);
 
 #endif

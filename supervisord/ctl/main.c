@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* reghactl - the operator's command line. reghactl(1). */
+/* reghactl - the operator's command-line tool; see reghactl(1). */
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
@@ -39,7 +39,7 @@ static const char usage[] =
 
 struct options {
     struct ctl_session session;
-    int64_t watch_interval_ns; /* 0: once */
+    int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
 };
 
 static int usage_error(const char *what, const char *value)
@@ -48,7 +48,7 @@ static int usage_error(const char *what, const char *value)
     return CTL_RESPONSE_USAGE;
 }
 
-/* "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
+/* Parses "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
 static int parse_time(const char *text, int64_t *ret_ns)
 {
     char *end = NULL;
@@ -68,7 +68,7 @@ static int parse_time(const char *text, int64_t *ret_ns)
     return 0;
 }
 
-/* Returns -1 to go on, or an exit code. */
+/* Returns -1 to continue, or an exit status. */
 static int handle_option(int option, struct options *options)
 {
     switch (option) {
@@ -110,7 +110,10 @@ static int parse_options(int argc, char **argv, struct options *options)
     };
     int option, result = -1;
 
-    /* "+": options stand before the words, which may hold dashes of their own. */
+    /*
+     * "+" stops option parsing at the first argument, because commands may have dashed arguments of
+     * their own.
+     */
     while (result < 0 && (option = getopt_long(argc, argv, "+js:t:w:hV", long_options, NULL)) >= 0)
         result = handle_option(option, options);
     return result;
@@ -146,7 +149,7 @@ static bool is_for_systemd(int count, char **args)
     return false;
 }
 
-/* Becomes systemctl; its exit code is ours. */
+/* Replaces this process with systemctl, so its exit status becomes ours. */
 static int run_systemd(const char *verb)
 {
     char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";
@@ -161,7 +164,7 @@ static int run_systemd(const char *verb)
     return CTL_RESPONSE_FAILED;
 }
 
-/* Becomes regha-setup, which has the options behind the word. */
+/* Replaces this process with regha-setup, passing on the arguments after "setup". */
 static int run_setup(char **args)
 {
     char path[PATH_MAX];

@@ -15,7 +15,7 @@ static size_t line_bytes(const char *line)
     return bytes + (line[bytes] == '\n');
 }
 
-/* The code of a line "# rc=N", followed by an empty one; -1: it is none. */
+/* Returns N if the line is "# rc=N" and an empty line follows, otherwise -1. */
 static int parse_status_line(const char *line)
 {
     int code = 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * answer - what reghad answered, part by part: text, and the "# rc=N" after it.
+ * response - splits reghad's response into parts, each a text followed by a "# rc=N" line.
  *
  * Pure.
  */
@@ -17,16 +17,21 @@ enum ctl_response_code {
     CTL_RESPONSE_DENIED = 4,
     CTL_RESPONSE_TIMEOUT = 5,
     CTL_RESPONSE_PRECONDITION_FAILED = 6,
-    CTL_RESPONSE_TRUNCATED = 255, /* the rest has no code: the connection ended within */
+    /* The remaining text has no status line, because the connection closed early. */
+    CTL_RESPONSE_TRUNCATED = 255,
 };
 
 struct ctl_response_part {
-    const char *text; /* in the answer; without the line of the code and the empty one after it */
+    /* Points into the response. Excludes the status line and the empty line after it. */
+    const char *text;
     size_t text_bytes;
     int code;
 };
 
-/* The part at `*ret_at`, which is moved behind it. Returns 0 when there is none left, else 1. */
+/*
+ * Gets the part at `*ret_offset` and advances the offset past it. Returns 1, or 0 if no part is
+ * left.
+ */
 int ctl_response_next(const char *response, size_t *ret_offset, struct ctl_response_part *ret_part);
 
 #endif

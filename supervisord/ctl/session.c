@@ -15,7 +15,7 @@
 #include "supervisord/ctl/response.h"
 #include "supervisord/ctl/table_fit.h"
 
-#define LINE_BYTES     4096 /* as much as reghad takes */
+#define LINE_BYTES     4096 /* The longest line that reghad accepts. */
 #define REQUEST_PREFIX "set exit-status on; "
 
 static int exit_status_of(int result)
@@ -34,7 +34,7 @@ static int exit_status_of(int result)
     }
 }
 
-/* On a terminal: the state of what takes longer, on one line that is written over. */
+/* On a terminal, shows the progress of a slow command on one line that is overwritten. */
 static void show_progress(void *owner, const char *line)
 {
     bool *progress_shown = owner;
@@ -51,15 +51,16 @@ static void clear_progress(bool progress_shown)
         fputs("\r\033[K", stderr);
 }
 
-/*
- * Mistakes go to stderr, so that they do not end up in a pipe; a nagios line is always an answer.
- */
+/* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
 static FILE *stream_of(int code, bool nagios)
 {
     return code == CTL_RESPONSE_DONE || nagios ? stdout : stderr;
 }
 
-/* For people: as wide as their terminal, and in colours. A program gets what reghad wrote. */
+/*
+ * On a terminal, fits the text to its width and adds colours. Otherwise passes reghad's output on
+ * unchanged.
+ */
 static void print_part(const struct ctl_response_part *part, FILE *out)
 {
     const size_t width = ctl_table_fit_width(out);
@@ -99,7 +100,7 @@ static int print_response(const char *response, bool nagios)
     return CTL_RESPONSE_NO_DAEMON;
 }
 
-/* A monitoring system reads standard output, and 3 is its UNKNOWN. */
+/* Nagios reads standard output, and takes exit status 3 as UNKNOWN. */
 static int report_failure(const struct err *err, int code, bool nagios)
 {
     if (nagios)
@@ -133,7 +134,7 @@ static int send_and_print(const struct ctl_session *session, const char *line, b
     return code;
 }
 
-/* Returns false if the words do not fit, or hold what would begin another line. */
+/* Builds the request line. Returns false if the arguments do not fit or contain a line break. */
 static bool build_request_line(const struct ctl_session *session, char *const *args, int count,
                                char line[LINE_BYTES])
 {
@@ -150,7 +151,7 @@ static bool build_request_line(const struct ctl_session *session, char *const *a
     return used < LINE_BYTES;
 }
 
-/* Commands that only change how the socket itself answers. */
+/* Returns true for commands that only affect the control connection itself. */
 static bool is_connection_command(const char *command)
 {
     return strcmp(command, "prompt") == 0 || strcmp(command, "quit") == 0 ||
@@ -192,7 +193,7 @@ int ctl_session_watch(const struct ctl_session *session, char *const *args, int 
         fflush(stdout);
         if (code == CTL_RESPONSE_USAGE || code == CTL_RESPONSE_DENIED)
             return code;
-        (void)nanosleep(&pause, NULL); /* a signal that does not end us makes it shorter */
+        (void)nanosleep(&pause, NULL); /* A non-fatal signal only shortens the sleep. */
     } while (!ferror(stdout));
     return CTL_RESPONSE_FAILED;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * talk - words to reghad and its answer to a person: once, again and again, or line by line.
+ * session - sends commands to reghad and prints the responses: once, repeatedly, or line by line
+ * from standard input.
  */
 #ifndef SUPERVISORD_CTL_SESSION_H
 #define SUPERVISORD_CTL_SESSION_H
@@ -14,14 +15,16 @@ struct ctl_session {
     bool json;
 };
 
-/* Ask for `words`, joined by blanks. Prints the answer; returns the exit code. */
+/* Sends `args`, joined by spaces, and prints the response. Returns the exit status. */
 int ctl_session_run(const struct ctl_session *session, char *const *args, int count);
 
-/* The same every `every_ns`, until a signal ends the program or nothing can be printed. */
+/* Repeats the command every `interval_ns`, until a signal ends the program or the output fails. */
 int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
                       int64_t interval_ns);
 
-/* Lines of standard input, with a prompt if it is a terminal. Returns the worst exit code. */
+/*
+ * Runs each line of standard input, with a prompt on a terminal. Returns the highest exit status.
+ */
 int ctl_session_run_stdin(const struct ctl_session *session);
 
 #endif

@@ -8,13 +8,13 @@
 #include "base/macro.h"
 
 #define COLUMNS_MAX    48
-#define LINE_WIDTH_MAX 1024 /* of all columns but the last */
-#define COLUMN_GAP     2    /* blanks between two columns */
-#define WRAP_WIDTH_MIN 20   /* a sentence is not made narrower */
+#define LINE_WIDTH_MAX 1024 /* Maximum total width of all columns but the last. */
+#define COLUMN_GAP     2    /* Spaces between two columns. */
+#define WRAP_WIDTH_MIN 20   /* Text is never wrapped to less than this width. */
 
 struct column {
     size_t start, width;
-    bool is_empty; /* "-" in each row */
+    bool is_empty; /* Every row has "-" in this column. */
 };
 
 struct table {
@@ -35,9 +35,9 @@ size_t ctl_table_fit_width(FILE *out)
     return ioctl(fileno(out), TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
-/* Lines. */
+/* Splitting into lines and cells. */
 
-/* The line at `*at`, which moves behind it; false: there is none. */
+/* Gets the line at `*cursor` and advances the cursor. Returns false at the end. */
 static bool next_line(const struct table *table, const char **cursor, struct line *ret_line)
 {
     const char *end = memchr(*cursor, '\n', (size_t)(table->end - *cursor));
@@ -49,7 +49,7 @@ static bool next_line(const struct table *table, const char **cursor, struct lin
     return true;
 }
 
-/* The part of a line that stands in this column, without blanks around it. */
+/* Returns the line's text in this column, without surrounding spaces. */
 static struct line cell_of(const struct table *table, size_t column_index, const struct line *line)
 {
     const struct column *column = &table->columns[column_index];
@@ -64,7 +64,7 @@ static struct line cell_of(const struct table *table, size_t column_index, const
     return (struct line){line->text + from, to > from ? to - from : 0};
 }
 
-/* Titles have no small letter, and there are two at least. */
+/* A header line has no lower-case letters and at least two columns. */
 static bool is_header_line(const struct line *line)
 {
     for (size_t i = 0; i < line->length; i++)
@@ -74,9 +74,12 @@ static bool is_header_line(const struct line *line)
            memmem(line->text, line->length, "  ", COLUMN_GAP) != NULL;
 }
 
-/* Finding the columns. */
+/* Detecting the column boundaries. */
 
-/* The last column is not padded and may hold anything: its title says where it begins. */
+/*
+ * Returns the start of the last column from the header, because that column is not padded and may
+ * contain anything.
+ */
 static size_t last_column_start(const struct line *header)
 {
     size_t pos = header->length;
@@ -86,7 +89,7 @@ static size_t last_column_start(const struct line *header)
     return pos;
 }
 
-/* Where no line has anything for two characters one column ends. */
+/* A column ends where two consecutive positions are blank in every line. */
 static void find_columns(struct table *table, size_t last)
 {
     bool used[LINE_WIDTH_MAX] = {false};
@@ -130,9 +133,9 @@ static void measure_columns(struct table *table)
     }
 }
 
-/* Writing. */
+/* Writing the table. */
 
-/* Where a line may be broken so that the first part has at most `room`. */
+/* Returns where to break the cell so that the first part has at most `max_width` characters. */
 static size_t find_line_break(const struct line *cell, size_t max_width)
 {
     size_t pos = max_width;
@@ -162,10 +165,10 @@ static void write_wrapped(struct line cell, size_t indent, size_t max_width, FIL
     }
 }
 
-/* Some columns, the first one before them. */
+/* A range of columns that is printed as one block, preceded by the first column. */
 struct band {
-    size_t from, to; /* without `to` */
-    size_t width;    /* of the terminal */
+    size_t from, to; /* `to` is exclusive. */
+    size_t width;    /* Width of the terminal. */
 };
 
 static size_t remaining_width(const struct band *band, size_t used)
@@ -198,7 +201,10 @@ static void write_line(const struct table *table, const struct band *band, const
     fputc('\n', out);
 }
 
-/* How many columns fit beside the first one, at least one of them. */
+/*
+ * Returns the end of the band that starts at `from`: as many columns as fit beside the first one,
+ * but at least one.
+ */
 static size_t end_of_band(const struct table *table, size_t from, size_t width)
 {
     size_t used = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * fit - a table made as narrow as the terminal.
+ * table_fit - fits a table to the width of the terminal.
  *
- * reghad writes tables as wide as they are, for programs read them, too. Here, for people alone, columns
- * go that have no value in any row; what is still too wide stands below, beside the first column again;
- * and long sentences in the last one are wrapped.
+ * reghad writes tables at their full width, because programs read them too. For a terminal, this
+ * module drops columns that are empty in every row. Columns that still do not fit are printed in
+ * further blocks ("bands") below, each repeating the first column. Long text in the last column is
+ * wrapped.
  */
 #ifndef SUPERVISORD_CTL_TABLE_FIT_H
 #define SUPERVISORD_CTL_TABLE_FIT_H
@@ -12,10 +13,12 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* The terminal's columns; 0: it is none, or says nothing. */
+/*
+ * Returns the terminal's width in columns, or 0 if `out` is not a terminal or the width is unknown.
+ */
 size_t ctl_table_fit_width(FILE *out);
 
-/* Text that is no table, or narrow enough, is written as it is. */
+/* Text that is not a table, or that already fits, is written unchanged. */
 void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out);
 
 #endif
