@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_bucket - the store driver for an S3 bucket.
+ * bucket - the store driver for an S3 bucket.
  *
  * It identifies the product behind the endpoint, because S3 stores differ in whether their listings
  * are complete and current.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_directory - the store driver for a directory, which the nodes may share over NFS.
+ * directory - the store driver for a directory, which the nodes may share over NFS.
  *
  * The lock is an fcntl(2) lock, which ends with its process. Symbolic links are listed as special
  * files and block gc, because the registry follows them, possibly to another registry's blobs.

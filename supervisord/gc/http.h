@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_http - one request to the bucket and its response.
+ * http - one request to the bucket and its response.
  *
  * Functions return 0, or a negative errno with a message in the store's `err`.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_key - classifies the keys below docker/registry/v2/.
+ * key - classifies the keys below docker/registry/v2/.
  *
  * Pure. The layout is that of registry/storage/paths.go in Distribution. No component of a
  * repository name starts with an underscore, so the first such component ends the name.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_lock - the lock in an S3 bucket that keeps two collectors apart.
+ * lock - the lock in an S3 bucket that keeps two collectors apart.
  *
  * The lock is an object with one line, "SECONDS NONCE HOLDER", and is only replaced by conditional
  * writes. It expires SECONDS after it was written, in store time. Releasing writes 0 seconds, because

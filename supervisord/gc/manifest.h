@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_manifest - extracts the digests that a manifest references.
+ * manifest - extracts the digests that a manifest references.
  *
  * Pure. Reads OCI images and indexes and Docker's schemas 1 and 2. The registry stores whatever Go's
  * encoding/json accepts: duplicate keys, keys in any letter case, invalid UTF-8, numbers of any size

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_mark - builds the graph of a store's blobs, manifests and tags in memory.
+ * mark - builds the graph of a store's blobs, manifests and tags in memory.
  *
  * The graph only grows: a manifest or tag that was seen once counts until the gc run ends, even if a
  * client deletes it or a later listing lacks it. Manifests are content-addressed, so each is read

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_message - the messages between the collector, reghad and the other nodes.
+ * message - the messages between the collector, reghad and the other nodes.
  *
  * reghad sends one gc_job. The collector sends gc_report and gc_offender at any time, and gc_order,
  * which reghad forwards to every node and answers with one gc_answer. Orders travel between versions.

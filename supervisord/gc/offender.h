@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_offender - finds and describes all objects in the graph that make deleting unsafe.
+ * offender - finds and describes all objects in the graph that make deleting unsafe.
  *
  * Descriptions contain only printable ASCII, because keys are written by others.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_page - parses one page of ListObjectsV2 or ListObjectVersions.
+ * page - parses one page of ListObjectsV2 or ListObjectVersions.
  *
  * A missed key can cost an image. A page must therefore be complete, state whether another page
  * follows, and contain as many entries as it announces.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_plan - the graph of a registry's storage, and the decision which blobs are garbage.
+ * plan - the graph of a registry's storage, and the decision which blobs are garbage.
  *
  * Pure. No other file makes that decision. A manifest is a blob too. Blobs are evaluated by digest
  * for all repositories at once, so a tag in one repository keeps the manifest in all of them.

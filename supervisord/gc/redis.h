@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_redis - removes blobs from a registry's descriptor cache in Redis.
+ * redis - removes blobs from a registry's descriptor cache in Redis.
  *
  * That cache survives a restart of the registry, which would then accept a manifest for a deleted
  * blob. Entries are removed before their blob is deleted, so the collector may die at any moment.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_run - one garbage collection run, from taking the lock to the last pause.
+ * run - one garbage collection run, from taking the lock to the last pause.
  *
  * The run marks while clients write. Then it repeats: CLOSE, update the marks, KEEP, delete, OPEN.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc_store - the interface to a registry's storage, which is a bucket or a directory.
+ * store - the interface to a registry's storage, which is a bucket or a directory.
  *
  * Keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() executes them in
  * any order. Its handlers may queue more. The first error ends the call, so a result of 0 means that
