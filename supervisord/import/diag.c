@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SUBJECT_MAX 72 /* characters of a line that are shown */
+#define SUBJECT_MAX 72 /* Maximum characters of a line that are shown. */
 
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_location loc, const char *subject, const char *reason)
@@ -53,14 +53,14 @@ static int compare_by_location(const void *a, const void *b)
     return left->serial > right->serial ? 1 : -1;
 }
 
-/* One file may have been read for several nodes. */
+/* Duplicates arise if one file is read for several nodes. */
 static bool is_duplicate(const struct import_diag *a, const struct import_diag *b)
 {
     return a->loc.line == b->loc.line && import_diag_streq(a->loc.file, b->loc.file) &&
            import_diag_streq(a->subject, b->subject) && import_diag_streq(a->reason, b->reason);
 }
 
-/* In printable characters, and not for ever. */
+/* Writes at most `max_chars` characters, replacing control characters with '?'. */
 static void write_shortened(const char *text, size_t max_chars, FILE *out)
 {
     size_t i = 0;

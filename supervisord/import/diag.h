@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_note - why lines are not in the printed configuration as they were.
+ * diag - diagnostics that explain why lines of keepalived.conf were changed or left out.
  *
- * Never quotes a secret: of a line that has one only the keyword is noted.
+ * A diagnostic never quotes a secret; for a line that contains one, it shows only the keyword.
  */
 #ifndef SUPERVISORD_IMPORT_DIAG_H
 #define SUPERVISORD_IMPORT_DIAG_H
@@ -15,30 +15,30 @@
 
 #define IMPORT_DIAG_MAX 20000
 
-/* NULL is the same as NULL alone. */
+/* Compares two strings; NULL equals only NULL. */
 static inline bool import_diag_streq(const char *a, const char *b)
 {
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
 struct import_location {
-    const char *file; /* NULL: of no line */
+    const char *file; /* NULL if there is no source line. */
     unsigned line;
 };
 
 enum import_diag_kind {
-    IMPORT_DIAG_LEFT_OUT, /* nothing replaces it, or nothing needs to */
-    IMPORT_DIAG_CHANGED,  /* carried, but not word for word */
-    IMPORT_DIAG_MANUAL,   /* to be completed or decided by hand */
-    IMPORT_DIAG_REFUSED,  /* reghad -t would not take what is printed */
-    IMPORT_DIAG_INVALID,  /* no keepalived.conf could mean it */
+    IMPORT_DIAG_LEFT_OUT, /* Dropped: there is no equivalent, or none is needed. */
+    IMPORT_DIAG_CHANGED,  /* Converted, but not exactly. */
+    IMPORT_DIAG_MANUAL,   /* Needs manual completion or a decision. */
+    IMPORT_DIAG_REFUSED,  /* reghad -t would reject the output. */
+    IMPORT_DIAG_INVALID,  /* Invalid even for keepalived. */
     IMPORT_DIAG_KINDS,
 };
 
 struct import_diag {
     enum import_diag_kind kind;
     struct import_location loc;
-    const char *subject; /* the line, shortened */
+    const char *subject; /* The affected line, shortened. */
     const char *reason;
     size_t serial;
     struct import_diag *next;
@@ -51,14 +51,17 @@ struct import_diag_list {
     size_t count_by_kind[IMPORT_DIAG_KINDS];
 };
 
-/* Texts are copied; there is no more memory, or there are too many: only counted. */
+/* Copies the strings. If memory or the limit is exhausted, the diagnostic is only counted. */
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_location loc, const char *subject, const char *reason);
 
-/* Whether the same is said of the same, wherever it stands. */
+/* Returns true if a diagnostic with this subject and reason exists at any location. */
 bool import_diag_has(const struct import_diag_list *diags, const char *subject, const char *reason);
 
-/* Each as "PREFIX file:line: what: why", by file and line, those of `kind` alone, none twice. */
+/*
+ * Writes the diagnostics of `kind` as "PREFIX file:line: subject: reason", sorted by location and
+ * without duplicates.
+ */
 void import_diag_write(const struct import_diag_list *diags, enum import_diag_kind kind,
                        const char *prefix, FILE *out);
 

@@ -11,15 +11,15 @@
 #include "supervisord/import/token.h"
 
 /*
- * ~SEQ(name, from, step, to), ~SEQx() and ~LST(names, values) of keepalived.conf.
+ * Expands ~SEQ(name, from, step, to), ~SEQx() and ~LST(names, values) of keepalived.conf.
  *
- * Source: keepalived.conf(5) of 2.2.7, "Sequence blocks" and "List blocks".
+ * See "Sequence blocks" and "List blocks" in keepalived.conf(5) of version 2.2.7.
  */
 
 #define IMPORT_SEQUENCE_NAMES_MAX 8
-#define IMPORT_SEQUENCE_BYTES     64 /* of a name or a value */
+#define IMPORT_SEQUENCE_BYTES     64 /* Maximum size of a name or value. */
 
-/* Names to define, with their values, before `line` is read once more. */
+/* One iteration: the names and values to define before `line` is expanded. */
 struct import_sequence_step {
     size_t count;
     char names[IMPORT_SEQUENCE_NAMES_MAX][IMPORT_SEQUENCE_BYTES];
@@ -31,16 +31,17 @@ struct import_sequence_step {
 struct import_sequence_sink {
     void *owner;
     void (*on_step)(void *owner, const struct import_sequence_step *step);
-    const bool *is_aborted; /* once it is true, no more steps are taken */
+    const bool *is_aborted; /* Iteration stops when this becomes true. */
     unsigned depth;
 };
 
 #define NUMBERS_MAX 3
-#define NUMBER_MAX  0xffffff /* no part of an address and no VRID is greater */
+#define NUMBER_MAX  0xffffff /* Larger than any VRID or address component. */
 #define NOT_IN_NAME " \t,(){}"
 
 /*
- * Copy up to one of `ends`, without white space around; NULL if it is empty, too long or endless.
+ * Copies the text up to one of `delimiters`, trimming whitespace. Returns NULL if it is empty, too
+ * long or unterminated.
  */
 static const char *read_part(const char *text, const char *delimiters,
                              char part[IMPORT_SEQUENCE_BYTES])
@@ -58,7 +59,7 @@ static const char *read_part(const char *text, const char *delimiters,
     return text + untrimmed_bytes;
 }
 
-/* "a" or "{a, b}"; NULL if it is neither. */
+/* Parses "a" or "{a, b}". Returns NULL on a syntax error. */
 static const char *read_parts(const char *text, char parts[][IMPORT_SEQUENCE_BYTES],
                               size_t *ret_count)
 {
@@ -78,7 +79,7 @@ static const char *read_parts(const char *text, char parts[][IMPORT_SEQUENCE_BYT
     return text != NULL ? import_token_skip_blanks(text + 1) : NULL;
 }
 
-/* The text behind the closing bracket; NULL without one. */
+/* Returns the text after the closing parenthesis, or NULL if there is none. */
 static const char *sequence_body(const char *text)
 {
     const char *const end = strchr(text, ')');
@@ -120,7 +121,10 @@ static bool read_number(const char *text, int64_t *ret_number)
     return *end == '\0' && number >= -NUMBER_MAX && number <= NUMBER_MAX;
 }
 
-/* from, step, to; without a step it is 1 towards the end, without a start that is 1, too. */
+/*
+ * The range of a sequence. The step defaults to 1 toward `to`, and the start to 1 (or -1 if `to` is
+ * not positive).
+ */
 struct range {
     int64_t from, step, to;
 };
@@ -167,7 +171,10 @@ static bool run_numbers(const char *text, bool is_hexadecimal,
     return true;
 }
 
-/* Take every step of what `text` begins with; false, and none taken, if it is no sequence. */
+/*
+ * Calls on_step() for each iteration of the sequence at the start of `text`. Returns false if that
+ * is not a valid sequence.
+ */
 static bool import_sequence_run(const char *text, const struct import_sequence_sink *sink)
 {
     if (strncmp(text, "~LST(", 5) == 0)
@@ -191,7 +198,9 @@ static void abort_expansion(struct import_expand *expand, const char *reason)
     expand->is_aborted = true;
 }
 
-/* Room for a text of this length and its end; NULL: there is too much of it all. */
+/*
+ * Allocates a string of this length plus a NUL. Returns NULL if the total size limit is exceeded.
+ */
 static char *allocate_string(struct import_expand *expand, size_t length_bytes)
 {
     char *buffer = NULL;
@@ -241,7 +250,7 @@ void import_expand_define(struct import_expand *expand, const char *name, const 
     entry->value = value;
 }
 
-/* How long the name is that is defined at `text`; 0: none is. */
+/* Returns the length of NAME if `text` starts with "$NAME=", otherwise 0. */
 static size_t defined_name_bytes(const char *text)
 {
     const size_t name_bytes = *text == '$' ? strspn(text + 1, NAME_CHARACTERS) : 0;
@@ -266,7 +275,7 @@ static bool parse_definition(struct import_expand *expand, const char *text)
     if (name_bytes == 0)
         return false;
     const char *value = text + 1 + name_bytes + 1;
-    /* A definition of several lines has an empty first one. */
+    /* The first line of a multi-line definition is empty. */
     value = import_token_skip_blanks(value);
     const char *const name = copy_string(expand, text + 1, name_bytes);
     const char *const value_copy = copy_string(expand, value, strlen(value));
@@ -275,7 +284,10 @@ static bool parse_definition(struct import_expand *expand, const char *text)
     return true;
 }
 
-/* "@id" and "@^id": what follows if it is for us, else NULL. */
+/*
+ * Evaluates "@id" or "@^id". Returns the rest of the line if it applies to this node, otherwise
+ * NULL.
+ */
 static const char *evaluate_condition(const struct import_expand *expand, const char *text)
 {
     const bool is_negative = text[1] == '^';
@@ -286,14 +298,14 @@ static const char *evaluate_condition(const struct import_expand *expand, const 
     return id_matches != is_negative ? import_token_skip_blanks(id + id_bytes) : NULL;
 }
 
-/* A use of a name: from the '$' on `use_bytes`, and what it stands for. */
+/* A reference to a definition: its position from the '$', its length and its value. */
 struct reference {
     const char *start;
     size_t length_bytes;
     const char *value;
 };
 
-/* Whether a known name is used at the '$'. */
+/* Returns true if the '$' at `start` begins a reference to a defined name. */
 static bool parse_reference(const struct import_expand *expand, const char *start,
                             struct reference *ret_reference)
 {
@@ -379,7 +391,7 @@ static void emit(struct import_expand *expand, const char *text)
         expand->emit_line(expand->owner, expand->loc, text);
 }
 
-/* Replace in a line without line breaks until there is nothing more to replace. */
+/* Expands a single line repeatedly until no references remain. */
 static void expand_text(struct import_expand *expand, const char *text, unsigned depth)
 {
     struct reference reference;

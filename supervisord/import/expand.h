@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_expand - definitions, conditions and sequences of keepalived.conf.
+ * expand - expands the definitions, conditionals and sequences of keepalived.conf.
  *
- * A line goes in without its comment; out come the lines it stands for: "@id" judged, $NAME= kept,
- * $NAME and ${NAME} replaced, ~SEQ() and ~LST() repeated. Bounded: a definition that would grow
- * without an end is broken off, with one note. Touches no file. Source: keepalived.conf(5) of
- * 2.2.7.
+ * Takes one line without its comment and emits the lines that it expands to. It evaluates "@id",
+ * stores $NAME=, substitutes $NAME and ${NAME}, and repeats ~SEQ() and ~LST(). Expansion is
+ * bounded: a runaway definition is aborted with one diagnostic. No file is accessed. See
+ * keepalived.conf(5) of version 2.2.7.
  */
 #ifndef SUPERVISORD_IMPORT_EXPAND_H
 #define SUPERVISORD_IMPORT_EXPAND_H
@@ -15,39 +15,39 @@
 #include "supervisord/import/diag.h"
 
 #define IMPORT_EXPAND_LINES_MAX 20000
-#define IMPORT_EXPAND_BYTES_MAX (8 * 1024 * 1024) /* of all texts made on the way */
+#define IMPORT_EXPAND_BYTES_MAX (8 * 1024 * 1024) /* Total size of all intermediate strings. */
 #define IMPORT_EXPAND_DEPTH_MAX 16
 #define IMPORT_EXPAND_NAMES_MAX 1000
 
 struct import_expand_name {
     const char *name;
-    const char *value; /* of several lines: with line breaks in it */
+    const char *value; /* May contain newlines. */
     struct import_expand_name *next;
 };
 
 struct import_expand {
     struct arena *arena;
     struct import_diag_list *diags;
-    const char *id; /* what "@" compares with */
+    const char *id; /* Identifier that "@" conditionals compare with. */
     void *owner;
     void (*emit_line)(void *owner, struct import_location loc, const char *line);
     struct import_expand_name *names;
     size_t name_count;
-    struct import_location loc; /* of the line at work */
+    struct import_location loc; /* Location of the line being expanded. */
     size_t lines;
     size_t bytes;
-    bool is_aborted; /* too much: nothing more comes out */
+    bool is_aborted; /* A limit was exceeded; no further lines are emitted. */
 };
 
-/* Define or redefine; texts must outlive `expand`. */
+/* Defines or redefines `name`. Both strings must outlive `expand`. */
 void import_expand_define(struct import_expand *expand, const char *name, const char *value);
 
-/* One line, or a definition of several lines with line breaks in it. */
+/* Expands one line, or one multi-line definition that contains newlines. */
 void import_expand_line(struct import_expand *expand, struct import_location loc, const char *line);
 
 /*
- * Whether `line` begins a definition, which may go on in the next ones; conditions may stand
- * before.
+ * Returns true if `line` starts a definition, possibly after conditionals. A definition may
+ * continue on the next lines.
  */
 bool import_expand_is_definition(const char *line);
 

@@ -57,7 +57,7 @@ static bool is_usable(const struct ifaddrs *entry, const char *interface)
 
     return strcmp(entry->ifa_name, interface) == 0 && entry->ifa_addr != NULL &&
            entry->ifa_addr->sa_family == AF_INET && mask != NULL &&
-           mask->sin_addr.s_addr != INADDR_BROADCAST; /* a /32 is a virtual one, most likely */
+           mask->sin_addr.s_addr != INADDR_BROADCAST; /* A /32 is most likely a virtual address. */
 }
 
 static int find_address(void *owner, const char *interface, struct address *ret_address)

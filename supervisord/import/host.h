@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_host - what an import asks this machine for: files, programs, addresses.
+ * host - the importer's access to this machine: files, programs and addresses.
  *
- * Tests and fuzz targets answer for the disk and the kernel.
+ * Tests and fuzz targets substitute their own implementation.
  */
 #ifndef SUPERVISORD_IMPORT_HOST_H
 #define SUPERVISORD_IMPORT_HOST_H
@@ -16,24 +16,27 @@
 #define IMPORT_HOST_NAME_BYTES 64
 #define IMPORT_HOST_PATH_BYTES 256
 
-/* Functions return 0 or a negative errno. */
+/* The functions return 0 or a negative errno. */
 struct import_host {
     void *owner;
-    char name[IMPORT_HOST_NAME_BYTES]; /* the first part of the host's */
-    bool has_script_user;              /* there is a user keepalived_script */
+    char name[IMPORT_HOST_NAME_BYTES]; /* Host name up to the first dot. */
+    bool has_script_user;              /* The user keepalived_script exists. */
     int (*read_file)(void *owner, const char *path, struct file *ret_file, struct err *err);
-    /* Each file that a shell's pattern names, sorted. */
+    /* Calls `on_match` for each file that matches the glob pattern, in sorted order. */
     int (*find_files)(void *owner, const char *pattern,
                       void (*on_match)(void *match_owner, const char *path), void *match_owner);
-    /* Where a program is; one with a folder in its name is there or nowhere. */
+    /* Locates a program. A name that contains a slash is checked as is, without a search. */
     int (*find_program)(void *owner, const char *name, char path[IMPORT_HOST_PATH_BYTES]);
-    /* The first IPv4 address of an interface that is no single host's. */
+    /* Finds the first IPv4 address of an interface that is not a /32. */
     int (*find_address)(void *owner, const char *interface, struct address *ret_address);
-    /* Write the mistakes that reghad -t finds in a configuration, a line each. NULL: not asked. */
+    /*
+     * Writes the errors that reghad -t finds in a configuration, one per line. NULL skips the
+     * validation.
+     */
     void (*find_errors)(void *owner, const char *text, FILE *out);
 };
 
-/* This machine. */
+/* Returns the implementation for the real machine. */
 struct import_host import_host_local(void);
 
 #endif

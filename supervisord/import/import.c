@@ -11,9 +11,7 @@
 #include "supervisord/import/text.h"
 #include "supervisord/import/translate.h"
 
-/*
- * the imported configuration as a regha.conf, and its notes.
- */
+/* Prints the imported configuration as a regha.conf, followed by its diagnostics. */
 
 struct writer {
     const struct import_config *config;
@@ -21,7 +19,7 @@ struct writer {
     FILE *out;
 };
 
-/* Those of announce{} are written apart. */
+/* The keys of announce{} are written separately. */
 static const char *const keys[IMPORT_KEYS] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
@@ -142,7 +140,7 @@ static void write_lists(const struct writer *writer)
     fputs(");\n", writer->out);
 }
 
-/* Programs that call the scripts for one state. */
+/* Prints the wrappers that call the per-state notify scripts. */
 static void write_wrappers(const struct writer *writer)
 {
     for (const struct import_router *router = writer->config->routers; router != NULL;
@@ -173,7 +171,7 @@ static void write_sections(const struct import_diag_list *diags, const char *pre
     }
 }
 
-/* The file; notes follow as comments at its end. */
+/* Prints the configuration. The caller appends the diagnostics as comments. */
 static void import_write_config(const struct import_config *config, struct arena *arena,
                                 const char *file_list, FILE *out)
 {
@@ -191,7 +189,7 @@ static void import_write_config(const struct import_config *config, struct arena
     write_wrappers(&writer);
 }
 
-/* All notes, as comments or for a terminal. */
+/* Prints all diagnostics, as comments or as plain text. */
 static void import_write_diags(const struct import_diag_list *diags, bool as_comments, FILE *out)
 {
     if (as_comments && diags->first != NULL)
@@ -208,7 +206,10 @@ struct request {
     bool is_local;
 };
 
-/* The name of the file without folder and ending; of a plain keepalived.conf the host's. */
+/*
+ * Names the node after the file, without directory and extension. A plain keepalived.conf gets this
+ * host's name.
+ */
 static void derive_node_name(struct arena *arena, const struct import_host *host,
                              struct request *request)
 {
@@ -224,7 +225,7 @@ static void derive_node_name(struct arena *arena, const struct import_host *host
 }
 
 /*
- * A path may have '=' in it, a name may not: what stands before the first '=' is a name without
+ * A path may contain '=', so the text before the first '=' counts as a node name only if it has no
  * '/'.
  */
 static bool parse_request(struct arena *arena, const struct import_host *host, const char *text,
@@ -259,7 +260,7 @@ static bool is_duplicate_name(const struct import_source *sources, size_t i)
     return false;
 }
 
-/* One node's file into its source. Returns false once it is said why not. */
+/* Reads one node's file into its source. Prints the reason and returns false on failure. */
 static bool read_source(struct import_source *sources, size_t i, const struct request *request,
                         FILE *err)
 {
@@ -289,7 +290,7 @@ static bool read_source(struct import_source *sources, size_t i, const struct re
     return true;
 }
 
-/* "a, b, c", each with a blank before it. */
+/* Returns " a, b, c", with a leading space. */
 static const char *list_files(struct arena *arena, const struct request *requests, size_t count)
 {
     const char *list = "";
@@ -300,7 +301,10 @@ static const char *list_files(struct arena *arena, const struct request *request
     return list != NULL ? list : "";
 }
 
-/* The mistakes that reghad -t would find become notes: printed at the end, they move no line. */
+/*
+ * Adds the errors that reghad -t would report as diagnostics. These are printed last, so they do
+ * not shift the line numbers.
+ */
 static void validate_output(const struct import_host *host, const char *text,
                             struct import_diag_list *diags)
 {

@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import - reghad --import: keepalived.conf files of one or more nodes as one regha.conf.
+ * import - implements reghad --import, which converts the keepalived.conf files of one or more
+ * nodes into one regha.conf.
  *
- * For each file an import_source: import_text reads it and what it includes, import_expand replaces
- * its definitions, import_tree keeps the statements, import_translate says them in regha's words.
- * Then import_merge makes one import_config of all sources, and import_write prints it. Each line
- * that is not carried as it was leaves an import_note. All memory is in one arena, which lives as
- * long as the run; no file is changed.
+ * Each file becomes an import_source: import/text reads it and its includes, import_expand
+ * substitutes its definitions, import_tree stores the statements, and import/translate maps them to
+ * regha's settings. import/merge then combines all sources into one import_config, which is
+ * printed. Every line that is not converted exactly produces a diagnostic (import_diag). All memory
+ * comes from one arena that lasts for the run. No file is modified.
  */
 #ifndef SUPERVISORD_IMPORT_H
 #define SUPERVISORD_IMPORT_H
 
 #include "supervisord/import/host.h"
 
-#define IMPORT_SOURCES_MAX 32 /* files, one of each node */
+#define IMPORT_SOURCES_MAX 32 /* Maximum number of files, one per node. */
 
 #define IMPORT_DONE       0
-#define IMPORT_INCOMPLETE 1  /* printed, but something is left to be completed or decided by hand */
-#define IMPORT_FAILED     78 /* nothing printed: a file cannot be read */
+#define IMPORT_INCOMPLETE 1  /* Output was printed but needs manual completion or review. */
+#define IMPORT_FAILED     78 /* Nothing was printed because a file cannot be read. */
 
 /*
- * `requests` are FILE, NAME=FILE or NAME@ADDRESS=FILE, one per node. The configuration goes to
- * `out`, what is not carried to `err`, too. Returns the exit status.
+ * `requests` has one FILE, NAME=FILE or NAME@ADDRESS=FILE per node. The configuration goes to
+ * streams[0], and the diagnostics also go to streams[1]. Returns the exit status.
  */
 int import_run(const struct import_host *host, const char *const *requests, size_t count,
                FILE *streams[2]);

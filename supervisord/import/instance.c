@@ -9,7 +9,10 @@
 
 /* The virtual addresses of an instance. */
 
-/* The options behind an address: their number of values, and why they are not carried. */
+/*
+ * Options that may follow an address, with their number of values and the reason why they are not
+ * converted.
+ */
 static const struct option {
     const char *name;
     size_t value_count;
@@ -41,7 +44,7 @@ static const struct option *find_option(const char *token)
     return NULL;
 }
 
-/* regha keeps all addresses of a virtual router on its one interface. */
+/* regha keeps all addresses of a virtual router on a single interface. */
 static void check_address_interface(struct import_source *source, const struct import_node *line,
                                     const struct import_router *router, const char *interface)
 {
@@ -72,7 +75,7 @@ static void check_address_options(struct import_source *source, const struct imp
     }
 }
 
-/* keepalived takes an address whose prefix is none, and gives it the longest. */
+/* keepalived accepts an address with an invalid prefix length and treats it as a host address. */
 static bool read_address(struct import_source *source, const struct import_node *line,
                          struct address *ret_address)
 {
@@ -100,7 +103,7 @@ static void handle_address_line(struct import_source *source, const struct impor
 
     if (!read_address(source, line, &address))
         return;
-    /* The family of the election is that of virtual_ipaddress, not that of the excluded ones. */
+    /* The router's family comes from virtual_ipaddress, not from the excluded addresses. */
     const bool is_excluded = strcmp(line->parent->tokens[0], "virtual_ipaddress") != 0;
     if (!is_excluded && router->family == 0)
         router->family = address.family;
@@ -153,7 +156,9 @@ static void handle_vrid(struct import_source *source, const struct import_node *
         import_model_set(&router->vrid, import_model_number(source->arena, vrid), node->loc);
 }
 
-/* The degraded band is below, and the owner above what may be configured. */
+/*
+ * Clamps the priority: lower values are reserved for degraded nodes, and 255 for the address owner.
+ */
 static void handle_priority(struct import_source *source, const struct import_node *node,
                             void *target)
 {
@@ -161,7 +166,7 @@ static void handle_priority(struct import_source *source, const struct import_no
     int64_t priority;
 
     if (!import_rule_number(source, node, &priority))
-        priority = PRIORITY_DEFAULT; /* whatever the state is */
+        priority = PRIORITY_DEFAULT; /* This default applies regardless of "state". */
     router->original_priority = priority;
     router->is_owner = priority == PRIORITY_OWNER;
     if (router->is_owner) {
@@ -217,7 +222,7 @@ static void handle_preempt(struct import_source *source, const struct import_nod
 
     (void)source;
     (void)node;
-    router->values[IMPORT_KEY_PREEMPT].text = NULL; /* of a nopreempt before it */
+    router->values[IMPORT_KEY_PREEMPT].text = NULL; /* Cancels an earlier nopreempt. */
 }
 
 static void handle_preempt_delay(struct import_source *source, const struct import_node *node,
@@ -234,7 +239,7 @@ static void handle_preempt_delay(struct import_source *source, const struct impo
         import_rule_read_delay(source, node, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
 }
 
-/* MASTER cannot be taken back by BACKUP, but by any other word. */
+/* In keepalived, a later "state BACKUP" does not override MASTER, but any other value does. */
 static void handle_state(struct import_source *source, const struct import_node *node, void *target)
 {
     struct import_router *const router = target;
@@ -306,7 +311,7 @@ static void handle_authentication(struct import_source *source, const struct imp
     import_rule_apply_all(rules, source, node, target);
 }
 
-/* Type and password may stand in different blocks; the last block gets the note. */
+/* The type and the password may be in different blocks. Diagnostics refer to the last block. */
 static void check_authentication(struct import_source *source, const struct import_node *instance,
                                  struct import_router *router)
 {
@@ -328,8 +333,9 @@ static void check_authentication(struct import_source *source, const struct impo
 }
 
 /*
- * The first address of an instance decides its family, be it of a peer. keepalived takes one with a
- * prefix here, too, and does without that. NULL: it ignores the address, and that is noted.
+ * Parses a unicast address, ignoring any prefix length as keepalived does. The first address of an
+ * instance sets its family, even if it is a peer's. Returns NULL, with a diagnostic, if keepalived
+ * would ignore the address.
  */
 static const char *parse_host_address(struct import_source *source, const struct import_node *node,
                                       size_t i, struct import_router *router)
@@ -376,7 +382,8 @@ static void handle_unicast_ttl(struct import_source *source, const struct import
 {
     struct import_router *const router = target;
 
-    (void)import_rule_number(source, node, &router->unicast_ttl); /* it has noted what is none */
+    /* An invalid number has already produced a diagnostic. */
+    (void)import_rule_number(source, node, &router->unicast_ttl);
 }
 
 static void handle_own_address(struct import_source *source, const struct import_node *node,
@@ -491,7 +498,7 @@ static bool is_name_taken(const struct import_source *source, const char *name)
     return router != NULL;
 }
 
-/* As regha calls one without a name. */
+/* Returns regha's default name for a router, which is based on its VRID. */
 static const char *default_name(const struct import_source *source, const struct import_node *node)
 {
     for (const struct import_node *line = node->first; line != NULL; line = line->next)
@@ -516,7 +523,9 @@ static const char *choose_name(struct import_source *source, const struct import
     return name;
 }
 
-/* keepalived reads no instance that has not exactly one name, nor a second one of the same. */
+/*
+ * keepalived ignores an instance that does not have exactly one name, or whose name is a duplicate.
+ */
 static bool is_accepted_instance(struct import_source *source, const struct import_node *node)
 {
     const struct import_router *other = source->routers;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-import - keepalived.conf files as one regha.conf: what reghad --import executes. reghad(8).
+ * regha-import - converts keepalived.conf files into one regha.conf. reghad --import executes this
+ * program; see reghad(8).
  */
 #include <getopt.h>
 #include <stdlib.h>
@@ -19,7 +20,10 @@ static const char usage[] =
     "  -h, --help     print this\n"
     "  -V, --version  print the version\n";
 
-/* This machine need not be a node: -t refuses nothing for that, and warnings are not asked for. */
+/*
+ * Validates like reghad -t, but without warnings. This machine does not have to be one of the
+ * nodes.
+ */
 static void find_errors(void *owner, const char *text, FILE *out)
 {
     struct host *host;

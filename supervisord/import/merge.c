@@ -24,7 +24,10 @@ static struct import_cluster_node *add_node(struct import_config *config, struct
     return node;
 }
 
-/* If the file is this machine's own, the address of its interface; NULL: not known. */
+/*
+ * If the file belongs to this machine, returns the address of the router's interface; otherwise
+ * NULL.
+ */
 static const char *local_address(const struct import_source *source,
                                  const struct import_router *router)
 {
@@ -48,7 +51,7 @@ static bool is_link_local(const char *text)
     return address_parse(text, &address) == 0 && address_is_link_local(&address);
 }
 
-/* The first one is what the other nodes know it by, if the command line names none. */
+/* The first address becomes the node's main address, unless the command line gave one. */
 static void add_node_address(const struct import_source *source, struct import_cluster_node *node,
                              struct import_value address)
 {
@@ -64,8 +67,8 @@ static void add_node_address(const struct import_source *source, struct import_c
 }
 
 /*
- * A part of it: the nodes, one for each file, and one for each peer that has no file. A machine may
- * send from an address in each of its networks; it is one node by any of them.
+ * Adds the node that `source` describes. A machine may send from one address in each of its
+ * networks; all of them identify the same node.
  */
 static void import_nodes_add(struct import_config *config, const struct import_source *source)
 {
@@ -102,7 +105,10 @@ static bool is_peer_of(const struct import_source *source, const char *address)
     return false;
 }
 
-/* The only peer of other nodes that is none of its own, and that no other node has; NULL: no such. */
+/*
+ * Finds the only address that other nodes list as a peer, that this node does not, and that belongs
+ * to no known node. The result is empty if there is no such unique address.
+ */
 static struct import_value infer_node_address(const struct import_config *config,
                                               const struct import_source *sources, size_t count,
                                               size_t own_index)
@@ -124,8 +130,8 @@ static struct import_value infer_node_address(const struct import_config *config
 }
 
 /*
- * The address of a node whose file does not say it, where the other files leave one for it: each names its
- * peers.
+ * Infers the address of a node whose file lacks it from the peer lists of the other files, if
+ * exactly one candidate remains.
  */
 static void import_nodes_complete(struct import_config *config, const struct import_source *sources,
                                   size_t count)
@@ -157,7 +163,10 @@ static void add_peer(struct import_config *config, const struct import_source *s
                     "priority, or give its file, too");
 }
 
-/* In each network a machine has another address, and one file does not say which belong together. */
+/*
+ * Warns about a peer that is not in every instance. It may be another address of a known node,
+ * which one file alone cannot show.
+ */
 static void check_peer(const struct import_source *source, const struct import_router *router,
                        const struct import_item *peer)
 {
@@ -173,7 +182,7 @@ static void check_peer(const struct import_source *source, const struct import_r
                         "that one");
 }
 
-/* Nodes that only the others' files name: of them no more is known than an address. */
+/* Adds nodes that appear only as unicast peers, for which only an address is known. */
 static void import_nodes_add_peers(struct import_config *config, const struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
@@ -192,7 +201,7 @@ struct merge {
     struct arena *arena;
     struct import_diag_list *diags;
     struct import_config *config;
-    bool has_interface_conflict; /* interfaces of a node that other nodes call otherwise */
+    bool has_interface_conflict; /* Some node would need more than one interface override. */
 };
 
 static const char *const key_keywords[IMPORT_KEYS] = {
@@ -210,7 +219,10 @@ static const char *const key_keywords[IMPORT_KEYS] = {
     [IMPORT_KEY_ANNOUNCE_REFRESH] = "garp_master_refresh",
 };
 
-/* Noted at the line of the second file, without the values: one may be a secret. */
+/*
+ * Reports the difference at the second file's line. The values are omitted because they may be
+ * secret.
+ */
 static void report_difference(struct merge *merge, const char *keyword,
                               struct import_location first, struct import_location other,
                               bool is_left_out)
@@ -225,7 +237,7 @@ static void report_difference(struct merge *merge, const char *keyword,
     import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, other, keyword, reason);
 }
 
-/* A router that does not set the value is named by its own line. */
+/* If a router does not set the value, the diagnostic points to the router's own line. */
 static void compare_value(struct merge *merge, const char *keyword, struct import_value first,
                           struct import_value other)
 {
@@ -239,7 +251,7 @@ static struct import_value value_of(const struct import_router *router,
     return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
 
-/* The first file's values are taken, so each other one is noted. Interfaces may differ. */
+/* The first file's values win, and each difference is reported. Interfaces may differ. */
 static void compare_values(struct merge *merge, const struct import_router *first,
                            const struct import_router *other)
 {
@@ -298,8 +310,9 @@ static bool is_same_interface(const struct import_router *a, const struct import
 }
 
 /*
- * A VRID is a virtual router's on one network, which each node may call by another name: so the one
- * with its address, else the one on its interface, else the only one there is of the number.
+ * Finds the merged router that corresponds to `router`. A VRID is unique only per network, and
+ * interface names may differ between nodes. So match by a common address, then by interface, and by
+ * VRID alone only if that is unambiguous.
  */
 static struct import_router *find_router(const struct merge *merge,
                                          const struct import_source *source,
@@ -318,7 +331,10 @@ static struct import_router *find_router(const struct merge *merge,
     return NULL;
 }
 
-/* No place says that the nodes differ; each then names its interface itself. */
+/*
+ * Clears the source location to mark that the interface differs between nodes; each node then gets
+ * its own.
+ */
 static void compare_interface(struct import_router *first, const struct import_router *other)
 {
     if (!import_diag_streq(first->values[IMPORT_KEY_INTERFACE].text,
@@ -326,7 +342,7 @@ static void compare_interface(struct import_router *first, const struct import_r
         first->values[IMPORT_KEY_INTERFACE].loc.file = NULL;
 }
 
-/* Returns the virtual router of the configuration; without `source` it is of the first file. */
+/* Returns the router in the merged configuration. `source` is NULL for the first file. */
 static struct import_router *merge_router(struct merge *merge, struct import_router *router,
                                           const struct import_source *source)
 {
@@ -372,7 +388,10 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
     }
 }
 
-/* The routers of a group have one election, with the priority of the first one. */
+/*
+ * Returns the first router of the group, whose priority applies because a group has a single
+ * election.
+ */
 static const struct import_router *group_leader(const struct import_source *source,
                                                 const struct import_router *router)
 {
@@ -385,7 +404,7 @@ static const struct import_router *group_leader(const struct import_source *sour
     return group != NULL ? leader : router;
 }
 
-/* Where a node has not the priority that it has for its first one. */
+/* Adds per-router priority overrides where they differ from the node's default priority. */
 static void assign_priorities(struct merge *merge, const struct import_source *source,
                               const struct import_cluster_node *node)
 {
@@ -406,7 +425,7 @@ static void assign_priorities(struct merge *merge, const struct import_source *s
     }
 }
 
-/* 255 became 254, and what is below 9 became 9: so two nodes may have become equal. */
+/* Clamping priorities to 9..254 may have made two nodes equal. */
 static void compare_priorities(struct merge *merge, const struct import_source *first,
                                const struct import_source *other)
 {
@@ -419,7 +438,7 @@ static void compare_priorities(struct merge *merge, const struct import_source *
                                 "give them others in the old order, 9 to 254");
 }
 
-/* Where the nodes do not agree on a virtual router's interface, each node says its own. */
+/* If the nodes disagree on a router's interface, moves the interface setting to each node. */
 static void assign_interfaces(struct merge *merge, const struct import_source *source,
                               struct import_cluster_node *node)
 {
@@ -476,7 +495,7 @@ static bool has_same_settings(const struct import_router *a, const struct import
     return same;
 }
 
-/* One VRID with an instance per family, which differ in nothing else, is one virtual router. */
+/* Joins an IPv4 and an IPv6 instance with the same VRID and settings into one virtual router. */
 static void join_families(struct merge *merge, struct import_router *router,
                           const struct import_router *other)
 {
@@ -517,7 +536,10 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
     for (size_t i = 0; i < count; i++)
         import_nodes_add_peers(ret_config, &sources[i]);
     for (size_t i = 0; i < count; i++) {
-        /* Copied, for the configuration links them anew while the source's list is still read. */
+        /*
+         * Copy the entries, because merging relinks them while the source's list is being
+         * traversed.
+         */
         struct import_router *next;
         for (struct import_router *router = sources[i].routers; router; router = next) {
             next = router->next;

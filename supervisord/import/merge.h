@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_merge - what the nodes' files say, as the one configuration of all nodes.
+ * merge - merges the files of all nodes into one cluster configuration.
  *
- * Where they differ and may not, the first file's word is taken, and the difference is noted.
+ * If the files disagree on a setting that must be identical, the first file wins and a diagnostic
+ * is added.
  */
 #ifndef SUPERVISORD_IMPORT_MERGE_H
 #define SUPERVISORD_IMPORT_MERGE_H
 
 #include "supervisord/import/model.h"
 
-/* `sources` share arena, notes and host; their routers and probes become the configuration's. */
+/*
+ * All `sources` must share one arena, diagnostics list and host. Their routers and probes are
+ * merged into `ret_config`.
+ */
 void import_merge_all(struct import_source *sources, size_t count,
                       struct import_config *ret_config);
 

@@ -12,7 +12,7 @@
 
 #define NAME_LENGTH_MAX 31
 #define NANOS_PER_US    1000
-#define HEX_BYTES       5 /* \x1f */
+#define HEX_BYTES       5 /* An escape such as \x1f, and a NUL. */
 
 const char *import_model_format(struct arena *arena, const char *format, ...)
 {
@@ -36,7 +36,7 @@ const char *import_model_number(struct arena *arena, int64_t number)
 
 const char *import_model_quote(struct arena *arena, const char *text)
 {
-    /* As the longest: a byte as \x00. */
+    /* In the worst case every byte becomes an escape such as \x00. */
     char *const quoted = arena_allocate(arena, 1, (HEX_BYTES - 1) * strlen(text) + 4);
     char *out = quoted;
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_model - what keepalived.conf says, in regha's words, with the line each value comes from.
+ * model - the content of keepalived.conf in regha's terms, with the source line of each value.
  *
- * One import_source per node; import_merge makes one import_config of them. Values are kept as
- * they will be printed: quoted where the configuration quotes them.
+ * There is one import_source per node, and import/merge combines them into one import_config.
+ * Values are stored as they will be printed, including any quotes.
  */
 #ifndef SUPERVISORD_IMPORT_MODEL_H
 #define SUPERVISORD_IMPORT_MODEL_H
@@ -18,7 +18,7 @@
 
 #define IMPORT_LIST_MAX 1000
 
-/* Keys of a virtual router that have one value; printed in this order. */
+/* Single-valued keys of a virtual router, in output order. */
 enum import_key {
     IMPORT_KEY_INTERFACE,
     IMPORT_KEY_VERSION,
@@ -36,7 +36,7 @@ enum import_key {
 };
 
 struct import_value {
-    const char *text; /* NULL: not said */
+    const char *text; /* NULL if not set. */
     struct import_location loc;
 };
 
@@ -51,7 +51,7 @@ struct import_list {
     size_t count;
 };
 
-/* States for which keepalived has a script of its own; "any" is the last one. */
+/* States that can have their own notify script. ANY, the generic "notify", comes last. */
 enum import_state {
     IMPORT_STATE_MASTER,
     IMPORT_STATE_BACKUP,
@@ -62,32 +62,34 @@ enum import_state {
 };
 
 struct import_router {
-    const char *name;          /* as regha may call it */
-    const char *original_name; /* as keepalived.conf does */
+    const char *name;          /* Name sanitized for regha. */
+    const char *original_name; /* Name as written in keepalived.conf. */
     struct import_location loc;
     struct import_value vrid;
     struct import_value priority;
-    struct import_value address; /* of the node itself: where it sends from */
+    struct import_value address; /* The node's own source address. */
     struct import_value values[IMPORT_KEYS];
     struct import_list peers;
     struct import_list addresses;
-    struct import_list excluded; /* beyond the adverts, in keepalived's words */
-    int64_t interval_us;         /* of its adverts */
-    int64_t unicast_ttl;         /* of those to single nodes; 0: not said */
-    struct import_list requires; /* names of probes */
+    struct import_list excluded; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
+    int64_t interval_us;         /* Advert interval. */
+    int64_t unicast_ttl;         /* TTL of unicast adverts; 0 if not set. */
+    struct import_list requires; /* Names of the required probes. */
     struct import_value scripts[IMPORT_STATES];
-    const char *script_user[IMPORT_STATES]; /* NULL: that of all scripts */
-    uint8_t family;                         /* of its first address; 0: none yet */
-    const char *auth_type;                  /* the one that counts; NULL: not said */
+    const char *script_user[IMPORT_STATES]; /* NULL means the global script_user. */
+    uint8_t family;        /* Family of the first address; 0 if there is none yet. */
+    const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
-    bool has_state, is_master;       /* "state", and "state MASTER" */
-    bool is_owner;                   /* priority 255 */
-    int64_t original_priority;       /* as keepalived has it */
-    bool has_group_weights;          /* its group has sync_group_tracking_weight */
-    struct import_list weighted;     /* tracked scripts that have a weight */
-    bool is_strict, has_strict_mode; /* its strict_mode, which goes before that of all */
-    struct import_list priorities;   /* of nodes that have another one than for the first */
-    struct import_router *merged;    /* what it became in the configuration of all nodes */
+    bool has_state, is_master;   /* "state" is present; it is "state MASTER". */
+    bool is_owner;               /* The priority is 255. */
+    int64_t original_priority;   /* The priority in keepalived, before clamping. */
+    bool has_group_weights;      /* The router's group has sync_group_tracking_weight. */
+    struct import_list weighted; /* Tracked scripts that have a weight. */
+    /* The instance's strict_mode, and whether it is set; overrides vrrp_strict. */
+    bool is_strict, has_strict_mode;
+    /* Overrides for nodes whose priority here differs from their default. */
+    struct import_list priorities;
+    struct import_router *merged; /* The corresponding router in the merged configuration. */
     struct import_router *next;
 };
 
@@ -95,12 +97,12 @@ struct import_probe {
     const char *name;
     const char *original_name;
     struct import_location loc;
-    const char *program; /* NULL: not known, the probe is incomplete */
-    const char *tcp_url; /* a connection is all that is asked for: "tcp://host:port" */
-    const char *script;  /* keepalived's own command, if that is what runs here; else NULL */
-    const char *user;    /* that ran it; NULL: that of all scripts */
-    bool is_script;      /* a vrrp_script, whatever asks here */
-    struct import_list arguments; /* its arguments */
+    const char *program; /* NULL if unknown, which makes the probe incomplete. */
+    const char *tcp_url; /* "tcp://host:port" if the script only checks a connection. */
+    const char *script;  /* The original command if the probe runs it, otherwise NULL. */
+    const char *user;    /* User that ran the script; NULL means the global script_user. */
+    bool is_script;      /* Comes from a vrrp_script, regardless of the resulting probe type. */
+    struct import_list arguments; /* Arguments of the program. */
     int64_t interval_us, timeout_us;
     int64_t rise, fall;
     bool has_timeout;
@@ -109,18 +111,19 @@ struct import_probe {
     struct import_probe *next;
 };
 
-/* One node's file. */
+/* The content of one node's file. */
 struct import_source {
-    const char *node;    /* its name */
-    const char *address; /* given on the command line, or NULL */
+    const char *node;    /* Name of the node. */
+    const char *address; /* Address given on the command line, or NULL. */
     struct arena *arena;
     struct import_diag_list *diags;
     const struct import_host *host;
-    bool is_local;                          /* the file is this machine's own */
-    bool is_strict;                         /* vrrp_strict */
-    const char *script_user;                /* NULL: not said */
-    struct import_location script_security; /* enable_script_security; no file: not said */
-    struct import_router globals;           /* only values: what global_defs says for all */
+    bool is_local;           /* The file belongs to this machine. */
+    bool is_strict;          /* vrrp_strict is set. */
+    const char *script_user; /* NULL if not set. */
+    /* Location of enable_script_security; `file` is NULL if absent. */
+    struct import_location script_security;
+    struct import_router globals; /* Defaults from global_defs; only `values` is used. */
     struct import_router *routers;
     struct import_probe *probes;
 };
@@ -128,7 +131,7 @@ struct import_source {
 struct import_cluster_node {
     const char *name;
     struct import_value address;
-    struct import_list addresses; /* in other networks */
+    struct import_list addresses; /* Additional addresses in other networks. */
     struct import_value link_local;
     struct import_value priority;
     struct import_value interface;
@@ -141,26 +144,26 @@ struct import_config {
     struct import_probe *probes;
 };
 
-/* printf() into the arena; NULL without memory. */
+/* Formats a string in the arena. Returns NULL if out of memory. */
 __attribute__((format(printf, 2, 3))) const char *import_model_format(struct arena *arena,
                                                                       const char *format, ...);
 
-/* A whole number as text. */
+/* Formats an integer. */
 const char *import_model_number(struct arena *arena, int64_t number);
 
-/* `text` in quotes, as a configuration writes it. */
+/* Quotes and escapes `text` for regha.conf. */
 const char *import_model_quote(struct arena *arena, const char *text);
 
-/* A span with its unit in quotes, as in "100ms". */
+/* Formats a duration with its unit and quotes, such as "100ms". */
 const char *import_model_duration(struct arena *arena, int64_t duration_us);
 
-/* `text` of letters, digits, '.', '_' and '-' alone, and at most 31 of them. */
+/* Converts `text` to a valid name: at most 31 letters, digits, '.', '_' and '-'. */
 const char *import_model_name(struct arena *arena, const char *text);
 
-/* Whether anything of `text` is left then; NULL has nothing. */
+/* Returns true if import_model_name() would keep any character of `text`, which may be NULL. */
 bool import_model_has_name(const char *text);
 
-/* Nothing if `text` is NULL: the word is missing, or memory. */
+/* Does nothing if `text` is NULL, as for a missing token or a failed allocation. */
 static inline void import_model_set(struct import_value *value, const char *text,
                                     struct import_location loc)
 {
@@ -168,12 +171,12 @@ static inline void import_model_set(struct import_value *value, const char *text
         *value = (struct import_value){text, loc};
 }
 
-/* At the end of the list; false if it is there already, or there are too many. */
+/* Appends `text`. Returns false if it is a duplicate or the list is full. */
 bool import_model_append(struct arena *arena, struct import_list *list, const char *text,
                          struct import_location loc);
 bool import_model_contains(const struct import_list *list, const char *text);
 
-/* The last one of the list to come, so that they stay in their order. */
+/* These append to the end of the list, to preserve the file's order. */
 void import_model_add_router(struct import_router **list, struct import_router *router);
 void import_model_add_probe(struct import_probe **list, struct import_probe *probe);
 

@@ -8,11 +8,11 @@
 #include "supervisord/import/rule.h"
 #include "supervisord/import/token.h"
 
-#define WRAPPER_PATH "/etc/regha/notify-%s" /* its instance */
+#define WRAPPER_PATH "/etc/regha/notify-%s" /* %s is the name of the instance. */
 
 static const struct {
     const char *keyword;
-    const char *pattern; /* of the shell, for the third argument */
+    const char *pattern; /* Shell pattern that matches the third argument. */
 } states[IMPORT_STATES] = {
     [IMPORT_STATE_MASTER] = {"notify_master", "MASTER"},
     [IMPORT_STATE_BACKUP] = {"notify_backup", "BACKUP"},
@@ -43,7 +43,10 @@ static bool is_printable(const char *text)
     return true;
 }
 
-/* "notify_master /x.sh MASTER": the second word is a user, and nobody is called so. */
+/*
+ * Detects "notify_master /x.sh MASTER", where keepalived reads the state as a user name that does
+ * not exist.
+ */
 static bool is_state_name(const char *token)
 {
     static const char *const names[] = {"master", "backup", "fault", "stop"};
@@ -95,7 +98,7 @@ static const char *plain_notify(const struct import_router *router)
     return any != NULL && any[0] == '/' && strpbrk(any, " \t'\"\\$;|&<>") == NULL ? any : NULL;
 }
 
-/* Whether the path is of a program that must be saved first. */
+/* Returns true if the router needs a generated wrapper script. */
 static bool needs_wrapper(const struct import_router *router)
 {
     for (size_t i = 0; i < IMPORT_STATE_ANY; i++)

@@ -22,7 +22,10 @@
 
 static const char *const tables[] = {"/proc/self/net/raw", "/proc/self/net/raw6"};
 
-/* "sl local:protocol remote:port st tx:rx tr:when retransmits uid ...", proc(5). */
+/*
+ * The row format is "sl local:protocol remote:port st tx:rx tr:when retransmits uid ..."; see
+ * proc(5).
+ */
 bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid)
 {
     unsigned socket_uid, socket_protocol;
@@ -49,7 +52,7 @@ static bool find_socket(unsigned uid)
     return found;
 }
 
-/* The user of regha-vrrp; NOBODY where there is none. */
+/* Returns the uid of regha-vrrp, or NO_UID if that user does not exist. */
 static unsigned lookup_vrrp_uid(void)
 {
     const struct passwd *const entry = getpwnam(PROCESS_VRRP_USER);
@@ -94,7 +97,7 @@ static void parse_statement(const struct import_node *node, struct import_vrid *
     }
 }
 
-/* The statement after `node` in the file, while that is within `block`; else NULL. */
+/* Returns the next statement in file order within `block`, or NULL. */
 static const struct import_node *find_next(const struct import_node *node,
                                            const struct import_node *block)
 {
@@ -110,13 +113,13 @@ static bool is_instance(const struct import_node *node)
     return node->token_count > 0 && strcmp(node->tokens[0], "vrrp_instance") == 0;
 }
 
-/* keepalived reads the lines of a block that it does not know, so statements count at any depth. */
+/* keepalived also reads the content of unknown blocks, so statements count at any depth. */
 int import_other_daemon_read(const struct import_host *host, const char *path,
                              struct import_vrids *ret_vrids, struct err *err)
 {
     struct arena *const arena = arena_new();
     struct import_diag_list diags = {.arena =
-                                         arena}; /* what is wrong in it is keepalived's to say */
+                                         arena}; /* Discarded; keepalived reports its own errors. */
     const struct import_text_params params = {
         .path = path, .id = host->name, .host = host, .arena = arena, .diags = &diags};
 
@@ -160,9 +163,9 @@ bool import_other_daemon_poll(struct import_other_daemon *other)
     const bool was_running = other->is_running;
 
     if (!other->has_uid)
-        other->uid = lookup_vrrp_uid(); /* asked once, for the answer may take its time */
+        other->uid = lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
     other->has_uid = true;
-    /* Without regha-vrrp's user its sockets cannot be told from another daemon's. */
+    /* Without that user, regha-vrrp's sockets cannot be distinguished from another daemon's. */
     if (other->uid == NO_UID || !find_socket(other->uid)) {
         other->is_running = other->has_vrids = false;
         return was_running;

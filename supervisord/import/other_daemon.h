@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_rival - the keepalived of this machine, if one runs, and the VRIDs it holds.
+ * other_daemon - detects a keepalived running on this machine and the VRIDs that it uses.
  *
- * A raw socket of protocol 112 in this network namespace that is not regha-vrrp's shows that one
- * runs; /proc/self/net shows it to every user, also where other users' processes are hidden. Its
- * VRIDs are those of /etc/keepalived/keepalived.conf, if that may be read. Two VRRP daemons of one
- * machine do not hear each other: both would be Active.
+ * Another VRRP daemon is running if this network namespace has a raw socket for protocol 112 that
+ * does not belong to regha-vrrp. /proc/self/net shows that to every user, even if other users'
+ * processes are hidden. The VRIDs come from /etc/keepalived/keepalived.conf, if it is readable. Two
+ * VRRP daemons on one machine do not receive each other's adverts, so both would become Active.
  */
 #ifndef SUPERVISORD_IMPORT_OTHER_DAEMON_H
 #define SUPERVISORD_IMPORT_OTHER_DAEMON_H
@@ -16,36 +16,38 @@
 #define IMPORT_KEEPALIVED_CONF "/etc/keepalived/keepalived.conf"
 #define IMPORT_VRIDS_MAX       255
 
-/* Which VRIDs a keepalived.conf would have, and on which interfaces. */
+/* The VRIDs that a keepalived.conf configures, and their interfaces. */
 struct import_vrids {
     size_t count;
     struct import_vrid {
         uint8_t vrid;
         uint8_t family;
-        char interface[IFNAMSIZ]; /* "": not said */
+        char interface[IFNAMSIZ]; /* "" if not set. */
     } list[IMPORT_VRIDS_MAX];
 };
 
 struct import_other_daemon {
-    bool has_uid; /* `uid` is regha-vrrp's, or that of no user */
+    bool has_uid; /* `uid` has been looked up: regha-vrrp's, or -1 if that user does not exist. */
     unsigned uid;
-    bool is_running;       /* a VRRP daemon that is not ours */
-    bool has_vrids;        /* its VRIDs are known */
-    int64_t read_mtime_ns; /* of the file as read; 0: not read */
+    bool is_running;       /* Another VRRP daemon is running. */
+    bool has_vrids;        /* `vrids` is valid. */
+    int64_t read_mtime_ns; /* mtime of the file when it was read; 0 if it was not. */
     struct import_vrids vrids;
 };
 
-/* Whether a row of /proc/net/raw is a socket of `protocol` that is of another user than `uid`. */
+/* Returns true if a row of /proc/net/raw is a socket for `protocol` whose owner is not `uid`. */
 bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned uid);
 
-/* Read the file; a negative errno and why if it cannot be read. */
+/*
+ * Reads the VRIDs from a keepalived.conf. Returns 0, or a negative errno with a message in `err`.
+ */
 int import_other_daemon_read(const struct import_host *host, const char *path,
                              struct import_vrids *ret_vrids, struct err *err);
 
-/* Look again. Returns whether anything changed. */
+/* Refreshes the state. Returns true if anything changed. */
 bool import_other_daemon_poll(struct import_other_daemon *other);
 
-/* Whether it holds this VRID there. */
+/* Returns true if the other daemon uses the VRID of `params` with the same family and interface. */
 bool import_other_daemon_uses_vrid(const struct import_other_daemon *other,
                                    const struct vrrp_params *params);
 

@@ -11,7 +11,10 @@
 #define PRIORITY_DEFAULT 100
 #define REQUIRED_TTL     255
 
-/* Without a priority the state decides, and the owner is above what may be configured. */
+/*
+ * Without a priority, "state" decides. MASTER implies the owner priority 255, which is imported as
+ * 254.
+ */
 static void apply_default_priority(struct import_source *source, struct import_router *router,
                                    const struct import_node *node)
 {
@@ -26,7 +29,7 @@ static void apply_default_priority(struct import_source *source, struct import_r
                          "says that the node owns the addresses; write 255 if it does");
 }
 
-/* Values that are not in the file: those of global_defs, else keepalived's defaults. */
+/* Fills in missing values from global_defs, or else from keepalived's defaults. */
 static void apply_defaults(struct import_source *source, struct import_router *router,
                            const struct import_node *node)
 {
@@ -46,7 +49,7 @@ static void apply_defaults(struct import_source *source, struct import_router *r
     apply_default_priority(source, router, node);
 }
 
-/* Version 2 counts seconds, version 3 hundredths of them. */
+/* Rounds the advert interval: VRRPv2 uses seconds and VRRPv3 centiseconds. */
 static void round_interval(struct import_source *source, struct import_router *router,
                            const struct import_node *node)
 {
@@ -70,7 +73,8 @@ static void round_interval(struct import_source *source, struct import_router *r
 }
 
 /*
- * keepalived leaves these addresses out of its adverts, and drops those of regha, which name all.
+ * keepalived omits excluded addresses from its adverts, so it would drop regha's adverts, which
+ * list all addresses.
  */
 static void check_excluded(struct import_source *source, const struct import_router *router)
 {
@@ -87,8 +91,8 @@ static void check_excluded(struct import_source *source, const struct import_rou
 }
 
 /*
- * RFC 9568 section 7.1: a receiver must verify that a packet is of its own segment. keepalived
- * sends to single nodes with TTL 255 over IPv4, but over IPv6 with the hop limit of the host.
+ * RFC 9568 section 7.1 requires receivers to check for TTL 255. keepalived sends unicast adverts
+ * with TTL 255 over IPv4, but with the host's default hop limit over IPv6.
  */
 static void check_unicast(struct import_source *source, const struct import_router *router,
                           const struct import_node *node)
@@ -106,7 +110,7 @@ static void check_unicast(struct import_source *source, const struct import_rout
                          "Active: change it in every keepalived.conf before you migrate");
 }
 
-/* keepalived forgets nopreempt and preempt_delay where they contradict what else is said. */
+/* keepalived ignores nopreempt and preempt_delay if they conflict with other settings. */
 static void check_preempt(struct import_source *source, struct import_router *router,
                           const struct import_node *node, bool is_strict)
 {
@@ -130,7 +134,10 @@ static void check_preempt(struct import_source *source, struct import_router *ro
     *delay = (struct import_value){0};
 }
 
-/* Version 3 has no authentication, and keepalived ignores it there. */
+/*
+ * Checks the instance as a whole. VRRPv3 has no authentication, so keepalived ignores a password
+ * there.
+ */
 static void check_instance(struct import_source *source, struct import_router *router,
                            const struct import_node *node)
 {
@@ -180,7 +187,7 @@ void import_resolve_instance(struct import_source *source, struct import_router 
     check_instance(source, router, node);
 }
 
-/* The line shows what the check is for, so it is required all the same. */
+/* The script is imported as required anyway, because the configuration shows that intent. */
 void import_resolve_weights(struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {

@@ -49,7 +49,7 @@ static bool is_printable_ascii(const char *token)
     return *token == '\0';
 }
 
-/* A misspelt line may have the password in it, even in its first word. */
+/* A misspelled line may contain the password, even in its first token. */
 static bool may_be_secret(const struct import_node *node)
 {
     return strncmp(node->tokens[0], "auth", 4) == 0 ||

@@ -8,9 +8,9 @@
 #include "supervisord/import/expand.h"
 #include "supervisord/import/token.h"
 
-/* Editors on Windows put it before UTF-8. */
+/* Windows editors prepend this to UTF-8 files. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define LINE_BYTES      65536 /* of a definition with all its lines */
+#define LINE_BYTES      65536 /* Maximum size of a multi-line definition. */
 
 struct text {
     const struct import_text_params *params;
@@ -18,9 +18,9 @@ struct text {
     struct import_tree tree;
     unsigned depth;
     unsigned file_count;
-    struct import_location include_loc; /* the include at work */
-    const char *dir;                    /* of the file at work */
-    char *joined;                       /* a line that goes on, so far */
+    struct import_location include_loc; /* Location of the current include statement. */
+    const char *dir;                    /* Directory of the current file. */
+    char *joined;                       /* The continuation lines collected so far. */
     size_t joined_bytes;
     struct import_location joined_loc;
 };
@@ -40,7 +40,10 @@ static void add_line(void *owner, struct import_location loc, const char *line)
     import_tree_add(&text->tree, loc, line);
 }
 
-/* "include" with the letters of its checks, and something behind it. */
+/*
+ * Returns the pattern of an "include" statement or one of its variants such as "includer",
+ * otherwise NULL.
+ */
 static const char *include_pattern(const char *line)
 {
     static const char keyword[] = "include";
@@ -87,7 +90,7 @@ static void handle_include(struct text *text, struct import_location loc, const 
     text->include_loc = include_loc;
 }
 
-/* Keep a line that goes on in the next one. */
+/* Appends a line to the current multi-line definition. */
 static void append_continuation(struct text *text, struct import_location loc, const char *line)
 {
     const size_t line_bytes = strlen(line);
@@ -111,7 +114,7 @@ static void flush_continuation(struct text *text)
     text->joined_bytes = 0;
 }
 
-/* Whether the line ends with a backslash that is not escaped. */
+/* Returns true if the line ends with an unescaped backslash. */
 static bool has_backslash(const char *line)
 {
     const size_t length_bytes = strlen(line);
@@ -142,7 +145,7 @@ static void read_line(struct text *text, struct import_location loc, char *line)
     const char *const pattern = include_pattern(line);
 
     if (*line == '\0' && continues)
-        return; /* an empty line or a comment ends a definition, unless a backslash follows */
+        return; /* An empty or comment line ends a definition, unless it ends with a backslash. */
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
         report_invalid(
             text, loc, "auth_pass",
@@ -175,7 +178,7 @@ static void read_lines(struct text *text, const char *path, char *bytes)
     flush_continuation(text);
 }
 
-/* With its last slash, "" without one. */
+/* Returns the directory part of `path` including the slash, or "". */
 static char *dir_of(struct arena *arena, const char *path)
 {
     char *const dir = arena_strdup(arena, path);
@@ -200,7 +203,10 @@ static void set_dir(struct text *text, const char *dir)
     import_expand_define(&text->expand, "_PWD", pwd);
 }
 
-/* Why keepalived reads something else than an editor shows; NULL: it does not. */
+/*
+ * Returns a message if the file's encoding or line endings would make keepalived misread it,
+ * otherwise NULL.
+ */
 static const char *encoding_problem(const struct file *file)
 {
     const bool has_nul = memchr(file->bytes, '\0', file->length_bytes) != NULL;

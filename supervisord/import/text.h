@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_text - a keepalived.conf and what it includes, as a tree of statements.
+ * text - reads a keepalived.conf and its includes into a tree of statements.
  *
- * Source: keepalived.conf(5) of 2.2.7. Bounded in files, depth and bytes.
+ * The number of files, the include depth and the size are limited. See keepalived.conf(5) of
+ * version 2.2.7.
  */
 #ifndef SUPERVISORD_IMPORT_TEXT_H
 #define SUPERVISORD_IMPORT_TEXT_H
@@ -15,15 +16,15 @@
 
 struct import_text_params {
     const char *path;
-    const char *id; /* of "@id" lines and ${_INSTANCE} */
+    const char *id; /* Identifier for "@id" conditionals and ${_INSTANCE}. */
     const struct import_host *host;
     struct arena *arena;
     struct import_diag_list *diags;
 };
 
 /*
- * Read the file. Returns the root, whose statements are its children; NULL and the reason in `err`
- * if the file itself cannot be read. Mistakes in it, and failed includes, are noted.
+ * Returns the root node, whose children are the top-level statements, or NULL with a message in
+ * `err` if the file cannot be read. Syntax errors and failed includes become diagnostics.
  */
 const struct import_node *import_text_read(const struct import_text_params *params,
                                            struct err *err);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define US_PER_S     1000000
-#define SECONDS_MAX  1000000000 /* thirty years */
+#define SECONDS_MAX  1000000000 /* About thirty years. */
 #define OCTAL_DIGITS 3
 
 static bool is_blank(char byte)
@@ -24,14 +24,14 @@ const char *import_token_skip_blanks(const char *text)
     return text;
 }
 
-/* keepalived takes a backslash before the sign away, and then reads the line once more. */
+/* A backslash does not escape '#' or '!', because keepalived removes it and rescans the line. */
 static bool begins_comment(const char *text)
 {
     text += *text == '\\';
     return *text == '#' || *text == '!';
 }
 
-/* Blanks may follow it, but not in a comment. */
+/* Trailing whitespace may follow the backslash, except in a comment. */
 static bool is_last_backslash(const char *text, bool is_comment)
 {
     return *text == '\\' && text[1 + strspn(text + 1, is_comment ? "\r" : " \t\r")] == '\0';
@@ -59,7 +59,7 @@ void import_token_strip_comment(char *line)
     *end = '\0';
 }
 
-/* A parameter that nothing defines, as ${NAME}, stays one word: so its note can show it. */
+/* An undefined ${NAME} stays one token so that its diagnostic can show it. */
 const char *import_token_find_brace(const char *text)
 {
     while ((text = strpbrk(text, "{}\"$")) != NULL && *text != '{' && *text != '}') {
@@ -84,7 +84,7 @@ static unsigned digit_of(char byte)
     return 16;
 }
 
-/* The digits of an escape; `*rest` is at the first of them, and behind the last one afterwards. */
+/* Parses the digits of a numeric escape and advances `*rest` past them. */
 static char parse_numeric_escape(const char **rest, unsigned base, size_t max_digits)
 {
     unsigned value = 0;
@@ -94,7 +94,7 @@ static char parse_numeric_escape(const char **rest, unsigned base, size_t max_di
     return (char)value;
 }
 
-/* The character for an escape; `*rest` is behind its backslash. */
+/* Decodes the escape at `*rest`, which points just after the backslash. */
 static char parse_escape(const char **rest)
 {
     static const char names[] = "abEfnrtv";
@@ -122,7 +122,7 @@ struct writer {
 
 static void append_byte(struct writer *writer, char byte)
 {
-    /* A NUL would end the text unseen. */
+    /* Replace NUL, which would silently truncate the token. */
     if (writer->length_bytes + 1 < writer->size_bytes)
         writer->token[writer->length_bytes] = byte == '\0' ? '?' : byte;
     writer->length_bytes++;
@@ -185,7 +185,7 @@ enum import_token_kind import_token_next_plain(const char **rest, char *token, s
     return is_closed ? IMPORT_TOKEN_QUOTED : IMPORT_TOKEN_UNCLOSED;
 }
 
-/* Digits up to SECONDS_MAX; NULL if there are none or too many. */
+/* Parses digits. Returns NULL if there are none or the value exceeds SECONDS_MAX. */
 static const char *read_digits(const char *text, int64_t *ret_number)
 {
     int64_t number = 0;
@@ -237,7 +237,7 @@ bool import_token_is_on(const char *text)
 
 bool import_token_has_curly_quote(const char *text)
 {
-    static const char lead_bytes[] = "\xe2\x80"; /* U+2018 to U+201F in UTF-8 */
+    static const char lead_bytes[] = "\xe2\x80"; /* First two UTF-8 bytes of U+2018 to U+201F. */
 
     return strncmp(text, lead_bytes, sizeof(lead_bytes) - 1) == 0 &&
            (unsigned char)text[2] >= 0x98 && (unsigned char)text[2] <= 0x9f;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_word - how keepalived.conf writes comments, words, quotes, numbers and times.
+ * token - tokenizer for keepalived.conf: comments, tokens, quotes, numbers and times.
  *
- * Pure. The bytes may be anything: nothing is read beyond their end. Source:
- * keepalived.conf(5) of 2.2.7, "Quoted strings" and "PARAMETER SYNTAX".
+ * Pure. The input may contain any bytes; nothing is read past its terminating NUL. See "Quoted
+ * strings" and "PARAMETER SYNTAX" in keepalived.conf(5) of version 2.2.7.
  */
 #ifndef SUPERVISORD_IMPORT_TOKEN_H
 #define SUPERVISORD_IMPORT_TOKEN_H
@@ -15,44 +15,49 @@
 enum import_token_kind {
     IMPORT_TOKEN_END,
     IMPORT_TOKEN_PLAIN,
-    IMPORT_TOKEN_QUOTED,   /* some of it was in quotes or escaped */
-    IMPORT_TOKEN_UNCLOSED, /* the line ends within quotes */
+    IMPORT_TOKEN_QUOTED,   /* Part of the token was quoted or escaped. */
+    IMPORT_TOKEN_UNCLOSED, /* The line ends inside quotes. */
     IMPORT_TOKEN_TOO_LONG,
 };
 
 /*
- * End `line` where a comment begins, even in single quotes, and before trailing white space. A
- * backslash that ends the line, even behind a comment, is put to its last word, as by keepalived.
+ * Removes a comment, even inside single quotes, and trailing whitespace from `line`. As in
+ * keepalived, a backslash at the end of the line, even after a comment, is appended to the last
+ * token.
  */
 void import_token_strip_comment(char *line);
 
-/* The first brace that is not within double quotes, even in the midst of a word; NULL: none. */
+/* Returns the first brace outside double quotes, even within a token, or NULL. */
 const char *import_token_find_brace(const char *text);
 
-/* Take the next word off `*rest`, without its quotes, into `word` of `size_bytes`. */
+/*
+ * Copies the next token from `*rest` into `token`, resolving quotes and escapes, and advances
+ * `*rest`.
+ */
 enum import_token_kind import_token_next(const char **rest, char *token, size_t size_bytes);
 
 /*
- * The same as keepalived 2.2.7 reads all but commands (seen on the wire, of passwords): only double
- * quotes count, a word ends where one begins, and a backslash is a character like others.
+ * Like import_token_next(), with the rules that keepalived 2.2.7 uses outside commands (verified
+ * with passwords on the wire): only double quotes count, a quote ends a token, and a backslash is
+ * an ordinary character.
  */
 enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes);
 
-/* The text from its first character that is no white space on. */
+/* Returns `text` without its leading whitespace. */
 const char *import_token_skip_blanks(const char *text);
 
-/* A whole number, and nothing else. */
+/* Parses a string that consists only of an integer. */
 bool import_token_number(const char *text, int64_t *ret_number);
 
-/* Seconds with an optional fraction, as in 2.71828; what is finer than 1 us does not count. */
+/* Parses seconds with an optional fraction, such as 2.71828, truncated to microseconds. */
 bool import_token_seconds(const char *text, int64_t *ret_us);
 
-/* on, true, yes or nothing at all: true. */
+/* Returns true for "on", "true", "yes" and NULL. */
 bool import_token_is_on(const char *text);
 
 /*
- * Whether the word begins with a quote of a word processor, as in text that was copied from a page.
- * For keepalived that is a letter like others.
+ * Returns true if the token starts with a typographic quote, as pasted from a web page. keepalived
+ * treats it as an ordinary character.
  */
 bool import_token_has_curly_quote(const char *text);
 

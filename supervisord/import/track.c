@@ -8,17 +8,17 @@
 #include "supervisord/import/translate.h"
 
 /*
- * the command of a vrrp_script as what a probe runs: the program itself, a shell
- * where it needs one, or the same question without a program of its own.
+ * Converts the command of a vrrp_script into a probe: the program itself, a shell if one is needed,
+ * or an equivalent built-in check.
  */
 
 #define ARGUMENTS_MAX    16
-#define COMM_LENGTH_MAX  15 /* characters of a name that the kernel keeps */
+#define COMM_LENGTH_MAX  15 /* The kernel truncates process names to this length. */
 #define SHELL_CHARACTERS "|&;<>()$`*?[]{}~"
 #define NO_SHELL_WARNING                                                                           \
     "; keepalived 2 has no shell there, and hands these characters to the program as arguments"
 
-/* One more argument of the probe's program. */
+/* Appends an argument to the probe's command. */
 static void import_command_add(struct import_source *source, struct import_probe *probe,
                                const char *argument, const struct import_node *node)
 {
@@ -26,7 +26,7 @@ static void import_command_add(struct import_source *source, struct import_probe
 
     if (item == NULL)
         return;
-    /* The same one may stand twice, so it is no list of names. */
+    /* import_model_append() is not used because arguments may repeat. */
     *item =
         (struct import_item){.text = import_model_quote(source->arena, argument), .loc = node->loc};
     if (probe->arguments.count++ == ARGUMENTS_MAX)
@@ -40,8 +40,8 @@ static void import_command_add(struct import_source *source, struct import_probe
 }
 
 /*
- * Anything that only a shell understands. Words in quotes are for the program that is called, and
- * an address of the web has such characters of its own.
+ * Returns true if the command has shell syntax. Quoted tokens belong to the program, and URLs may
+ * contain some of these characters.
  */
 static bool needs_shell(const char *command)
 {
@@ -55,7 +55,9 @@ static bool needs_shell(const char *command)
     return false;
 }
 
-/* The others would take "&>" for "run it in the background", which never fails. */
+/*
+ * Detects bash syntax. Other shells would read "&>" as "run in the background", which never fails.
+ */
 static bool needs_bash(const char *command)
 {
     static const char *const bashisms[] = {"&>", "|&", "[[", "<<<", "<(", "/dev/tcp/", "/dev/udp/"};
@@ -74,7 +76,7 @@ static void use_shell(struct import_source *source, struct import_probe *probe, 
     probe->program = is_bash ? "/bin/bash" : "/bin/sh";
     import_command_add(source, probe, "-c", node);
     import_command_add(source, probe, command, node);
-    /* A redirection at the beginning is no program: keepalived gives such a line to a shell. */
+    /* keepalived also passes a command that starts with a redirection to a shell. */
     const char *const reason =
         import_model_format(source->arena, "run by %s -c%s", probe->program,
                             strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
@@ -100,7 +102,7 @@ static void use_program(struct import_source *source, struct import_probe *probe
                      "this program is not on this machine: complete its path");
 }
 
-/* The part of a path behind its last slash. */
+/* Returns the part of a path after its last slash. */
 static const char *base_name(const char *path)
 {
     const char *const slash = strrchr(path, '/');
@@ -108,8 +110,8 @@ static const char *base_name(const char *path)
     return slash != NULL && slash[1] != '\0' ? slash + 1 : path;
 }
 
-/* The probe asks whether a process of this name runs. */
-/* pgrep -x compares what the kernel keeps of a name. */
+/* Makes the probe check whether a process with this name is running. */
+/* pgrep -x compares against the truncated process name. */
 static void import_command_use_pgrep(struct import_source *source, struct import_probe *probe,
                                      const char *name, const struct import_node *node)
 {
@@ -121,9 +123,9 @@ static void import_command_use_pgrep(struct import_source *source, struct import
 }
 
 /*
- * "killall -0 haproxy" and "pidof haproxy", which most people have. An unprivileged user may not
- * signal another one's process, be it with 0, but may look for it. NULL: the command is another
- * one.
+ * Recognizes the common "killall -0 NAME" and "pidof NAME" and returns NAME, otherwise NULL. An
+ * unprivileged user may not signal another user's process, even with signal 0, but may search for
+ * it.
  */
 static const char *match_process_check(const char *command, char token[IMPORT_TREE_TOKEN_BYTES])
 {
@@ -145,8 +147,8 @@ static const char *match_process_check(const char *command, char token[IMPORT_TR
 }
 
 /*
- * "</dev/tcp/127.0.0.1/80", by itself or within exec, which bash alone understands: whether a port
- * takes connections. NULL: the command does more.
+ * Recognizes bash's port check "</dev/tcp/127.0.0.1/80", with or without exec, and returns it as a
+ * tcp:// URL. Returns NULL if the command does anything else.
  */
 static const char *match_port_check(const struct import_source *source, const char *command)
 {
@@ -202,10 +204,10 @@ static void convert_command(struct import_source *source, struct import_probe *p
 }
 
 /*
- * The command is one word, in quotes mostly, or the rest of the line: then a word of it that has a
- * blank was in quotes of its own.
+ * The command is usually one quoted token. Otherwise the tokens are joined, and those with
+ * whitespace are quoted again.
  */
-/* The line "script ..."; `target` is its probe. */
+/* Handles a "script" statement; `target` is the probe. */
 static void import_command_handle(struct import_source *source, const struct import_node *node,
                                   void *target)
 {
@@ -349,7 +351,10 @@ static void handle_weight(struct import_source *source, const struct import_node
         report_weight(source, node);
 }
 
-/* An attempt is over when the next one is due; of more, the interval is what gives way. */
+/*
+ * Applies the defaults. An attempt must finish before the next is due, so a longer timeout raises
+ * the interval.
+ */
 static void finish_probe(struct import_source *source, struct import_probe *probe,
                          const struct import_node *node)
 {
@@ -459,7 +464,7 @@ static bool is_defined_later(const struct import_probe *probe, const struct impo
            strcmp(probe->loc.file, line->loc.file) == 0;
 }
 
-/* "name weight -20", else that of the script. */
+/* Returns the weight from "name weight -20", or else the script's own weight. */
 static int64_t weight_of(const struct import_node *line, const struct import_probe *probe)
 {
     int64_t weight = probe->weight;
@@ -505,7 +510,10 @@ void import_track_scripts(struct import_source *source, const struct import_node
         track_script(source, line, target);
 }
 
-/* An interface is up if the kernel says so; it has no probe of its own. */
+/*
+ * There is no probe type for links, so this creates an exec probe that reads the interface's
+ * operstate.
+ */
 static const struct import_probe *link_probe(struct import_source *source,
                                              const struct import_node *line)
 {
@@ -521,7 +529,7 @@ static const struct import_probe *link_probe(struct import_source *source,
         return NULL;
     probe->program = "/usr/bin/grep";
     probe->timeout_us = US_PER_S;
-    /* A tunnel's state is "unknown" while it is up. */
+    /* A tunnel has the operstate "unknown" while it is up. */
     for (size_t i = 0; i < ARRAY_SIZE(grep_args); i++)
         import_command_add(source, probe, grep_args[i], line);
     import_command_add(source, probe,

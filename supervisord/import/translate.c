@@ -10,10 +10,10 @@
 #include "supervisord/import/token.h"
 
 /*
- * which scripts keepalived ran as root, and what they cannot do as another user.
+ * Warns about scripts that keepalived ran as root or that cannot run as regha's hook user.
  *
- * Source: keepalived.conf(5), script_user: without it the user keepalived_script where there is one, else
- * root.
+ * Without script_user, keepalived uses the user keepalived_script if it exists and root otherwise;
+ * see keepalived.conf(5).
  */
 
 #define ROOT_PRIVILEGES_TEXT                                                                       \
@@ -25,7 +25,7 @@ static bool is_below(const char *path, const char *dir)
     return strncmp(path, dir, strlen(dir)) == 0;
 }
 
-/* The reason why it cannot work whatever the program does; NULL: nothing. */
+/* Returns the reason why a script at this path cannot be run by the launcher, or NULL. */
 static const char *path_problem(const char *path)
 {
     if (is_below(path, "/root/"))
@@ -35,7 +35,7 @@ static const char *path_problem(const char *path)
     return NULL;
 }
 
-/* Then keepalived 2 has no user for scripts that name none themselves, and runs none of them. */
+/* In this case keepalived 2 has no default user and skips all scripts that name none. */
 static bool has_no_user(const struct import_source *source)
 {
     return source->script_security.file != NULL && source->script_user == NULL &&
@@ -68,12 +68,12 @@ static void check_script_user(struct import_source *source, struct import_locati
     const char *const text = import_model_format(
         source->arena, "runs as hook_user now: %s%s%s; try it as regha-hook", reason ? reason : "",
         reason && was_root ? "; " : "", was_root ? ROOT_PRIVILEGES_TEXT : "");
-    /* Most scripts are the same on every node. */
+    /* Report each script once; most are the same on every node. */
     if (text != NULL && !import_diag_has(source->diags, command, text))
         import_diag_add(source->diags, IMPORT_DIAG_MANUAL, loc, command, text);
 }
 
-/* Note each of them, once all statements of the file are known. */
+/* Adds the diagnostics. Call this after all statements of the file are translated. */
 static void import_user_check(struct import_source *source)
 {
     if (has_no_user(source) && has_script_without_user(source))
@@ -103,7 +103,7 @@ static struct import_router *find_router(struct import_source *source, const cha
     return router;
 }
 
-/* The names of the members stand one to a line, or all in one. */
+/* Member names may be on separate lines or on one line. */
 static void handle_members(struct import_source *source, const struct import_node *node,
                            void *target)
 {
@@ -141,7 +141,7 @@ static const struct import_rule group_rules[] = {
     {.keyword = NULL},
 };
 
-/* Scripts with a weight count in a group that says so, and in no other. */
+/* Weighted scripts take effect in a group only if the group enables weight tracking. */
 static void apply_group_weights(struct import_source *source, const struct import_node *node,
                                 const char *group)
 {
@@ -278,7 +278,7 @@ static void handle_globals(struct import_source *source, const struct import_nod
 
 #define NO_STATIC "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
 
-/* Globals, scripts and what else instances refer to. */
+/* First pass: globals, scripts and everything else that instances refer to. */
 static const struct import_rule first_pass_rules[] = {
     {"global_defs", .handle = handle_globals},
     {"vrrp_script", .handle = import_track_handle_script},
@@ -332,7 +332,10 @@ static bool is_supported_block(const struct import_node *node)
     return false;
 }
 
-/* keepalived skips only the first line of a block that it does not know. */
+/*
+ * Reports supported blocks that are nested in another block. keepalived may read them, because it
+ * skips only the first line of an unknown block.
+ */
 static void report_nested_blocks(struct import_source *source, const struct import_node *block)
 {
     for (const struct import_node *node = block->first; node != NULL; node = node->next) {

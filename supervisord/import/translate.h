@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_translate - the statements of one node's keepalived.conf in regha's words.
+ * translate - translates the statements of one node's keepalived.conf into regha's settings.
  *
- * The tree is read three times, for statements may refer to later ones: what is said for all,
- * scripts and processes; then the instances; then the groups that name them. Each kind of block has
- * a table of import_rule, in the file of the function that takes it.
+ * Statements may refer to later ones, so the tree is read in three passes: globals, scripts and
+ * processes; then the instances; then the sync groups. Each kind of block has a table of
+ * import_rule rows next to its handler.
  */
 #ifndef SUPERVISORD_IMPORT_TRANSLATE_H
 #define SUPERVISORD_IMPORT_TRANSLATE_H
 
 #include "supervisord/import/rule.h"
 
-/* Fill the source's globals, probes and routers; what is not carried is noted. */
+/*
+ * Fills in the source's globals, probes and routers, with diagnostics for everything that is not
+ * converted.
+ */
 void import_translate_all(struct import_source *source, const struct import_node *root);
 
-/* A vrrp_script and a vrrp_track_process become probes. */
+/* Convert a vrrp_script and a vrrp_track_process into probes. */
 import_rule_handler import_track_handle_script, import_track_handle_process;
 
 /* A vrrp_instance becomes a virtual router. */

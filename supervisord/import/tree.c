@@ -25,7 +25,7 @@ static void report_invalid(struct import_tree *tree, struct import_location loc,
     import_diag_add(tree->diags, IMPORT_DIAG_INVALID, loc, subject, reason);
 }
 
-/* keepalived reads the lines of an instance whose "{" is missing, or lost in a comment. */
+/* keepalived reads the body of an instance even if its "{" is missing or commented out. */
 static void open_bare_instance(struct import_tree *tree)
 {
     struct import_node *const node = tree->last_statement;
@@ -36,7 +36,7 @@ static void open_bare_instance(struct import_tree *tree)
     tree->open_block = node;
 }
 
-/* The statement becomes a node of the innermost block, and the next one begins. */
+/* Adds the statement to the innermost block and resets it for the next one. */
 static void end_statement(struct import_tree *tree, struct statement *statement)
 {
     const size_t count = statement->count;
@@ -73,7 +73,10 @@ static unsigned depth_of(const struct import_node *node)
     return depth;
 }
 
-/* A "{" without a word before it is a mistake; its statements are kept apart from the others. */
+/*
+ * A "{" without a keyword is an error. Its statements go into a nameless block, apart from the
+ * others.
+ */
 static struct import_node *add_nameless_block(struct import_tree *tree, struct import_location loc)
 {
     struct statement statement = {.loc = loc, .count = 1, .tokens = {""}};
@@ -125,10 +128,10 @@ static void add_token(struct import_tree *tree, struct statement *statement, con
         statement->tokens[statement->count++] = copy;
 }
 
-/* The rest of the line is a program and its arguments, with the quotes of a shell. */
+/* Returns true if the rest of the line is a command, which uses shell-style quoting. */
 static bool is_command(const struct statement *statement)
 {
-    static const char notify[] = "notify"; /* and notify_master and so on */
+    static const char notify[] = "notify"; /* Also matches notify_master and the others. */
 
     return statement->count > 0 && (strcmp(statement->tokens[0], "script") == 0 ||
                                     strncmp(statement->tokens[0], notify, sizeof(notify) - 1) == 0);
@@ -155,7 +158,10 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
     }
 }
 
-/* The text behind such a brace is a secret, and must not become a statement that a note shows. */
+/*
+ * The text after a brace in a password is secret and must not become a statement that a diagnostic
+ * could quote.
+ */
 static bool is_in_password(const struct statement *statement, const char *brace)
 {
     return statement->count > 0 && strcmp(statement->tokens[0], "auth_pass") == 0 &&
@@ -215,7 +221,7 @@ const char *import_tree_join_tokens(const struct import_node *node, size_t i, ch
     size_t used = 0;
 
     text[0] = '\0';
-    for (; i < node->token_count && used < size_bytes; i++) /* what has no room is cut */
+    for (; i < node->token_count && used < size_bytes; i++) /* Truncates if the buffer is full. */
         used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", used > 0 ? " " : "",
                                  node->tokens[i]);
     return text;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * import_tree - the statements of a keepalived.conf, those in blocks below their block.
+ * tree - the syntax tree of a keepalived.conf, with statements as children of their block.
  *
- * Text comes in line by line, already expanded; only its braces and quotes are judged here. Bounded
- * in depth, words and nodes.
+ * Input arrives line by line, already expanded. Only braces and quotes are interpreted here. Depth,
+ * tokens and nodes are limited.
  */
 #ifndef SUPERVISORD_IMPORT_TREE_H
 #define SUPERVISORD_IMPORT_TREE_H
@@ -18,9 +18,9 @@
 
 struct import_node {
     struct import_location loc;
-    unsigned last_line; /* of its block */
+    unsigned last_line; /* Last line of the statement's block. */
     bool is_block;
-    size_t token_count; /* one at least, but of a block without a name */
+    size_t token_count; /* At least one, except for the root. */
     const char **tokens;
     struct import_node *parent, *next, *first, *last;
 };
@@ -29,25 +29,25 @@ struct import_tree {
     struct arena *arena;
     struct import_diag_list *diags;
     struct import_node *root;
-    struct import_node *open_block; /* the innermost block */
+    struct import_node *open_block; /* The innermost open block. */
     struct import_node
-        *last_statement;   /* a statement that a brace on the next line may make a block */
-    unsigned excess_depth; /* open blocks below the deepest one that is kept */
+        *last_statement; /* The last statement, which a "{" on the next line turns into a block. */
+    unsigned excess_depth; /* Number of open blocks beyond the depth limit. */
 };
 
-/* Returns false without memory. */
+/* Returns false if out of memory. */
 bool import_tree_init(struct import_tree *tree, struct arena *arena,
                       struct import_diag_list *diags);
 
 void import_tree_add(struct import_tree *tree, struct import_location loc, const char *line);
 
-/* After the last line. */
+/* Call this after the last line. */
 void import_tree_end(struct import_tree *tree);
 
-/* The word at `at`, or NULL. */
+/* Returns the token at index `i`, or NULL. */
 const char *import_tree_token(const struct import_node *node, size_t i);
 
-/* All words from `at` on with a blank between, shortened to fit into `text`. */
+/* Joins the tokens from index `i` on with spaces, truncated to fit into `text`. */
 const char *import_tree_join_tokens(const struct import_node *node, size_t i, char *text,
                                     size_t size_bytes);
 
