@@ -18,11 +18,11 @@
 #include "supervisord/init/dirs.h"
 
 #define KEY_NAME     "cluster.key"
-#define PROBE_PREFIX "probe_" /* as LoadCredential= calls what it finds in a folder */
-#define SECRET_BYTES 4096     /* more than any */
+#define PROBE_PREFIX "probe_" /* Matches how LoadCredential= names the files of a directory. */
+#define SECRET_BYTES 4096     /* Larger than any secret. */
 #define SECRETS_MAX  64
 
-/* The copies' folder, and whose they are. */
+/* The destination directory and the owner of the copies. */
 struct target {
     int dir_fd;
     uid_t uid;
@@ -35,7 +35,7 @@ static void cleanup_dir(DIR **dir)
         closedir(*dir);
 }
 
-/* Returns its length, -ENOENT if there is none, or another negative errno. */
+/* Returns the secret's length, -ENOENT if it does not exist, or another negative errno. */
 static ssize_t read_secret(const char *path, char secret[SECRET_BYTES], struct err *err)
 {
     CLEANUP(cleanup_close)
@@ -60,7 +60,7 @@ static int write_copy(const struct target *target, const char *name, const char 
     return file_replace(target->dir_fd, &file, secret, (size_t)length);
 }
 
-/* Copy the secret at `path` as `name`; if there is none, its copy goes, too. */
+/* Copies the secret at `path` to `name`. If the secret does not exist, its copy is removed. */
 static int copy_secret(const struct target *target, const char *path, const char *name,
                        struct err *err)
 {
@@ -69,7 +69,7 @@ static int copy_secret(const struct target *target, const char *path, const char
     int result;
 
     if (length < 0) {
-        (void)unlinkat(target->dir_fd, name, 0); /* most often there is none */
+        (void)unlinkat(target->dir_fd, name, 0); /* Usually there is no copy. */
         return length == -ENOENT ? 0 : (int)length;
     }
     result = write_copy(target, name, secret, length);
@@ -80,7 +80,7 @@ static int copy_secret(const struct target *target, const char *path, const char
     return 0;
 }
 
-/* Whether the configuration can name it; a copy that is half written has another name. */
+/* Whether the configuration can refer to this name; a half-written copy has a different name. */
 static bool is_valid_name(const char *name)
 {
     static const char allowed[] =
@@ -89,7 +89,7 @@ static bool is_valid_name(const char *name)
     return name[0] != '.' && name[0] != '-' && name[strspn(name, allowed)] == '\0';
 }
 
-/* A secret file that others may read is refused here, for reghad sees only the copy. */
+/* A secret that other users can read is rejected here, because reghad sees only the copy. */
 static int check_mode(const char *path, struct err *err)
 {
     struct stat st;
@@ -129,7 +129,7 @@ static void remove_probe_copies(const struct target *target)
             (void)unlinkat(target->dir_fd, entry->d_name, 0);
 }
 
-/* One secret that cannot be copied does not keep the others back; the last reason is returned. */
+/* A secret that cannot be copied does not block the others; the last error is returned. */
 static int copy_probe_secrets(const struct target *target, struct err *err)
 {
     CLEANUP(cleanup_dir)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * credential - hands root's secrets to reghad, as LoadCredential= does where systemd runs: the
- * cluster key, and the secrets of probes.
+ * credential - passes root's secrets (the cluster key and probe secrets) to reghad, like systemd's
+ * LoadCredential=.
  */
 #ifndef SUPERVISORD_INIT_CREDENTIAL_H
 #define SUPERVISORD_INIT_CREDENTIAL_H
@@ -10,12 +10,12 @@
 
 #define INIT_CREDENTIAL_SOURCE "/etc/regha/cluster.key"
 #define INIT_CREDENTIAL_PROBES "/etc/regha/credentials"
-#define INIT_CREDENTIAL_DIR    "/run/regha/credentials" /* $CREDENTIALS_DIRECTORY of reghad */
+#define INIT_CREDENTIAL_DIR    "/run/regha/credentials" /* reghad's $CREDENTIALS_DIRECTORY. */
 
 /*
- * Copy the key as it is now into INIT_CREDENTIAL_FOLDER/cluster.key, and each secret of a probe as
- * probe_NAME, for reghad's user only. The copy of a secret that is gone is removed. Returns 0, or a
- * negative errno and one sentence if not all could be copied.
+ * Copies the current key to INIT_CREDENTIAL_DIR/cluster.key and each probe secret to probe_NAME,
+ * readable only by reghad's user. Copies of deleted secrets are removed. Returns 0, or a negative
+ * errno and `err` if any could not be copied.
  */
 int init_credential_renew(struct err *err);
 

@@ -14,11 +14,11 @@
 
 struct dir {
     const char *path;
-    const char *user; /* NULL: root */
+    const char *user; /* NULL means root. */
     mode_t mode;
 };
 
-/* The same as in etc/tmpfiles.d/regha.conf and the units' StateDirectory=. */
+/* Must match etc/tmpfiles.d/regha.conf and the units' StateDirectory=. */
 static const struct dir dirs[] = {
     {PROCESS_RUNTIME_DIR, NULL, 0755},
     {PROCESS_RUNTIME_DIR "/reghad", PROCESS_REGHAD_USER, 0755},
@@ -42,7 +42,7 @@ int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *
         return r;
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return err_errno(err, "cannot make the folder %s", path);
-    /* Through a descriptor: its owner could put a link in the place of what we change. */
+    /* Use a descriptor, because the directory's owner could replace the path with a symlink. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fchown(fd, uid, gid) < 0 || fchmod(fd, mode) < 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * folders - what etc/tmpfiles.d makes where systemd runs: runtime folders and their owners.
+ * dirs - creates the runtime directories with their owners, as etc/tmpfiles.d does under systemd.
  */
 #ifndef SUPERVISORD_INIT_DIRS_H
 #define SUPERVISORD_INIT_DIRS_H
@@ -9,12 +9,15 @@
 
 #include "base/err.h"
 
-/* Make or correct them; what is in them stays. Returns 0 or a negative errno. */
+/*
+ * Creates the directories or corrects their owner and mode, keeping their contents. Returns 0 or a
+ * negative errno.
+ */
 int init_dirs_create(struct err *err);
 
 /*
- * The folder `path` with this owner (NULL: root) and mode. Returns a descriptor or a negative
- * errno.
+ * Creates and opens the directory `path` with this owner (NULL for root) and mode. Returns a
+ * descriptor or a negative errno.
  */
 int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *err);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* regha-init - starts and keeps regha's programs where there is no systemd. */
+/* regha-init - starts and supervises regha's programs on hosts without systemd. */
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
@@ -24,7 +24,7 @@
 #define STALL_NS   (20 * NS_PER_MS)
 
 struct options {
-    char dir[PATH_MAX]; /* "": this program's */
+    char dir[PATH_MAX]; /* Directory of the programs; "" means this program's own. */
     char config[PATH_MAX];
     char *log_level;
     enum log_level level;
@@ -69,7 +69,7 @@ static int select_only(struct options *options, const char *name)
     return -EINVAL;
 }
 
-/* Absolute, for we leave this folder, and the programs outlive who started us. */
+/* Makes the path absolute, because we change directory and the programs outlive our caller. */
 static int set_path(const char *text, char path[PATH_MAX])
 {
     if (realpath(text, path) != NULL)
@@ -78,7 +78,7 @@ static int set_path(const char *text, char path[PATH_MAX])
     return -EINVAL;
 }
 
-/* Returns 0 to go on, else the status to end with. */
+/* Returns 0 to continue, otherwise the exit status. */
 static int handle_option(int option, struct options *options)
 {
     switch (option) {
@@ -103,7 +103,7 @@ static int handle_option(int option, struct options *options)
     }
 }
 
-/* Returns 0 to go on, -1 to end well, or the status to end with. */
+/* Returns 0 to continue, -1 to exit successfully, or the exit status. */
 static int parse_options(int argc, char **argv, struct options *options)
 {
     static const struct option names[] = {
@@ -140,7 +140,7 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
     const int pidfile_fd = init_pidfile_open(INIT_PIDFILE_PATH, err);
     if (pidfile_fd < 0)
         return pidfile_fd;
-    *ret_pidfile_fd = pidfile_fd; /* open until the end, for it holds the lock */
+    *ret_pidfile_fd = pidfile_fd; /* Stays open until exit, because it holds the lock. */
     if (chdir("/") < 0)
         return err_errno(err, "cannot change to /");
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
@@ -184,7 +184,7 @@ static void handle_done(void *owner, int status, struct monotime now)
     loop_stop(owner, status);
 }
 
-/* Returns 0, the exit status of reghad, or a negative errno with a sentence. */
+/* Returns 0, reghad's exit status, or a negative errno and `err`. */
 static int run_policy(struct loop *loop, struct options *options, struct err *err)
 {
     static const int signals[] = {SIGCHLD, 0};
@@ -213,7 +213,7 @@ static int run_policy(struct loop *loop, struct options *options, struct err *er
     return status;
 }
 
-/* For units of systemd, before a start or a reload: nothing is started. */
+/* Used by systemd units before a start or reload; starts no programs. */
 static int write_policy(struct options *options)
 {
     struct loop *loop = NULL;

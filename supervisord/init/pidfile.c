@@ -20,7 +20,7 @@
 #define KILL_TIMEOUT_MS 5000
 #define LIST_BYTES      1024
 
-/* Through a pidfd, where there is one: another process may get the same pid between the check and the signal. */
+/* Uses a pidfd if available, because the PID could be reused between the check and the signal. */
 static void kill_leftover(pid_t pid, int64_t start_ticks)
 {
     CLEANUP(cleanup_close)

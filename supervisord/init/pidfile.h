@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * former - one regha-init at a time, and the end of what a killed one left running.
+ * pidfile - ensures that only one regha-init runs, and kills the programs that a killed one left
+ * behind.
  *
- * A locked file below /run/regha lists the running programs with their start, so that another
- * process that got the same number is not mistaken for ours.
+ * A locked file in /run/regha lists the running programs with their start times, so that a reused
+ * PID is not confused with one of ours.
  */
 #ifndef SUPERVISORD_INIT_PIDFILE_H
 #define SUPERVISORD_INIT_PIDFILE_H
@@ -16,13 +17,13 @@
 #define INIT_PIDFILE_PATH "/run/regha/init.pids"
 
 /*
- * Take the lock, and kill what a former regha-init left. By KILL: an orderly stop would give the
- * addresses away, while a new start resumes where a killed program was. Waits for their end.
- * Returns the descriptor, which holds the lock, or a negative errno.
+ * Takes the lock, kills the programs left by a previous regha-init and waits for them to exit. It
+ * uses SIGKILL, because an orderly stop would give up the addresses, whereas a killed program
+ * resumes when it is restarted. Returns the descriptor that holds the lock, or a negative errno.
  */
 int init_pidfile_open(const char *path, struct err *err);
 
-/* Write down the programs that run now; a pid of 0 is none. */
+/* Records the programs that are running; PIDs of 0 are skipped. */
 void init_pidfile_write(int fd, const pid_t *pids, size_t count);
 
 #endif

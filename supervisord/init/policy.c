@@ -18,14 +18,14 @@
 
 #define DEADLINE_NS (10 * NS_PER_S)
 
-/* On a tmpfs: neither the write nor the rename waits for a disk. */
+/* The file is on a tmpfs, so neither the write nor the rename blocks on a disk. */
 static int replace_file(const struct init_policy *policy, struct err *err)
 {
     char temp_path[PATH_MAX];
     const struct file_target target = {
         .path = policy->path, .temporary = temp_path, .mode = 0644, .flags = FILE_IGNORE_UMASK};
 
-    /* Units that start at the same time write it, each a file of its own. */
+    /* Units that start concurrently each write their own temporary file. */
     snprintf(temp_path, sizeof(temp_path), "%s.%d", policy->path, (int)getpid());
     const int r = file_replace(AT_FDCWD, &target, policy->text, policy->used_bytes);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", policy->path, strerror(-r)) : 0;
@@ -53,7 +53,7 @@ static int evaluate_result(const struct init_policy *policy, struct err *err)
     return replace_file(policy, err) < 0 ? 1 : 0;
 }
 
-/* Both have to be over: the output of reghad and reghad itself. */
+/* Finishes once reghad has exited and its output is closed. */
 static void finish_if_done(struct init_policy *policy, struct monotime now)
 {
     struct err err;
@@ -127,7 +127,7 @@ static int run_reghad(struct init_policy *policy, bool is_quiet)
         return 0;
     close(pipe_fds[0]);
     if (policy->pid != 0)
-        (void)kill(policy->pid, SIGKILL); /* reaped like an orphan */
+        (void)kill(policy->pid, SIGKILL); /* It is reaped like an orphan. */
     policy->pid = 0;
     return r;
 }
@@ -138,10 +138,10 @@ void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotim
     policy->pid = 0;
     policy->output =
         (struct loop_io){.name = "policy", .fd = -1, .handle = handle_output, .owner = policy};
-    if (policy->deadline.name != NULL) /* a start before failed and has not told it yet */
+    if (policy->deadline.name != NULL) /* An earlier start failed and has not been reported yet. */
         loop_timer_cancel(policy->loop, &policy->deadline);
     loop_timer_init(&policy->deadline, "policy", handle_deadline, policy);
-    /* A failed start is reported like an end: from the loop, through done(). */
+    /* A failed start is reported like an exit: from the event loop, through done(). */
     policy->start_error = -run_reghad(policy, is_quiet);
     (void)loop_timer_set(policy->loop, &policy->deadline,
                          policy->start_error == 0 ? monotime_add(now, DEADLINE_NS) : now);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * policy - has reghad write the launcher's local policy, as root, without waiting for it.
+ * policy - runs reghad as root to generate the launcher's local policy, without blocking.
  *
- * reghad --policy prints it; the file is replaced as a whole or not at all.
+ * `reghad --policy` prints the policy, and the file is replaced atomically.
  */
 #ifndef SUPERVISORD_INIT_POLICY_H
 #define SUPERVISORD_INIT_POLICY_H
@@ -17,17 +17,18 @@
 
 struct init_policy {
     struct loop *loop;
-    const char *program; /* path of reghad */
+    const char *program; /* Path of reghad. */
     char *config;
-    const char *path; /* of the file to write */
+    const char *path; /* Path of the file to write. */
     void *owner;
     /*
-     * `status`: 0, the exit status of reghad, or 1 if it could not be run or its answer not kept.
+     * `status` is 0, reghad's exit status, or 1 if reghad could not be run or its output could not
+     * be saved.
      */
     void (*done)(void *owner, int status, struct monotime now);
-    int start_error; /* errno of the start; 0: it started */
-    pid_t pid;       /* 0: not running */
-    int wait_status; /* what waitpid(2) said of it */
+    int start_error; /* errno from starting reghad; 0 if it started. */
+    pid_t pid;       /* 0 while not running. */
+    int wait_status; /* Status from waitpid(2). */
     struct loop_io output;
     struct loop_timer deadline;
     size_t used_bytes;
@@ -35,8 +36,8 @@ struct init_policy {
 };
 
 /*
- * Begin; done() is called later, once. `is_quiet`: without reghad's mistakes, which the running one
- * will log.
+ * Starts reghad; done() is called once, later. `is_quiet` suppresses reghad's error output, because
+ * the running reghad logs the same errors.
  */
 void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotime now);
 
@@ -45,7 +46,7 @@ static inline bool init_policy_is_running(const struct init_policy *policy)
     return policy->program != NULL && (policy->pid != 0 || policy->output.watch != NULL);
 }
 
-/* The child `pid` ended; returns whether it was this one. */
+/* Handles the exit of child `pid`. Returns whether it was this policy's reghad. */
 bool init_policy_handle_exit(struct init_policy *policy, pid_t pid, int wait_status,
                              struct monotime now);
 

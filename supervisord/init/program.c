@@ -13,7 +13,7 @@
 #include "base/log.h"
 #include "supervisord/init/spawn.h"
 
-/* A container may forbid it; all works without. */
+/* A container may forbid this; everything works without it. */
 static void set_oom_score(const struct init_program *program)
 {
     char path[64];

@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-/* The doubling ends here in any case: a greater shift would overflow. */
+/* Caps the shift, which would otherwise overflow. */
 #define DOUBLINGS_MAX 16
 
 int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime started,

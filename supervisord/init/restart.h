@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * restart - when a program that ended is started again.
+ * restart - the restart backoff for a program that exited.
  *
- * Pure. At once the first time, then ever later while it keeps dying young; a program that lived
- * long enough starts afresh.
+ * Pure. The first restart is immediate, and the delay grows while the program keeps exiting early.
+ * It resets once the program has run long enough.
  */
 #ifndef SUPERVISORD_INIT_RESTART_H
 #define SUPERVISORD_INIT_RESTART_H
@@ -14,14 +14,14 @@
 
 #define INIT_RESTART_FIRST_NS (100 * NS_PER_MS)
 #define INIT_RESTART_MAX_NS   (5 * NS_PER_S)
-#define INIT_RESTART_RESET_NS (10 * NS_PER_S) /* a life this long forgives what was before */
+#define INIT_RESTART_RESET_NS (10 * NS_PER_S) /* A run this long resets the backoff. */
 
-/* All zero: it never died. */
+/* All zero until the program first exits. */
 struct init_restart {
-    uint32_t exit_count; /* in a row, each after too short a life */
+    uint32_t exit_count; /* Consecutive early exits. */
 };
 
-/* It was started at `started` and is dead `now`: how long to wait. */
+/* Returns the restart delay for a program that was started at `started` and exited `now`. */
 int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime started,
                              struct monotime now);
 

@@ -22,7 +22,7 @@ static bool is_manager_variable(const char *variable)
     return false;
 }
 
-/* The list is the caller's to free, the texts are not. */
+/* The caller frees the array, but not the strings. */
 static char **child_environment(char *extra_env)
 {
     size_t count = 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * spawn - start another program as a child that inherits only stdin, stdout and stderr.
+ * spawn - starts a program as a child that inherits only stdin, stdout and stderr.
  */
 #ifndef SUPERVISORD_INIT_SPAWN_H
 #define SUPERVISORD_INIT_SPAWN_H
@@ -11,15 +11,15 @@
 struct init_spawn {
     const char *path;
     char *const *argv;
-    int stdout_fd;   /* -1: ours */
-    bool is_quiet;   /* stderr to nowhere */
-    char *extra_env; /* one more for its environment, "NAME=value", or NULL */
+    int stdout_fd;   /* -1 inherits ours. */
+    bool is_quiet;   /* Redirect stderr to /dev/null. */
+    char *extra_env; /* An extra environment variable, "NAME=value", or NULL. */
 };
 
 /*
- * The child leads a process group of its own, so that Ctrl-C reaches only us and the order of
- * stopping stays ours. It does not get the variables of our service manager: NOTIFY_SOCKET,
- * WATCHDOG_*, LISTEN_*. Returns 0 or a negative errno.
+ * The child gets its own process group, so that Ctrl-C reaches only regha-init, which controls the
+ * stop order. It does not inherit our service manager's variables (NOTIFY_SOCKET, WATCHDOG_*,
+ * LISTEN_*). Returns 0 or a negative errno.
  */
 int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid);
 

@@ -15,12 +15,12 @@
 #include "supervisord/init/pidfile.h"
 
 #define REGHAD         3
-#define STOP_PHASES    3 /* of programs; one more for what they left */
+#define STOP_PHASES    3 /* Stop phases of the programs; one more follows for orphaned processes. */
 #define ORPHAN_STOP_NS (5 * NS_PER_S)
 
 /*
- * In the order of the start: servers of a channel before their clients, though each waits for the
- * other anyway. The launcher's time to stop has room for a registry that drains.
+ * In start order: channel servers before their clients, although each side tolerates the other's
+ * absence. The launcher's stop timeout allows for a registry that drains.
  */
 static const struct init_program program_defaults[INIT_TREE_PROGRAMS] = {
     {.name = "regha-net",
@@ -47,9 +47,8 @@ const char *init_tree_name(size_t program_index)
 }
 
 /*
- * Send `number` (0: none) to all our children, also to the processes that a dead program left:
- * regha-init is their parent then. Returns how many there are. proc(5),
- * /proc/PID/task/TID/children.
+ * Sends `signo` (0 only counts) to all our children, including orphans of a dead program that
+ * regha-init has adopted. Returns their count. See proc(5), /proc/PID/task/TID/children.
  */
 static int signal_orphans(int signo)
 {
@@ -137,7 +136,7 @@ static void handle_stop_deadline(struct loop_timer *timer, struct monotime now)
     struct init_tree *tree = timer->owner;
 
     kill_phase(tree);
-    /* Orphans of a killed program become ours only now; there may be more each time. */
+    /* A killed program's orphans are adopted only now, and each round may produce more. */
     (void)loop_timer_set(tree->loop, timer, monotime_add(now, NS_PER_S));
     advance_stop(tree, now);
 }
@@ -154,7 +153,7 @@ static void begin_stop(struct init_tree *tree, int status, struct monotime now)
     advance_stop(tree, now);
 }
 
-/* A container's engine may have handed over the credentials already. */
+/* The container engine may already have provided the credentials. */
 static void renew_credential(struct init_tree *tree)
 {
     static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_DIR;
@@ -178,7 +177,7 @@ static void start_programs(struct init_tree *tree, struct monotime now)
     service_ready(&tree->service);
 }
 
-/* A misconfigured program is started again with each new configuration. */
+/* A misconfigured program is restarted with each new configuration. */
 static void apply_reload(struct init_tree *tree, struct monotime now)
 {
     const bool was_misconfigured = tree->programs[REGHAD].is_misconfigured;
@@ -202,8 +201,9 @@ static void handle_policy(void *owner, int status, struct monotime now)
         init_policy_start(&tree->policy, tree->is_started, now);
         return;
     }
+    /* Even for an invalid configuration, which reghad itself rejects. */
     if (tree->is_started)
-        apply_reload(tree, now); /* also of a wrong configuration: it is reghad that refuses it */
+        apply_reload(tree, now);
     else if (status == 0)
         start_programs(tree, now);
     else
@@ -275,7 +275,7 @@ static void handle_signal(void *owner, int signo, struct monotime now)
     else if (!tree->is_stopping)
         begin_stop(tree, 0, now);
     else if (!tree->has_killed)
-        kill_phase(tree); /* asked twice: no more patience with this turn */
+        kill_phase(tree); /* A second signal kills the current phase immediately. */
 }
 
 static int set_up_program(struct init_tree *tree, size_t program_index,

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * tree - the programs of a node together: start, reload, reaping, and the order of the stop.
+ * tree - manages all of a node's programs: startup, reload, reaping and stop order.
  *
- * reghad stops first, or it would react to the stop of the others; then regha-vrrp, which gives its
- * addresses away while regha-net is still there; then the rest, and the processes that they left.
+ * reghad stops first, so that it does not react to the others stopping. regha-vrrp follows, and
+ * gives up its addresses while regha-net is still running. Then the rest stop, and finally any
+ * processes that they left behind.
  */
 #ifndef SUPERVISORD_INIT_TREE_H
 #define SUPERVISORD_INIT_TREE_H
@@ -19,11 +20,11 @@
 #define INIT_TREE_PROGRAMS 4
 
 struct init_tree_params {
-    char *dir;    /* of the programs */
-    char *config; /* absolute */
+    char *dir;    /* Directory of the programs. */
+    char *config; /* An absolute path. */
     char *log_level;
-    bool is_wanted[INIT_TREE_PROGRAMS]; /* by the order of init_tree_name() */
-    int pidfile_fd;                     /* of init_former_open() */
+    bool is_wanted[INIT_TREE_PROGRAMS]; /* Indexed like init_tree_name(). */
+    int pidfile_fd;                     /* Returned by init_pidfile_open(). */
 };
 
 struct init_tree {
@@ -33,21 +34,24 @@ struct init_tree {
     bool is_wanted[INIT_TREE_PROGRAMS];
     struct init_policy policy;
     char reghad_path[PATH_MAX];
-    int pidfile_fd; /* see former.h */
+    int pidfile_fd; /* See pidfile.h. */
     pid_t recorded_pids[INIT_TREE_PROGRAMS];
     bool is_started;
-    bool must_reload; /* asked for while the policy is still being written */
+    bool must_reload; /* A reload was requested while the policy was still being written. */
     bool is_stopping;
-    bool has_killed; /* in this turn of the stop */
+    bool has_killed; /* SIGKILL was sent in the current stop phase. */
     int stop_phase;
-    int status; /* of regha-init */
+    int status; /* Exit status of regha-init. */
     struct loop_timer stop_timer;
 };
 
-/* "regha-net" ..., NULL at the end: the order in which they are started. */
+/* Returns the name of a program in start order ("regha-net" first), or NULL past the last. */
 const char *init_tree_name(size_t program_index);
 
-/* Find the programs, take the signals, begin. Returns 0 or a negative errno. */
+/*
+ * Locates the programs, installs the signal handler and begins startup. Returns 0 or a negative
+ * errno.
+ */
 int init_tree_start(struct init_tree *tree, struct loop *loop,
                     const struct init_tree_params *params, struct err *err);
 
