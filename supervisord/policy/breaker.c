@@ -14,7 +14,10 @@
  */
 
 #define WINDOW_NS (10 * NS_PER_S)
-/* So many times what the slowest took, but no more than so many times answer_timeout. */
+/*
+ * The timeout is SLOW_FACTOR times the slowest response, but at most MAX_FACTOR times
+ * answer_timeout.
+ */
 #define SLOW_FACTOR 8
 #define MAX_FACTOR  6
 
@@ -36,7 +39,7 @@ int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history)
     return MAX(history->slowest_ns, history->previous_slowest_ns);
 }
 
-/* After how long without answer a peer is cut off although its host is heard. */
+/* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
 static int64_t breaker_timeout_ns(const struct breaker_evidence *evidence)
 {
     const int64_t min_ns = evidence->params.answer_timeout_ns;
@@ -52,24 +55,25 @@ static int64_t breaker_timeout_ns(const struct breaker_evidence *evidence)
 
 /* The circuit breaker. */
 
-/* Judged so often while all is quiet, so that standing still is seen. */
+/* Evaluation interval while all peers answer; short enough to detect our own stalls. */
 #define TICK_NS        (250 * NS_PER_MS)
 #define TICK_URGENT_NS (25 * NS_PER_MS)
 /*
- * A link that is back when the silence is long enough answers within that. Asked twice, for clocks
- * differ: half of it later a link is back that was away for that much longer.
+ * Time allowed for the final probes. A link that recovers just as the silence period ends answers
+ * within this time. Because clocks differ, a second probe follows after half of it, and covers a
+ * link that was down that much longer.
  */
 #define FINAL_PROBE_NS (10 * NS_PER_MS)
 #define URGENT_NS      (5 * NS_PER_S)
-/* A second connection, begun so soon after the first, tells loss from silence. */
+/* A second connection attempt shortly after the first distinguishes packet loss from silence. */
 #define TRIES_MIN 2
-/* Answers of that many intervals forbid to open. */
+/* A reply within this many probe intervals prevents opening the breaker. */
 #define VETO_INTERVALS   2
 #define BACKOFF_FIRST_NS (1 * NS_PER_S)
 #define BACKOFF_MAX_NS   (60 * NS_PER_S)
-/* A peer that has been closed for so long begins with the first wait again. */
+/* The backoff is reset once the breaker has been closed for this long. */
 #define BACKOFF_RESET_NS (120 * NS_PER_S)
-/* It answers for so long before it is trusted as before. */
+/* Probe intervals for which a half-open peer must answer before its breaker closes. */
 #define TRUST_INTERVALS 1
 
 static const char *const state_names[BREAKER_STATES] = {
@@ -107,8 +111,8 @@ unsigned breaker_limit(const struct breaker_params *params)
 }
 
 /*
- * How long the peer has not answered; 0: it answered the last probe. Time in which this process
- * stood still is left out, for it could not have heard an answer.
+ * Returns how long the peer has not answered; 0 if it answered the last probe. Time in which this
+ * process stalled is excluded, because it could not have received a reply then.
  */
 static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_evidence *evidence,
                              size_t i, struct monotime now)
@@ -135,14 +139,14 @@ static bool is_silent(const struct breaker *breaker, const struct breaker_eviden
     return unanswered_ns(breaker, evidence, i, now) >= evidence->params.connect_timeout_ns;
 }
 
-/* Not even a connection is made. A busy peer makes them, and answers late. */
+/* Whether not even a TCP connection succeeds. A busy peer still connects, but replies late. */
 static bool is_unreachable(const struct breaker *breaker, const struct breaker_evidence *evidence,
                            size_t i, struct monotime now)
 {
     return evidence->peers[i].connected_at.ns == 0 && is_silent(breaker, evidence, i, now);
 }
 
-/* Whether the peer has just now said anything to a probe begun no earlier than `since`. */
+/* Whether the peer has answered or refused a probe that started at or after `since`. */
 static bool has_responded(const struct breaker_peer *peer, struct monotime since)
 {
     return (peer->answered_at.ns != 0 && peer->answered_probe_start.ns >= since.ns) ||
@@ -155,8 +159,9 @@ static struct monotime last_response(const struct breaker_peer *peer)
 }
 
 /*
- * Another peer has answered a probe that was begun after the silence, so network and node work. If
- * this node's own link is cut, all peers fall silent together, though not all are missed at once.
+ * Whether another peer has answered a probe started after this peer fell silent, which proves that
+ * our node and network work. If our own link fails, all peers fall silent together, although their
+ * timeouts do not all expire at once.
  */
 static bool other_peer_responds(const struct breaker_evidence *evidence, size_t i,
                                 struct monotime now)
@@ -176,15 +181,17 @@ static bool other_peer_responds(const struct breaker_evidence *evidence, size_t 
 }
 
 /*
- * Until when neither its host nor a probe of ours must have got through; NEVER: the host is not
- * silent. One whose regha is gone was missed long ago, and says nothing about the network of today.
+ * Returns the time until which both the host and our probes must stay silent, or MONOTIME_NEVER if
+ * the host is not silent. If regha no longer runs on the host, its heartbeats stopped long ago and
+ * are no evidence about the network now.
  *
- * A link that went away at `cut` for `silence_ns` at most opens nothing. All that was due before
- * `cut` has come, and what is missing first was due at `missed`: so cut <= missed. The link is back
- * at cut + silence_ns <= missed + silence_ns = end, and connections begun at the end, and half of
- * LAST_NS later, are made if the host lives. They decide, LAST_NS after the end. So a dead host is
- * cut off silence_ns + LAST_NS after the first of its frames and adverts that was due and did not
- * come; nothing earlier would be safe. An Active has one due every half advert interval.
+ * A link that goes down at `cut` for at most `silence_ns` must not open the breaker. Everything due
+ * before `cut` has arrived, and the first missing message was due at `missed`, so cut <= missed.
+ * The link is back at cut + silence_ns <= missed + silence_ns = end. Connections started at `end`
+ * and FINAL_PROBE_NS / 2 later therefore succeed if the host is alive, and decide the matter
+ * FINAL_PROBE_NS after `end`. So a dead host is cut off silence_ns + FINAL_PROBE_NS after its first
+ * missing heartbeat or advert was due; any earlier would be unsafe. From an Active node, one is due
+ * every half advert interval.
  */
 static struct monotime silence_end(const struct breaker_params *params,
                                    const struct breaker_peer *peer, int64_t elapsed_ns,
@@ -207,7 +214,10 @@ static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct
     return since.ns != 0 && duration_ns > other_ns ? other_ns : duration_ns;
 }
 
-/* While all peers were silent this node may have been cut off: silence counts after that. */
+/*
+ * Like unanswered_ns(), but excludes any period in which all peers were unreachable, because this
+ * node may have been isolated then.
+ */
 static int64_t counted_silence_ns(const struct breaker *breaker,
                                   const struct breaker_evidence *evidence, size_t i,
                                   struct monotime now)
@@ -215,7 +225,10 @@ static int64_t counted_silence_ns(const struct breaker *breaker,
     return cap_to_elapsed(unanswered_ns(breaker, evidence, i, now), breaker->last_isolated, now);
 }
 
-/* Connections begun at the end of the silence, and LAST_NS / 2 later, have had their time. */
+/*
+ * Whether the probes started at the end of the silence, and FINAL_PROBE_NS / 2 later, have had time
+ * to complete.
+ */
 static bool final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
                               struct monotime end, struct monotime now)
 {
@@ -225,8 +238,8 @@ static bool final_probes_done(const struct breaker *breaker, const struct breake
 }
 
 /*
- * The same where its host is silent as well. If this process stood still, regha-vrrp may have, too,
- * and not have read frames that came: silence counts from then on only.
+ * Like counted_silence_ns(), for a peer whose host is silent too. Counts only from our last stall,
+ * because regha-vrrp may have stalled as well and not read the heartbeats that arrived.
  */
 static int64_t counted_host_silence_ns(const struct breaker *breaker,
                                        const struct breaker_evidence *evidence, size_t i,
@@ -235,7 +248,7 @@ static int64_t counted_host_silence_ns(const struct breaker *breaker,
     return cap_to_elapsed(counted_silence_ns(breaker, evidence, i, now), breaker->last_stall, now);
 }
 
-/* Its host is silent, and so is it. */
+/* Whether both the peer's host and its storage port are silent. */
 static bool is_dead(const struct breaker *breaker, const struct breaker_evidence *evidence,
                     size_t i, struct monotime now)
 {
@@ -246,13 +259,16 @@ static bool is_dead(const struct breaker *breaker, const struct breaker_evidence
     if (silent_ns < params->connect_timeout_ns ||
         !final_probes_done(breaker, peer, silence_end(params, peer, silent_ns, now), now))
         return false;
-    /* One that has come back this moment connects at once, and answers a little later. */
+    /* A peer that has just recovered accepts connections at once, but replies a little later. */
     return peer->connected_at.ns == 0 ||
            cap_to_elapsed(monotime_since(peer->connected_at, now), breaker->last_stall, now) >=
                2 * params->connect_timeout_ns;
 }
 
-/* Why the peer counts as silent, REASON_EARLY as long as it does not, or NONE: it answers. */
+/*
+ * Returns why the peer counts as silent, BREAKER_REASON_EARLY if it is too early to decide, or
+ * BREAKER_REASON_NONE if the peer answers.
+ */
 static enum breaker_reason classify_silence(const struct breaker *breaker,
                                             const struct breaker_evidence *evidence, size_t i,
                                             struct monotime now)
@@ -285,7 +301,7 @@ static bool is_hung(const struct breaker *breaker, const struct breaker_evidence
     return unanswered_ns(breaker, evidence, i, now) >= evidence->params.answer_timeout_ns;
 }
 
-/* Others that the store has to do without, or may have to. */
+/* Counts the other peers that are, or may soon be, unavailable to the storage. */
 static unsigned count_lost(const struct breaker *breaker, const struct breaker_evidence *evidence,
                            size_t i, struct monotime now)
 {
@@ -303,7 +319,10 @@ static unsigned count_lost(const struct breaker *breaker, const struct breaker_e
     return lost;
 }
 
-/* The same for one that is open already: what is only slow to answer does not close it. */
+/*
+ * Like count_lost(), for a breaker that is already open: peers that are merely slow must not close
+ * it.
+ */
 static unsigned count_gone(const struct breaker *breaker, const struct breaker_evidence *evidence,
                            size_t i, struct monotime now)
 {
@@ -356,7 +375,7 @@ static void open_breaker(struct breaker_peer_state *peer_state, enum breaker_rea
     set_state(peer_state, BREAKER_OPEN, now);
 }
 
-/* 1, 2, 4 ... 60 s. */
+/* Exponential backoff: 1, 2, 4 ... 60 s. */
 static int64_t backoff_ns(unsigned open_streak)
 {
     int64_t duration_ns = BACKOFF_FIRST_NS;
@@ -366,7 +385,7 @@ static int64_t backoff_ns(unsigned open_streak)
     return MIN(duration_ns, BACKOFF_MAX_NS);
 }
 
-/* The peer is no longer cut off, and a failure that began before this does not open it again. */
+/* Stops cutting off the peer. A failure that began before now cannot reopen the breaker. */
 static void release_peer(struct breaker_peer_state *peer_state, enum breaker_state state,
                          struct monotime now)
 {
@@ -429,7 +448,7 @@ static bool all_peers_unreachable(const struct breaker *breaker,
     return is_any_unreachable;
 }
 
-/* Count the time since the first open question in which no answer could have been heard. */
+/* Accumulates the time since the first unanswered probe during which this process stalled. */
 static void add_stall_time(struct breaker_peer_state *peer_state, struct monotime unanswered_since,
                            int64_t duration_ns)
 {
@@ -440,8 +459,8 @@ static void add_stall_time(struct breaker_peer_state *peer_state, struct monotim
 }
 
 /*
- * This process stood still, so silence in that time may be its own. If it took long enough, the
- * kernel has ended the rules of the open peers.
+ * Detects that this process stalled, in which case silence in that period may be our own fault.
+ * After a long stall, the kernel rules of the open breakers have expired.
  */
 static bool detect_stall(struct breaker *breaker, const struct breaker_evidence *evidence,
                          size_t count, struct monotime now)
@@ -466,7 +485,9 @@ static struct monotime earlier_if_future(struct monotime next, struct monotime c
     return monotime_reached(candidate, now) ? next : monotime_earlier(next, candidate);
 }
 
-/* The pulse may miss the instants that decide: returns when to judge again. */
+/*
+ * Returns when to evaluate this peer next, because the periodic tick may miss the deciding moments.
+ */
 static struct monotime schedule_next_check(const struct breaker *breaker,
                                            const struct breaker_evidence *evidence, size_t i,
                                            struct breaker_peer_verdict *verdict,
@@ -535,12 +556,12 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
         breaker->last_isolated = now;
     verdict.limit = breaker_limit(&evidence->params);
     verdict.next_check = MONOTIME_NEVER;
-    /* The open ones first: one that is closed makes room for another one to be opened. */
+    /* Evaluate open breakers first, because closing one may allow another to open. */
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
             evaluate_peer(breaker, evidence, i, &verdict, now);
         else
-            verdict.peers[i].state = BREAKER_STATES; /* its turn comes */
+            verdict.peers[i].state = BREAKER_STATES; /* Marks the peer for the second pass. */
     for (size_t i = 0; i < count; i++)
         if (verdict.peers[i].state == BREAKER_STATES)
             evaluate_peer(breaker, evidence, i, &verdict, now);

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * breaker - which storage peers to cut off because they are silent, and for how long.
+ * breaker - decides which unresponsive storage peers to cut off, and for how long.
  *
- * Pure. A peer that lost power stalls every read of the whole store until somebody answers for it;
- * cutting it off locally ends that at once. Never on hearsay: it takes fresh connections of our own
- * that nobody answers, while another peer answers ones begun no earlier. Never more than the store
- * can spare, and never because we ourselves stood still.
+ * Pure. A MinIO peer that loses power stalls all reads of the storage until its connections fail.
+ * Opening its circuit breaker cuts the peer off locally, which ends the stall at once. Reports from
+ * other nodes never suffice: our own new connections to the peer must go unanswered while another
+ * peer answers probes that started no earlier. The breaker never cuts off more peers than the
+ * storage can spare, and never opens because this process itself stalled.
  *
- * Measured with MinIO on four nodes: where nothing is cut off, every read stands still for 18 to 38 s
- * after one of them lost power; a healthy node that is cut off for 3 s costs its own reads 1 s.
+ * A peer's host is "silent" if its heartbeats and adverts have stopped. A peer is "suspect" while
+ * it does not answer or its breaker is not closed.
+ *
+ * Measured with MinIO on four nodes: without the breaker, every read stalls for 18 to 38 s after
+ * one node loses power. Cutting off a healthy node for 3 s delays its own reads by 1 s.
  */
 #ifndef SUPERVISORD_BREAKER_H
 #define SUPERVISORD_BREAKER_H
@@ -18,153 +22,162 @@
 
 #include "base/monotime.h"
 
-/*
- * what is known of the storage peers, as breaker judges it.
- */
+/* The observations of the storage peers that the circuit breaker evaluates. */
 
 #define BREAKER_PEERS 64
 
-/* Standing still for so long makes what was asked before say less. */
+/* If this process stalls for this long, the results of earlier probes are unreliable. */
 #define BREAKER_STALL_NS (100 * NS_PER_MS)
-/* After so long the kernel has closed what we held open. */
+/* The kernel rule of an open breaker expires after this time unless it is renewed. */
 #define BREAKER_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
-/* Whether the peer's host is heard: by its peer frames, and by its adverts while it is Active. */
+/* Reachability of the peer's host, based on its heartbeats and, while it is Active, its adverts. */
 enum breaker_host {
-    BREAKER_HOST_UNKNOWN,   /* it is no node, or nobody listens for it at the moment */
-    BREAKER_HOST_REACHABLE, /* or it said that it leaves, which is not silence */
+    BREAKER_HOST_UNKNOWN, /* The host is not a node, or is not being monitored at the moment. */
+    /* Also used if the host announced its shutdown, which does not count as silence. */
+    BREAKER_HOST_REACHABLE,
     BREAKER_HOST_SILENT,
 };
 
 struct breaker_params {
-    int64_t interval_ns;         /* between probes in quiet times */
-    int64_t suspect_interval_ns; /* between probes of one that does not answer */
-    int64_t connect_timeout_ns;  /* no connection in that time is one missing */
+    int64_t interval_ns;         /* Probe interval while all peers answer. */
+    int64_t suspect_interval_ns; /* Probe interval for a peer that does not answer. */
+    int64_t connect_timeout_ns;  /* A connection attempt counts as failed after this time. */
     int64_t
-        answer_timeout_ns; /* the same for an answer, while its host is heard; see breaker_patience */
-    int64_t silence_ns;    /* a host that is heard again after less was not silent */
+        answer_timeout_ns; /* Reply timeout while the host is reachable; see breaker_timeout.h. */
+    int64_t silence_ns;    /* A host counts as silent only after this long without a message. */
     unsigned max_open;
-    unsigned drives_per_node, drives_per_set, read_quorum; /* in drives; 0: not known */
+    unsigned drives_per_node, drives_per_set, read_quorum; /* Counted in drives; 0 means unknown. */
 };
 
-/* One peer as our own probes find it. Instants are 0 for never. */
+/* The results of our own probes of one peer. A timestamp of 0 means never. */
 struct breaker_peer {
-    bool is_excluded; /* loopback, or an address of this host */
+    bool is_excluded; /* The peer is a loopback address or an address of this host. */
     enum breaker_host host;
-    struct monotime
-        missed_at; /* when a frame or advert of the host was due first and did not come */
-    struct monotime
-        unanswered_since;   /* when the first probe began that nobody has answered; none: 0 */
-    unsigned attempt_count; /* fresh connections tried since then, with it */
-    struct monotime second_attempt_at; /* when the second of them began */
-    struct monotime last_attempt_at;   /* when the newest of them began */
-    struct monotime connected_at;      /* when one of them was made, if any was */
+    struct monotime missed_at; /* When the host's first missing heartbeat or advert was due. */
+    struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
+    unsigned attempt_count;           /* Connection attempts since then, including the first. */
+    struct monotime second_attempt_at; /* Start of the second attempt. */
+    struct monotime last_attempt_at;   /* Start of the latest attempt. */
+    struct monotime connected_at;      /* When one of these attempts connected, if any did. */
     struct monotime answered_probe_start,
-        answered_at; /* the newest probe that was answered, by anything */
-    struct monotime refused_probe_start, refused_at; /* the newest one that was refused */
-    int64_t slowest_ns; /* the longest wait for an answer of late, while it was not cut off */
+        answered_at; /* Start and end of the latest probe that got any reply. */
+    /* Start and end of the latest probe that was refused. */
+    struct monotime refused_probe_start, refused_at;
+    int64_t slowest_ns; /* Longest recent response time while the peer was not cut off. */
 };
 
 struct breaker_evidence {
     struct breaker_params params;
-    bool is_off; /* nothing is opened: without a key there is nobody to hear of */
+    bool is_off; /* Never open a breaker: without a cluster key there are no heartbeats. */
     size_t peer_count;
     struct breaker_peer peers[BREAKER_PEERS];
 };
 
-/* The slowest answers of one peer. All zero at first. */
+/* The slowest response times of one peer in two consecutive windows. Initially all zero. */
 struct breaker_timeout {
-    struct monotime window_start; /* when the present one of two began */
-    int64_t slowest_ns;           /* in it */
-    int64_t previous_slowest_ns;  /* in the one before */
+    struct monotime window_start; /* Start of the current window. */
+    int64_t slowest_ns;           /* Slowest response in the current window. */
+    int64_t previous_slowest_ns;  /* Slowest response in the previous window. */
 };
 
-/* An answer took `answer_ns`; 0: none has come. */
+/* Records a response time. `response_ns` is 0 if no reply has arrived. */
 void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns,
                             struct monotime now);
 
-/* The slowest of 10 to 20 seconds, for struct breaker_peer. */
+/* Returns the slowest response time of the last 10 to 20 seconds, for struct breaker_peer. */
 int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history);
 
 /* The circuit breaker. */
 
 enum breaker_state {
     BREAKER_CLOSED,
-    BREAKER_OPEN,      /* cut off */
-    BREAKER_HALF_OPEN, /* it answers again: no longer cut off, and not trusted yet */
+    BREAKER_OPEN,      /* The peer is cut off. */
+    BREAKER_HALF_OPEN, /* The peer answers again: no longer cut off, but not trusted yet. */
     BREAKER_STATES,
 };
 
-/* Why it was opened, or is not though the peer does not answer; a label value each. */
+/*
+ * Why the breaker opened, or why it stays closed although the peer does not answer. Each reason is
+ * a metric label value.
+ */
 enum breaker_reason {
     BREAKER_REASON_NONE,
-    BREAKER_REASON_HOST,      /* its host is silent, and no connection to it is made */
-    BREAKER_REASON_FROZEN,    /* its host is silent; connections are made and not answered */
-    BREAKER_REASON_NO_ANSWER, /* nothing but its port is silent, for longer */
-    /* Nothing is cut off, because: */
-    BREAKER_REASON_EARLY,    /* it may still answer */
-    BREAKER_REASON_EXCLUDED, /* it is this host */
-    BREAKER_REASON_ALONE,    /* no other peer answers: it is us, or everything */
-    BREAKER_REASON_LIMIT,    /* the store may not spare one more */
-    BREAKER_REASON_BACKOFF,  /* it was cut off a short while ago */
-    BREAKER_REASON_OFF,      /* nodes cannot hear of each other */
+    BREAKER_REASON_HOST,   /* The host is silent and connection attempts get no response. */
+    BREAKER_REASON_FROZEN, /* The host is silent; connections succeed but get no reply. */
+    /* Only the storage port is unresponsive, and the longer timeout has expired. */
+    BREAKER_REASON_NO_ANSWER,
+    /* Reasons for not opening the breaker: */
+    BREAKER_REASON_EARLY,    /* The peer may still answer. */
+    BREAKER_REASON_EXCLUDED, /* The peer is this host. */
+    BREAKER_REASON_ALONE,    /* No other peer answers either, so the fault is local or global. */
+    BREAKER_REASON_LIMIT,    /* The storage cannot spare another peer. */
+    BREAKER_REASON_BACKOFF,  /* The peer was cut off only recently. */
+    BREAKER_REASON_OFF,      /* Disabled because the nodes cannot exchange heartbeats. */
     BREAKER_REASONS,
 };
 
-/* The memory of earlier judgements on a peer. All zero at first. */
+/* Per-peer state kept between evaluations. Initially all zero. */
 struct breaker_peer_state {
     enum breaker_state state;
-    struct monotime since;            /* of the state */
-    unsigned open_streak;             /* how often it was opened in short order */
-    struct monotime backoff_until;    /* not opened again before */
-    struct monotime reset_at;         /* what failed before is used up */
-    struct monotime unanswered_since; /* as in the evidence last, and of the time since then: */
-    int64_t stalled_ns;               /* how much we stood still */
+    struct monotime since;         /* When the current state was entered. */
+    unsigned open_streak;          /* Number of times the breaker opened in quick succession. */
+    struct monotime backoff_until; /* The breaker does not open again before this time. */
+    struct monotime reset_at;      /* Probe failures that began before this time no longer count. */
+    /* Start of the first unanswered probe, as of the last evaluation. */
+    struct monotime unanswered_since;
+    int64_t stalled_ns; /* How long this process has stalled since unanswered_since. */
     uint64_t open_counts[BREAKER_REASONS];
 };
 
-/* One per cluster of storage peers. Peers are known by their place. */
+/* Breaker state for one storage cluster. Peers are identified by their array index. */
 struct breaker {
     struct breaker_peer_state peers[BREAKER_PEERS];
     struct monotime evaluated_at,
-        next_check;                /* last time, and when the next one was due; 0: never */
-    struct monotime last_stall;    /* when we last stood still; 0: never */
-    struct monotime last_isolated; /* when last nobody answered at all; 0: never */
+        next_check; /* Time of the last evaluation, and when the next was due; 0 means never. */
+    struct monotime last_stall; /* When this process last stalled; 0 means never. */
+    /* When all peers were last unreachable at once; 0 means never. */
+    struct monotime last_isolated;
 };
 
 struct breaker_peer_verdict {
     enum breaker_state state;
-    enum breaker_reason reason; /* of its being open, or why it is not although it is silent */
-    bool is_suspect;            /* it does not answer: ask it often, and the other ones, too */
-    bool has_changed;           /* the state, with this judgement */
-    bool probe_now;             /* one last question decides */
+    /* Why the breaker is open, or why not although the peer is unresponsive. */
+    enum breaker_reason reason;
+    bool is_suspect;  /* The peer does not answer: probe it and the other peers more often. */
+    bool has_changed; /* This evaluation changed the state. */
+    bool probe_now;   /* Send the final, deciding probe now. */
 };
 
 struct breaker_verdict {
     struct breaker_peer_verdict peers[BREAKER_PEERS];
     size_t open_count;
-    unsigned limit;             /* how many may be cut off or lost together */
-    bool is_suspect;            /* any is */
-    bool is_urgent;             /* any may be cut off soon */
-    bool has_stalled;           /* ask every peer once more: those on the way say less */
-    struct monotime next_check; /* judge again then at the latest */
+    unsigned limit;  /* Maximum number of peers that may be cut off or lost at once. */
+    bool is_suspect; /* At least one peer is suspect. */
+    bool is_urgent;  /* A peer may be cut off soon. */
+    /* This process stalled: probe all peers again, because probes in flight are unreliable. */
+    bool has_stalled;
+    struct monotime next_check; /* Latest time for the next evaluation. */
 };
 
-/* Evidence must name the same peers at the same places as the last time, or breaker_move() came between. */
+/*
+ * Updates the breakers from the evidence. The evidence must list the same peers at the same indexes
+ * as in the previous call, unless breaker_remap() was called in between.
+ */
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
                                         const struct breaker_evidence *evidence,
                                         struct monotime now);
 
 /*
- * The peers were listed anew: place `at` was `former[at]` before, or new where that is
- * BREAKER_PEERS. Peers that are gone are forgotten.
+ * Adapts the state to a new peer list. Peer `i` had index `old_index[i]` before, or is new if that
+ * value is BREAKER_PEERS. The state of removed peers is dropped.
  */
 void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count);
 
-/* How many peers may be missing together. */
+/* Returns how many peers may be unavailable at the same time. */
 unsigned breaker_limit(const struct breaker_params *params);
 
-const char *breaker_state_name(enum breaker_state state);    /* "half-open" */
-const char *breaker_reason_name(enum breaker_reason reason); /* "host-silent" */
+const char *breaker_state_name(enum breaker_state state);    /* For example "half-open". */
+const char *breaker_reason_name(enum breaker_reason reason); /* For example "host-silent". */
 
 #endif

@@ -51,7 +51,7 @@ static uint64_t highest_in_report(const struct bundle_order_report *report)
                MAX(report->highest_seen, report->vote_floor));
 }
 
-/* The highest generation that anybody heard has anything to do with. */
+/* Returns the highest generation in the report of any reachable node. */
 static uint64_t highest_reachable_generation(const struct bundle_order *order)
 {
     uint64_t generation = 0;
@@ -156,7 +156,7 @@ struct bundle_order_version bundle_order_undecided(const struct bundle_order *or
 {
     const struct bundle_order_version current = bundle_order_current(order);
     struct bundle_order_version undecided = {.generation = 0};
-    size_t unknown_votes = 0; /* or not knowing what it acknowledged */
+    size_t unknown_votes = 0; /* Nodes that are unreachable or have no vote record. */
 
     for (size_t i = 0; i < order->count; i++)
         unknown_votes += !order->reports[i].is_reachable || order->reports[i].lacks_vote_record;
@@ -173,7 +173,7 @@ struct bundle_order_version bundle_order_undecided(const struct bundle_order *or
     return undecided;
 }
 
-/* A node that is heard has acknowledged another bundle in that generation, and keeps to it. */
+/* Whether a reachable node has voted for another bundle in the same generation. */
 static bool is_vote_split(const struct bundle_order *order,
                           const struct bundle_order_version *version)
 {

@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_order - which bundle is the cluster's: generations, and the agreement on each.
+ * bundle_order - the consensus rules that decide which bundle is current in the cluster.
  *
- * Pure. A node acknowledges at most one digest per generation, never an older generation than it
- * did, and only once that is on its disk. A generation is current when a majority of all nodes has
- * acknowledged it; as any two majorities share a node, no generation has two digests, and two
- * halves of a cluster that do not hear each other cannot both publish. One that may have become
- * current is settled before a newer one is begun.
+ * Pure. A version is a generation number plus the digest of a bundle. A node acknowledges (votes
+ * for) at most one digest per generation, never a generation older than its last vote, and only
+ * after the vote is on its disk. A generation is current once a majority of all nodes has
+ * acknowledged it. Because any two majorities share a node, no generation has two digests, and two
+ * partitions of a cluster cannot both publish. A generation that may have become current must be
+ * settled before a newer one is proposed.
  *
- * A node that lost its disk is blank: it does not know what it acknowledged. It runs what is
- * current and votes for nothing until every other node is heard and knows its new store_id. Then it
- * votes beyond all generations that any of them has heard of. To hear a majority would not be
- * enough: the blank node and one that is silent may have made a bundle current that no other node
- * knows, and a second one could win the same generation. The other nodes must know the store_id so
- * that they refuse offers from before the loss that are still on their way. bundle_order_test loses
- * disks at random, and shows these weaker rules to be unsafe.
+ * A node that lost its disk has no vote record. It runs the current bundle, but does not vote until
+ * all other nodes are reachable and know its new store_id. It then votes only for generations above
+ * all that any node has seen. A reachable majority would not be enough: this node and an
+ * unreachable one may have committed a bundle unknown to all others, and a second bundle could win
+ * the same generation. The other nodes must know the store_id so that they reject offers still in
+ * flight from before the loss. bundle_order_test loses disks at random and shows that the weaker
+ * rules are unsafe.
  */
 #ifndef SUPERVISORD_BUNDLE_ORDER_H
 #define SUPERVISORD_BUNDLE_ORDER_H
@@ -28,148 +29,169 @@
 #define BUNDLE_ORDER_NODES 32
 
 struct bundle_order_version {
-    uint64_t generation; /* 1, 2, ...; 0: none */
+    uint64_t generation; /* Counts from 1; 0 means none. */
     char digest[DIGEST_TEXT_BYTES];
 };
 
-/* How the trial of a generation goes; the further state counts. bundle_trial has the rules. */
+/*
+ * State of a generation's trial. If nodes disagree, the higher value wins. The rules are in
+ * bundle_trial.h.
+ */
 enum bundle_order_trial_state {
-    BUNDLE_ORDER_TRIAL_NONE,        /* nothing is known: it stays */
-    BUNDLE_ORDER_TRIAL_NEW,         /* it has not served yet; if it does not, `other` comes back */
-    BUNDLE_ORDER_TRIAL_ROLLBACK,    /* the former one, for `other` did not serve; it has not yet */
-    BUNDLE_ORDER_TRIAL_ROLLED_BACK, /* the same, and it serves */
-    BUNDLE_ORDER_TRIAL_BOTH_FAILED, /* the new one again, for `other`, the former, did not serve */
-    BUNDLE_ORDER_TRIAL_ACCEPTED,    /* it has served, or people want it */
+    BUNDLE_ORDER_TRIAL_NONE, /* Unknown; the bundle is kept. */
+    /* New bundle that has not served yet; if it fails, roll back to `other`. */
+    BUNDLE_ORDER_TRIAL_NEW,
+    BUNDLE_ORDER_TRIAL_ROLLBACK,    /* Rolled back because `other` failed; has not served yet. */
+    BUNDLE_ORDER_TRIAL_ROLLED_BACK, /* Rolled back, and the restored bundle serves. */
+    /* The new bundle again, because the previous one (`other`) failed too. */
+    BUNDLE_ORDER_TRIAL_BOTH_FAILED,
+    BUNDLE_ORDER_TRIAL_ACCEPTED, /* The bundle has served, or an operator chose it. */
     BUNDLE_ORDER_TRIAL_STATES,
 };
 
 #define BUNDLE_ORDER_REASON_BYTES 192
 
 struct bundle_order_trial {
-    uint64_t generation; /* that it is about; another one than the current: it says nothing */
+    /* The generation on trial. The trial is ignored unless this is the current generation. */
+    uint64_t generation;
     uint8_t state;
     struct bundle_order_version other;
-    char reason[BUNDLE_ORDER_REASON_BYTES]; /* why the new one did not serve; "": unknown */
+    char reason[BUNDLE_ORDER_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
 };
 
-/* The report of a node on itself; our own is what is on our disk. */
+/* The state that a node reports about itself. Our own report reflects what is on our disk. */
 struct bundle_order_report {
-    bool is_reachable; /* lately; else the rest is what it said last and does not count */
-    bool
-        lacks_vote_record; /* it does not know what it acknowledged: a new node, or its disk was lost */
-    bool knows_our_store_id; /* it knows our state by the number that this has now: see store_id */
-    bool has_files;          /* it runs the registry: its files count for when-all-agree */
+    /* A report arrived recently. If false, the other fields are stale and do not count. */
+    bool is_reachable;
+    bool lacks_vote_record;  /* The node has no record of its votes: it is new or lost its disk. */
+    bool knows_our_store_id; /* The node knows our current store_id. */
+    bool has_files; /* The node runs the registry, so its files count for "when-all-agree". */
     struct bundle_order_version acknowledged;
     struct bundle_order_version current;
-    uint64_t highest_seen;                /* the highest generation it has heard of, from anybody */
-    uint64_t vote_floor;                  /* our own: nothing up to here is acknowledged any more */
-    char files_digest[DIGEST_TEXT_BYTES]; /* of its own files; "" while unknown */
-    char binary_digest[DIGEST_TEXT_BYTES]; /* of the registry's program there; "" while unknown */
-    uint64_t store_id; /* of the state on its disk: another number after each loss; 0: not heard */
-    char replaced_files[DIGEST_TEXT_BYTES]; /* our own, when another bundle became current: these
-                                               files are not new and not published by themselves */
-    struct bundle_order_trial trial;        /* of `current` */
+    uint64_t highest_seen; /* Highest generation the node has seen from any source. */
+    /* Own report only: generations up to this one are no longer acknowledged. */
+    uint64_t vote_floor;
+    /* Digest of the node's local files; empty while unknown. */
+    char files_digest[DIGEST_TEXT_BYTES];
+    /* Digest of the node's registry binary; empty while unknown. */
+    char binary_digest[DIGEST_TEXT_BYTES];
+    /* Identifies the node's on-disk state and changes after each loss; 0 if not received yet. */
+    uint64_t store_id;
+    /*
+     * Own report only: digest of our files when another bundle became current. These files do not
+     * count as new and are not published automatically.
+     */
+    char replaced_files[DIGEST_TEXT_BYTES];
+    struct bundle_order_trial trial; /* Trial of the `current` version. */
 };
 
 struct bundle_order {
-    size_t count; /* of the nodes, us included */
+    size_t count; /* Number of nodes, including this one. */
     size_t self;
     struct bundle_order_report reports[BUNDLE_ORDER_NODES];
 };
 
 size_t bundle_order_majority(size_t count);
-size_t bundle_order_count_reachable(const struct bundle_order *order); /* us included */
+size_t bundle_order_count_reachable(const struct bundle_order *order); /* Includes this node. */
 
-/* A majority is heard of those that know what they acknowledged. */
+/* Whether the reachable nodes that have a vote record form a majority. */
 bool bundle_order_has_majority(const struct bundle_order *order);
 
-/* The highest generation in any report that we have, also in those of nodes that are silent now. */
+/* Returns the highest generation in any report, including those of unreachable nodes. */
 uint64_t bundle_order_highest_seen(const struct bundle_order *order);
 
-/* We are blank, and may vote again, for generations beyond bundle_order_known(). */
+/*
+ * Whether this node has no vote record but may vote again, for generations above
+ * bundle_order_highest_seen().
+ */
 bool bundle_order_may_rejoin(const struct bundle_order *order);
 
-/* May this node acknowledge what it is offered? */
+/* A node's response to an offered version. */
 enum bundle_order_vote {
     BUNDLE_ORDER_YES,
-    BUNDLE_ORDER_DUPLICATE,      /* it did already */
-    BUNDLE_ORDER_TOO_OLD,        /* it acknowledged a newer generation */
-    BUNDLE_ORDER_CONFLICT,       /* it acknowledged another digest in this generation */
-    BUNDLE_ORDER_NO_VOTE_RECORD, /* it remembers nothing and has not heard all others yet */
-    BUNDLE_ORDER_NODES_DIFFER,   /* its sender has another list of nodes */
-    BUNDLE_ORDER_STALE_SENDER, /* it was offered before its sender lost its state, or so it seems */
+    BUNDLE_ORDER_DUPLICATE, /* The node has already acknowledged this version. */
+    BUNDLE_ORDER_TOO_OLD,   /* The node has acknowledged a newer generation. */
+    BUNDLE_ORDER_CONFLICT,  /* The node has acknowledged another digest in this generation. */
+    /* The node has no vote record and has not reached all other nodes yet. */
+    BUNDLE_ORDER_NO_VOTE_RECORD,
+    BUNDLE_ORDER_NODES_DIFFER, /* The sender has a different node list. */
+    /* The offer appears to date from before the sender lost its state. */
+    BUNDLE_ORDER_STALE_SENDER,
     BUNDLE_ORDER_VOTES,
 };
 
 enum bundle_order_vote bundle_order_check_offer(const struct bundle_order *order,
                                                 const struct bundle_order_version *offered);
-const char *bundle_order_vote_name(enum bundle_order_vote vote); /* "nodes-differ" */
+const char *bundle_order_vote_name(enum bundle_order_vote vote); /* For example "nodes-differ". */
 const char *bundle_order_vote_text(enum bundle_order_vote vote);
 
-/* The highest generation that is known to be current; generation 0: none is. */
+/* Returns the highest version known to be current; generation 0 if there is none. */
 struct bundle_order_version bundle_order_current(const struct bundle_order *order);
 
 /*
- * A newer version than the current one, which a majority may have acknowledged, as far as nodes are
- * heard. It must be offered again before anything else is. Generation 0: there is none.
+ * Returns a version newer than the current one that a majority may have acknowledged, going by the
+ * reachable nodes. It must be offered again before any other. Generation 0 means none.
  */
 struct bundle_order_version bundle_order_undecided(const struct bundle_order *order);
 
 /*
- * The undecided version as it is to be offered again: in its own generation; or in the next one, if a
- * node has acknowledged a newer generation, or another bundle in this one, for that node does not go
- * back. Generation 0: there is none.
+ * Returns the undecided version as it must be offered again; generation 0 means none. It keeps its
+ * generation, unless a node has acknowledged a newer generation or another bundle in this one.
+ * Because votes are never withdrawn, it then moves to the next generation.
  */
 struct bundle_order_version bundle_order_version_to_settle(const struct bundle_order *order);
 
-/* The generation to publish next. */
+/* Returns the generation to publish next. */
 uint64_t bundle_order_next_generation(const struct bundle_order *order);
 
 /*
- * Another node has another bundle in that generation: nodes that ran apart were joined, and only a
- * newer generation makes them the same.
+ * Whether another node has a different current bundle in the same generation. This happens when
+ * separate clusters are joined, and only a newer generation resolves it.
  */
 bool bundle_order_is_disputed(const struct bundle_order *order,
                               const struct bundle_order_version *version);
 
 /*
- * The digest of the files if they are the same on all nodes, and new: a node has another bundle as the
- * current one. NULL: they are not, or a node is not heard.
+ * Returns the digest of the local files if they are identical on all nodes and new, that is, some
+ * node has a different current bundle. Returns NULL otherwise, or if a node is unreachable.
  */
 const char *bundle_order_common_files(const struct bundle_order *order);
 
 /*
- * All nodes are heard, have the same votes, current bundle and files as we do, and the files are not new.
- * Nothing changes until people or files do.
+ * Whether all nodes are reachable and have the same votes, current bundle and files as this node,
+ * and the files are not new. Only an operator or a file change ends this state.
  */
 bool bundle_order_is_idle(const struct bundle_order *order);
 
-/* This node publishes the files that all have: it is the first one with files. */
+/*
+ * Whether this node is the first one with files, and therefore publishes the files that all nodes
+ * share.
+ */
 bool bundle_order_is_publisher(const struct bundle_order *order);
 
-/* The bundle that a registry is to start with. */
+/* Which bundle a registry starts with. */
 enum bundle_order_start {
-    BUNDLE_ORDER_WAIT,        /* for a majority, or for what is undecided */
-    BUNDLE_ORDER_CURRENT,     /* the current bundle, confirmed by a majority */
-    BUNDLE_ORDER_UNCONFIRMED, /* the last one known here to be current */
-    BUNDLE_ORDER_FILES,       /* nothing was ever published: this node's own files */
+    BUNDLE_ORDER_WAIT,        /* Wait for a majority, or for an undecided version to be settled. */
+    BUNDLE_ORDER_CURRENT,     /* The current bundle, confirmed by a majority. */
+    BUNDLE_ORDER_UNCONFIRMED, /* The last bundle that this node knew to be current. */
+    BUNDLE_ORDER_FILES,       /* This node's local files, because nothing was ever published. */
 };
 
-/* `waited`: bundle_wait is over. */
+/* `wait_expired` is true once bundle_wait has elapsed. */
 enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool wait_expired);
 
-/* One attempt to make a version current. */
+/* The votes on one attempt to make a version current. */
 struct bundle_order_ballot {
     struct bundle_order_version version;
     size_t count;
     bool is_acknowledged[BUNDLE_ORDER_NODES];
-    bool is_refused[BUNDLE_ORDER_NODES]; /* or gone */
+    bool is_refused[BUNDLE_ORDER_NODES]; /* The node refused or is unreachable. */
 };
 
 enum bundle_order_outcome {
     BUNDLE_ORDER_PENDING,
-    BUNDLE_ORDER_WON,  /* it is current */
-    BUNDLE_ORDER_LOST, /* too few nodes are left that could acknowledge it */
+    BUNDLE_ORDER_WON,  /* The version is now current. */
+    BUNDLE_ORDER_LOST, /* Too few nodes remain to reach a majority. */
 };
 
 void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
@@ -177,7 +199,7 @@ void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
 void bundle_order_record_vote(struct bundle_order_ballot *ballot, size_t node, bool acknowledged);
 enum bundle_order_outcome bundle_order_outcome(const struct bundle_order_ballot *ballot);
 
-/* "3 of 4 nodes decide, so it survives the loss of 1": what a majority means here. */
+/* Returns how many of `count` nodes may fail without losing the majority, for example 1 of 4. */
 size_t bundle_order_tolerated_failures(size_t count);
 
 bool bundle_order_is_same(const struct bundle_order_version *a,

@@ -57,7 +57,7 @@ static bool must_save(const struct bundle_step_state *state, struct monotime now
            (state->is_disk_broken ? monotime_reached(state->retry_at, now) : !is_saved(state));
 }
 
-/* Our vote for it will not reach the disk any more. */
+/* Whether our vote for `version` was abandoned and will never be saved. */
 static bool is_vote_abandoned(const struct bundle_step_state *state,
                               const struct bundle_order_version *version)
 {
@@ -78,7 +78,7 @@ static bool has_proposal_failed(const struct bundle_step_state *state, struct mo
             (!state->is_offered && is_vote_abandoned(state, &state->ballot.version)));
 }
 
-/* A start uses our current bundle from now on, confirmed by a majority or not. */
+/* Makes our current bundle the one to start with, whether or not a majority confirms it. */
 static void choose_active_bundle(struct bundle_step_state *state,
                                  const struct bundle_step_evidence *evidence)
 {
@@ -89,10 +89,10 @@ static void choose_active_bundle(struct bundle_step_state *state,
 
     switch (bundle_order_start(order, evidence->wait_expired || evidence->is_standalone)) {
     case BUNDLE_ORDER_WAIT:
-        return; /* what was in force stays in force */
+        return; /* Keep the active bundle. */
     case BUNDLE_ORDER_CURRENT:
         if (!has_current && !evidence->wait_expired)
-            return; /* it is being fetched */
+            return; /* The current bundle is still being fetched. */
         is_confirmed = has_current;
         break;
     case BUNDLE_ORDER_FILES:
@@ -108,11 +108,11 @@ static void choose_active_bundle(struct bundle_step_state *state,
     state->is_confirmed = is_confirmed;
 }
 
-/* Whether this node may begin an attempt without being asked to. */
+/* Whether this node may start a proposal on its own. */
 static bool may_propose(const struct bundle_step_state *state,
                         const struct bundle_step_evidence *evidence, struct monotime now)
 {
-    /* After a commit the reports of the other nodes are older than what is current. */
+    /* Right after a commit, the other nodes' reports lag behind our current version. */
     const bool is_ahead =
         state->own_report.current.generation > bundle_order_current(&state->order).generation;
 
@@ -130,11 +130,11 @@ static bool should_settle(const struct bundle_step_state *state,
            is_vote_saved(state, &undecided) && evidence->has_voted_bundle;
 }
 
-/* All nodes have new files that are to be published, apart from what holds that up. */
+/* Whether all nodes have new files to publish, ignoring any reason for delay. */
 static bool should_publish(const struct bundle_step_state *state,
                            const struct bundle_step_evidence *evidence, struct monotime now)
 {
-    /* Until a newer bundle is here, files that it has replaced look new. */
+    /* Until a newer bundle has been fetched, the files that it replaced appear to be new. */
     const bool is_behind =
         state->own_report.current.generation < bundle_order_current(&state->order).generation;
 
@@ -164,8 +164,8 @@ static const char *publish_delay_reason(const struct bundle_step_state *state,
     const bool is_first_bundle = state->own_report.current.generation == 0;
 
     /*
-     * Files are copied to one node after the other: for a moment all may have a new certificate with
-     * the former key. Nothing is lost by waiting, except for the first bundle.
+     * Files are copied to one node after another, so all nodes may briefly have a new certificate
+     * with the old key. Waiting costs nothing, except for the first bundle.
      */
     if (!is_first_bundle && monotime_since(state->common_since, now) < evidence->settle_ns)
         return "all nodes have the same new files: published once they have stayed the same";
@@ -176,7 +176,7 @@ static const char *publish_delay_reason(const struct bundle_step_state *state,
     if (is_same_text(state->common_files, state->own_report.replaced_files))
         return "all nodes have the same files, and another bundle was published later: see bundle "
                "publish";
-    /* A registry that runs would be replaced by one that does not start. */
+    /* Publishing would replace a running registry with one that cannot start. */
     if (!is_first_bundle && evidence->has_error)
         return "all nodes have the same new files, which cannot be understood: see bundle publish";
     return evidence->is_paused ? "all nodes have the same new files: published after the pause"
@@ -200,7 +200,7 @@ static const char *restart_delay_reason(const struct bundle_step_state *state,
                                         const struct bundle_step_evidence *evidence,
                                         struct monotime now)
 {
-    /* A bundle that may not serve is first tried by one node. */
+    /* Give the first node extra time to try a bundle that may fail. */
     const int64_t delay_factor =
         bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW ? 2 : 1;
 
@@ -244,7 +244,9 @@ bool bundle_step_is_idle(const struct bundle_step_state *state)
            !bundle_trial_is_open(&state->own_report) && bundle_order_is_idle(&state->order);
 }
 
-/* Since when new files are the same on all nodes, and a restart is due. */
+/*
+ * Records since when all nodes have had the same new files, and since when a restart has been due.
+ */
 static void update_timestamps(struct bundle_step_state *state,
                               const struct bundle_step_evidence *evidence, struct monotime now)
 {
@@ -262,7 +264,9 @@ static void update_timestamps(struct bundle_step_state *state,
     }
 }
 
-/* The registry is to run here, and runs or starts with the current bundle. */
+/*
+ * Whether the registry should run on this node and is running or starting with the current bundle.
+ */
 static bool is_on_trial_here(const struct bundle_step_state *state,
                              const struct bundle_step_evidence *evidence)
 {
@@ -273,8 +277,8 @@ static bool is_on_trial_here(const struct bundle_step_state *state,
 }
 
 /*
- * Whether the registry here serves with the current bundle. If it does not serve now, before it is
- * restarted with a new one, its bundle is nothing to come back to.
+ * Checks whether the local registry serves with the current bundle. If the registry is already down
+ * before its restart with a new bundle, the old bundle is no rollback target.
  */
 static void watch_trial(struct bundle_step_state *state,
                         const struct bundle_step_evidence *evidence, struct monotime now)

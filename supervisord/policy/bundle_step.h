@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_step - what this node does next about the bundle of a registry.
+ * bundle_step - decides this node's next action for the bundle of a registry.
  *
- * Pure, and the only place that decides it. bundle_order has the rules of the agreement; here they meet
- * the disk, the requests under way, the registry that runs and the settings. Each step changes the
- * state, so the caller asks again until nothing is left to do.
+ * Pure. No other module makes this decision. It combines the consensus rules of bundle_order with
+ * the state of the disk, the pending requests, the running registry and the settings. Each step
+ * changes the state, so the caller repeats bundle_step_next() until nothing is left to do. A
+ * "proposal" is this node's own attempt to make a version current.
  */
 #ifndef SUPERVISORD_BUNDLE_STEP_H
 #define SUPERVISORD_BUNDLE_STEP_H
@@ -12,98 +13,109 @@
 #include "base/monotime.h"
 #include "supervisord/policy/bundle_trial.h"
 
-/* After a failure. */
+/* Delay before retrying after a failure. */
 #define BUNDLE_STEP_RETRY_NS (5 * NS_PER_S)
 
 struct bundle_step_state {
-    struct bundle_order order;             /* our own report in it is what is on the disk */
-    struct bundle_order_report own_report; /* our own report once everything is on the disk */
+    struct bundle_order order; /* Our own report in here reflects what is on disk. */
+    /* Our own report as it will be once all changes are saved. */
+    struct bundle_order_report own_report;
     bool is_saving;
-    bool is_disk_broken;               /* the last save failed */
-    struct bundle_order_version offer; /* by another node, which waits for our disk; 0: none */
+    bool is_disk_broken; /* The last save failed. */
+    /* Another node's offer, waiting for our vote to be saved; generation 0 if none. */
+    struct bundle_order_version offer;
 
-    /* This node's own attempt to make a version current. */
+    /* This node's own proposal to make a version current. */
     bool is_proposing;
-    bool is_offered; /* our vote is on the disk, and the others were asked for theirs */
+    bool is_offered; /* Our vote is on disk, and the offer was sent to the other nodes. */
     struct bundle_order_ballot ballot;
-    struct monotime deadline;                 /* of the attempt */
-    struct monotime retry_at;                 /* no other attempt before this */
-    struct bundle_order_trial proposed_trial; /* of the version that is tried to be made current */
+    struct monotime deadline;                 /* Deadline of the proposal. */
+    struct monotime retry_at;                 /* No new proposal starts before this time. */
+    struct bundle_order_trial proposed_trial; /* Initial trial state of the proposed version. */
     bool is_fetching;
 
-    /* The bundle that a start uses; generation 0: this node's own files. */
+    /* The bundle that the registry starts with; generation 0 means this node's local files. */
     struct bundle_order_version active;
-    bool is_ready;     /* it is known what a start uses */
-    bool is_confirmed; /* by a majority, now */
+    bool is_ready;     /* The bundle to start with has been determined. */
+    bool is_confirmed; /* A majority currently confirms that bundle. */
 
-    char common_files[DIGEST_TEXT_BYTES]; /* new files that all nodes have; "": there are none */
+    /* Digest of new files that all nodes have; empty if there are none. */
+    char common_files[DIGEST_TEXT_BYTES];
     struct monotime common_since;
-    struct bundle_order_version restart_version; /* the registry is to be restarted with it */
+    /* The version that the registry must be restarted with. */
+    struct bundle_order_version restart_version;
     struct monotime restart_due_since;
-    struct bundle_order_version restarted_version; /* once for each, whatever runs afterwards */
+    /*
+     * Version of the last restart. Each version causes only one restart, whatever runs afterwards.
+     */
+    struct bundle_order_version restarted_version;
 
-    struct bundle_trial_watch watch; /* of the registry here, with the current bundle */
-    bool has_failed;                 /* it does not serve with that */
+    /* Tracks how the local registry does with the current bundle. */
+    struct bundle_trial_watch watch;
+    bool has_failed; /* The local registry fails to serve with the current bundle. */
 };
 
-/* The rest of the node, as far as it matters here. */
+/* The inputs from the rest of the node. */
 struct bundle_step_evidence {
-    bool wait_expired;     /* the time is over in which a start waits for a majority */
-    bool is_standalone;    /* there is no key, or this host is none of the nodes */
-    bool has_voted_bundle; /* the bytes of the bundle that was acknowledged last are here */
-    bool auto_publish;     /* new files that all nodes have are published without being asked for */
-    bool is_paused;        /* nothing changes unless people ask for it */
-    bool has_error;        /* the files here cannot be understood */
-    bool should_run;       /* the registry is to run here */
-    const char *
-        running_digest; /* the digest that it runs with; "": it does not run, or without a bundle */
-    int64_t settle_ns;  /* new files are published after they stayed the same for so long */
-    int64_t restart_delay_ns; /* this node restarts its registry so long after the first one */
+    bool wait_expired;     /* The time that a start waits for a majority has expired. */
+    bool is_standalone;    /* There is no cluster key, or this host is not in the node list. */
+    bool has_voted_bundle; /* The content of the last acknowledged bundle is stored locally. */
+    bool auto_publish;     /* New files that all nodes have are published automatically. */
+    bool is_paused;        /* Nothing changes unless an operator requests it. */
+    bool has_error;        /* The local files are invalid. */
+    bool should_run;       /* The registry should run on this node. */
+    /* Digest of the registry's bundle; empty if it is not running or has no bundle. */
+    const char *running_digest;
+    int64_t settle_ns; /* New files are published after staying unchanged for this long. */
+    /* Delay of this node's registry restart relative to the first node's. */
+    int64_t restart_delay_ns;
     struct bundle_trial_evidence trial;
 };
 
 enum bundle_step {
-    BUNDLE_STEP_SAVE,    /* write what is not on the disk yet */
-    BUNDLE_STEP_REPLY,   /* the offer that waited for the disk */
-    BUNDLE_STEP_OFFER,   /* our version to the other nodes */
-    BUNDLE_STEP_COMMIT,  /* a majority acknowledged it */
-    BUNDLE_STEP_ABORT,   /* the attempt has failed */
-    BUNDLE_STEP_FOLLOW,  /* take what the nodes know to be current */
-    BUNDLE_STEP_REJOIN,  /* this node lost its state: it votes again */
-    BUNDLE_STEP_PROPOSE, /* an attempt with bundle_step_version() */
-    BUNDLE_STEP_RESTART, /* the registry, with the bundle in force */
+    BUNDLE_STEP_SAVE,    /* Write pending changes to disk. */
+    BUNDLE_STEP_REPLY,   /* Reply to the offer that waited for the save. */
+    BUNDLE_STEP_OFFER,   /* Offer our version to the other nodes. */
+    BUNDLE_STEP_COMMIT,  /* A majority has acknowledged our proposal. */
+    BUNDLE_STEP_ABORT,   /* Our proposal has failed. */
+    BUNDLE_STEP_FOLLOW,  /* Adopt the version that the nodes report as current. */
+    BUNDLE_STEP_REJOIN,  /* Resume voting after this node lost its state. */
+    BUNDLE_STEP_PROPOSE, /* Propose the version from bundle_step_version(). */
+    BUNDLE_STEP_RESTART, /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
 
 /*
- * The next step but those of `done`, a bit each: a step that fails is not repeated at once. Updates
- * in_force and what belongs to it, and the times.
+ * Returns the next step. Skips the steps in the bit mask `done`, so that a failed step is not
+ * repeated at once. Also updates `active`, its flags and the timestamps.
  */
 enum bundle_step bundle_step_next(struct bundle_step_state *state,
                                   const struct bundle_step_evidence *evidence, unsigned done,
                                   struct monotime now);
 
 /*
- * The undecided version, which must be settled first; the bundle that is to come back, for the current
- * one does not serve; or the new files that all nodes have.
+ * Returns the version to propose. In order of precedence: an undecided version, the rollback target
+ * if the current bundle has failed, or the new files that all nodes have.
  */
 struct bundle_order_version bundle_step_version(const struct bundle_step_state *state);
 
-/* Why new files are not published, or the registry is not restarted, though that is due; or NULL. */
+/* Returns why a due publication or registry restart is being delayed, or NULL. */
 const char *bundle_step_delay_reason(const struct bundle_step_state *state,
                                      const struct bundle_step_evidence *evidence,
                                      struct monotime now);
 
-/* The registry runs with another bundle than the one in force, and is still to be restarted. */
+/* Whether the registry runs with a bundle other than the active one and still needs a restart. */
 bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running_digest);
 
-/* The current bundle does not serve, and another one is to come back. */
+/* Whether the current bundle has failed and must be rolled back. */
 bool bundle_step_needs_rollback(const struct bundle_step_state *state);
 
-/* Nothing is under way and nothing follows: the other nodes need not be asked often. */
+/* Whether nothing is in progress or pending, so that the other nodes can be polled less often. */
 bool bundle_step_is_idle(const struct bundle_step_state *state);
 
-/* As bundle_order_judge() and _known(), with what is on its way to the disk. */
+/*
+ * Like bundle_order_check_offer() and bundle_order_highest_seen(), but including unsaved changes.
+ */
 enum bundle_order_vote bundle_step_check_offer(const struct bundle_step_state *state,
                                                const struct bundle_order_version *offered);
 uint64_t bundle_step_highest_seen(const struct bundle_step_state *state);

@@ -12,7 +12,7 @@ enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_repor
 {
     const struct bundle_order_trial *trial = &report->trial;
 
-    /* A later version may know more states. */
+    /* A later release may define more states. */
     return report->current.generation > 0 && trial->generation == report->current.generation &&
                    trial->state < BUNDLE_ORDER_TRIAL_STATES
                ? (enum bundle_order_trial_state)trial->state
@@ -57,7 +57,7 @@ struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *r
         trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
     } else if (state == BUNDLE_ORDER_TRIAL_NEW) {
-        trial.other = report->trial.other; /* the last one that is known to have served */
+        trial.other = report->trial.other; /* The last bundle known to have served. */
     }
     return trial;
 }
@@ -68,14 +68,17 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
     const struct bundle_order_trial trial =
         bundle_trial_begin(report, next, BUNDLE_TRIAL_AUTOMATIC);
 
-    /* People may have chosen a bundle of the former trial once more. */
+    /* An operator may have republished a bundle of the previous trial. */
     if (trial.state != BUNDLE_ORDER_TRIAL_NEW ||
         is_same_digest(report->trial.other.digest, next->digest))
         return (struct bundle_order_trial){.generation = next->generation};
     return trial;
 }
 
-/* A node that was away may know an older one as the former. */
+/*
+ * Whether their trial state supersedes ours. A node that was down may have an outdated rollback
+ * target.
+ */
 static bool has_newer_trial(const struct bundle_order_report *theirs,
                             const struct bundle_order_report *ours)
 {
@@ -101,7 +104,7 @@ void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_re
     }
 }
 
-/* It serves: whatever was to follow if it did not is over. */
+/* Ends the trial because the bundle serves; no rollback follows. */
 static void accept_bundle(struct bundle_order_report *own)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(own);
@@ -128,7 +131,7 @@ bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_re
         accept_bundle(own);
         return false;
     }
-    /* The first start may still have been one with the former bundle. */
+    /* The first start may still have used the previous bundle. */
     return has_timed_out || (evidence->is_crashing && evidence->starts - watch->starts >= 2) ||
            (watch->errors_since.ns != 0 &&
             monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_ERRORS_NS);

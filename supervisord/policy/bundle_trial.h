@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_trial - whether a new bundle serves, and which one comes back if it does not.
+ * bundle_trial - checks that a new bundle serves, and picks the rollback target if it does not.
  *
- * Pure. The node that publishes a bundle says which one comes back, and the one where the registry
- * runs sees whether that is needed. All of them learn it from each other's reports, and guess until
- * then.
+ * Pure. The node that publishes a bundle names the rollback target; the node that runs the registry
+ * detects whether a rollback is needed. The other nodes learn both from the reports, and guess
+ * until then.
  *
- *     NEW -> STAYS                it serves
- *     NEW => BACK -> RETURNED     it does not: the former one is published again, and serves
- *            BACK => NEITHER      nor does that: the new one is published again, and stays
+ *     NEW -> ACCEPTED                  the new bundle serves
+ *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and serves
+ *            ROLLBACK => BOTH_FAILED   that fails too; the new one is republished and kept
  *
- * An arrow => is another generation. Nothing leads from the end of a row to another generation, so
- * nothing alternates. A bundle that people choose once more, or that they roll back to, stays.
+ * The arrow => starts a new generation. No final state leads to another generation, so bundles
+ * cannot alternate forever. A bundle that an operator publishes again or rolls back to is always
+ * kept.
  */
 #ifndef SUPERVISORD_BUNDLE_TRIAL_H
 #define SUPERVISORD_BUNDLE_TRIAL_H
@@ -19,64 +20,69 @@
 #include "base/monotime.h"
 #include "supervisord/policy/bundle_order.h"
 
-/* A registry that answers its ready probe with errors for so long does not serve. */
+/* The trial fails if the ready probe returns only errors for this long. */
 #define BUNDLE_TRIAL_ERRORS_NS (5 * NS_PER_S)
 
-/* By whom a bundle is published. */
+/* What caused a bundle to be published. */
 enum bundle_trial_cause {
     BUNDLE_TRIAL_AUTOMATIC,
-    BUNDLE_TRIAL_BY_PUBLISH, /* people, their files */
+    BUNDLE_TRIAL_BY_PUBLISH, /* An operator published the files. */
     BUNDLE_TRIAL_BY_ROLLBACK,
 };
 
-/* The trial of `next`, which is to follow `report->current`. */
+/* Returns the initial trial of `next`, the successor of `report->current`. */
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next,
                                              enum bundle_trial_cause cause);
 
 /*
- * The same if another node has published it, as far as that is clear. What that node says is believed
- * as soon as it is heard; but it may be gone, or know no trials.
+ * Like bundle_trial_begin(), as a best guess when another node has published `next`. That node's
+ * report replaces the guess, but the node may be down or may not support trials.
  */
 struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next);
 
-/* The state of the trial of the current generation, as far as it is known. */
+/* Returns the trial state of the current generation, as far as it is known. */
 enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report);
 
-/* The current generation has not served yet, and another one may come back. */
+/* Whether the current generation has not served yet and may still be rolled back. */
 bool bundle_trial_is_open(const struct bundle_order_report *report);
 
-/* Whether a bundle did not serve, and the former one came back for it. */
+/* Whether the bundle with this digest failed and was rolled back. */
 bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest);
 
-/* Take what other nodes know of the trial of our current generation. */
+/* Merges the other nodes' knowledge about the trial of our current generation. */
 void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own);
 
 /*
- * The registry of this node, as its ready probe and the launcher see it. Where that probe reads
- * nothing from the storage, the probe of the bucket speaks with it.
+ * The local registry's state according to its ready probe and the launcher. If the ready probe does
+ * not read from the storage, the bucket probe is taken into account too.
  */
 struct bundle_trial_evidence {
-    bool is_known;    /* the launcher reports it */
-    bool serves;      /* it has answered its ready probe since it was started */
-    bool has_errors;  /* its last answer was an error */
-    bool is_unproven; /* the probe cannot tell: that it runs is all that is known */
-    bool is_crashing; /* its last process ended by itself, and the next one waits */
-    bool is_down;     /* as the probe counts: for some time */
-    uint32_t starts;  /* ever; only processes that were started in the trial are on it */
+    bool is_known;    /* The launcher has reported the registry's state. */
+    bool serves;      /* The registry has passed its ready probe since it started. */
+    bool has_errors;  /* The last probe reply was an error. */
+    bool is_unproven; /* The probe is inconclusive; the registry is only known to be running. */
+    bool is_crashing; /* The last process exited by itself, and the restart is pending. */
+    bool is_down;     /* The probe has failed long enough to count as down. */
+    /* Total number of starts. Only processes started during the trial count for it. */
+    uint32_t starts;
     int64_t start_timeout_ns;
 };
 
-/* How a bundle has done here so far. All zero at first. */
+/* The progress of a bundle's trial on this node. Initially all zero. */
 struct bundle_trial_watch {
-    struct bundle_order_version version; /* generation 0: none is tried here */
+    struct bundle_order_version version; /* The version on trial; generation 0 if none. */
     struct monotime since;
-    uint32_t starts;              /* before that */
-    struct monotime errors_since; /* since when it has answered with errors only; 0: it does not */
+    uint32_t starts; /* Number of registry starts before the trial began. */
+    /* Since when the probe has returned only errors; 0 if it does not. */
+    struct monotime errors_since;
 };
 
-/* It is tried here, now. Returns whether it does not serve; if it does, the trial is over. */
+/*
+ * Updates a trial that runs on this node. Returns true if the bundle has failed; ends the trial if
+ * the bundle serves.
+ */
 bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own,
                         const struct bundle_trial_evidence *evidence, struct monotime now);
 

@@ -27,7 +27,10 @@ static bool is_eligible(const struct handover *handover, const struct handover_p
     return peer && (handover->is_forced ? peer->is_available : peer->can_take_over);
 }
 
-/* A node with which the last hand-over failed comes behind all others. */
+/*
+ * Ranks a candidate by priority. A node that failed in the previous handover ranks below all
+ * others.
+ */
 static int rank_peer(const struct handover *handover, const struct handover_peer *peer)
 {
     return handover->avoided_nodes & node_bit(peer->node) ? peer->priority - PRIORITIES
@@ -64,7 +67,7 @@ static void enter_phase(struct handover *handover, enum handover_phase phase, st
     handover->since = now;
     if (phase == HANDOVER_FAILED && handover->successor >= 0)
         handover->failed_nodes |= node_bit(handover->successor);
-    /* Given up, or taken back: it serves on. */
+    /* If the handover is aborted or reverted, the local registries keep serving. */
     handover->stop_local = handover->stop_local && phase == HANDOVER_RELEASING;
 }
 
@@ -91,7 +94,7 @@ int handover_destination(const struct handover *handover)
     return handover->successor >= 0 ? handover->successor : handover->target;
 }
 
-/* The successor cannot take over, and no other node could. */
+/* Fails the handover because neither the successor nor any other node can take over. */
 static void fail_no_candidate(struct handover *handover, const struct handover_evidence *evidence,
                               struct monotime now)
 {
@@ -129,7 +132,10 @@ static bool phase_has_lasted(const struct handover *handover, int64_t duration_n
     return monotime_reached(monotime_add(handover->since, duration_ns), now);
 }
 
-/* The successor had its time. Name the next one, which has its own; false: there is none. */
+/*
+ * Gives up on the current successor and announces the next one, with a fresh timeout. Returns false
+ * if no candidate is left.
+ */
 static bool try_next_successor(struct handover *handover, const struct handover_evidence *evidence,
                                struct monotime now)
 {
@@ -153,7 +159,7 @@ static void step_preparing(struct handover *handover, const struct handover_evid
         return;
     }
     handover->was_readable = handover->was_readable || evidence->read == HANDOVER_READ_GOOD;
-    if (!is_eligible(handover, peer)) { /* none yet, or it is not what it was */
+    if (!is_eligible(handover, peer)) { /* No successor chosen yet, or it is no longer eligible. */
         if (!try_next_successor(handover, evidence, now))
             fail_no_candidate(handover, evidence, now);
     } else if ((peer->is_ready || handover->is_forced) &&
@@ -165,14 +171,14 @@ static void step_preparing(struct handover *handover, const struct handover_evid
     }
 }
 
-/* When the hand-over goes on although requests are still under way. */
+/* Returns when the handover proceeds even if requests are still in flight. */
 static struct monotime quiesce_deadline(const struct handover *handover)
 {
     return handover->held_since.ns == 0 ? monotime_add(handover->since, HANDOVER_HOLD_SET_NS)
                                         : monotime_add(handover->held_since, handover->hold_ns);
 }
 
-/* No request is under way here any more, and clients have got all answers. */
+/* Whether no request is in flight here any more and clients have received all responses. */
 static bool has_quiesced(const struct handover *handover, const struct handover_hold *hold,
                          struct monotime now)
 {
@@ -182,7 +188,7 @@ static bool has_quiesced(const struct handover *handover, const struct handover_
         return false;
     if (!hold->stops_gracefully)
         return monotime_reached(paused, now);
-    /* Only a question to the kernel after the registry's end tells of its last answers. */
+    /* Only a kernel query made after the registry exited covers its last responses. */
     return handover->quiesced_since.ns != 0 && hold->queried_at.ns > handover->quiesced_since.ns;
 }
 
@@ -234,8 +240,8 @@ static void fail_given_back(struct handover *handover, struct monotime now)
 }
 
 /*
- * If no read was answered before the hand-over, one that fails now shows nothing: it is enough that
- * another node is Active.
+ * Whether the successor serves. If the test read already failed before the handover, a failure now
+ * proves nothing, so it suffices that another node is Active.
  */
 static bool successor_serves(const struct handover *handover,
                              const struct handover_evidence *evidence)
@@ -244,7 +250,7 @@ static bool successor_serves(const struct handover *handover,
            (!handover->was_readable || evidence->read == HANDOVER_READ_GOOD);
 }
 
-/* A forced hand-over needs no read that is answered. */
+/* A forced handover does not require a successful test read. */
 static void step_verifying(struct handover *handover, const struct handover_evidence *evidence,
                            struct monotime now)
 {
@@ -264,12 +270,13 @@ static void step_verifying(struct handover *handover, const struct handover_evid
     }
 }
 
-/* This node asks for the router back, until it holds it or the successor serves after all. */
+/* Requests the router back until this node is Active again or the successor starts to serve. */
 static void step_reverting(struct handover *handover, const struct handover_evidence *evidence,
                            struct monotime now)
 {
     handover->requests_return = evidence->is_ready_here;
-    if (successor_serves(handover, evidence)) { /* after all, and rather than this node */
+    /* The successor serves after all, so leave the router there. */
+    if (successor_serves(handover, evidence)) {
         handover->requests_return = false;
         handover->failure_reason[0] = '\0';
         enter_phase(handover, HANDOVER_DRAINING, now);

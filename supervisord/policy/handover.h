@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * handover - a virtual router goes from this node to another one that was made ready for it.
+ * handover - state machine that moves a virtual router from this node to a prepared successor.
  *
- * Pure. In order: a successor is chosen and named to all nodes; it starts the registries that
- * follow, the others step aside; once it is ready new connections wait, and requests under way here
- * end; then this node gives up the addresses and the successor takes over; a read through the
- * addresses shows that it serves; then the registries here end. So clients wait only while the
- * addresses move, and all that takes long is done before or after.
+ * Pure. The steps are:
+ * - A successor is chosen and announced to all nodes. It starts the registries that follow the
+ *   router, and the other nodes step aside.
+ * - Once the successor is ready, new connections are held and requests in flight here finish.
+ * - This node releases the addresses, and the successor takes over.
+ * - A test read through the virtual addresses verifies that the successor serves.
+ * - The local registries stop.
  *
- * Each phase has a deadline, after which the hand-over is given up or taken back, and this node
- * goes on as before. A successor that does not get ready in time makes room for the next one. A
- * node that is to be empty tries again after 10 s, rather with another successor, and waits twice
- * as long each time that the addresses came back.
+ * Clients therefore wait only while the addresses move; all slow work happens before or after.
+ *
+ * Each phase has a deadline, after which the handover is aborted or reverted and this node
+ * continues as before. A successor that is not ready in time is replaced by the next candidate. A
+ * node that is being drained retries after 10 s, preferably with another successor, and doubles the
+ * delay each time the addresses came back.
  */
 #ifndef SUPERVISORD_HANDOVER_H
 #define SUPERVISORD_HANDOVER_H
@@ -22,122 +26,144 @@
 
 #include "base/monotime.h"
 
-#define HANDOVER_PEERS        32 /* a bit for each */
+#define HANDOVER_PEERS        32 /* Limited by the width of the node bit masks. */
 #define HANDOVER_ANY_NODE     (-1)
 #define HANDOVER_REASON_BYTES 96
 
-/* The successor is named for so long before anything moves, so that each node has heard of it. */
+/*
+ * Minimum time between announcing the successor and moving anything, so that all nodes receive the
+ * announcement.
+ */
 #define HANDOVER_ANNOUNCE_NS (400 * NS_PER_MS)
-/* The kernel has so long to delay new connections; after that requests under way are cut. */
+/*
+ * Time allowed for the kernel to start holding new connections. After that, requests in flight are
+ * interrupted.
+ */
 #define HANDOVER_HOLD_SET_NS NS_PER_S
-/* From then on until the registry is told to end: it accepts connections that are made already. */
+/*
+ * Delay between starting the hold and stopping the registry, so that it can accept established
+ * connections.
+ */
 #define HANDOVER_ACCEPT_NS (20 * NS_PER_MS)
-/* A registry that serves on afterwards has so long to answer requests under way. */
+/* Time that a registry which keeps running gets to finish its requests in flight. */
 #define HANDOVER_PAUSE_NS (200 * NS_PER_MS)
-/* From the goal to give up the addresses to the successor's first advert. */
+/* Timeout from the goal to release the addresses until the successor's first advert. */
 #define HANDOVER_RELEASE_NS (5 * NS_PER_S)
-/* From then on until another node holds them, and a read is answered that was answered before. */
+/*
+ * Timeout from the release until another node has the addresses and a test read that worked before
+ * succeeds again.
+ */
 #define HANDOVER_VERIFY_NS (5 * NS_PER_S)
-/* The wait after a failure; twice as long each time that the addresses went and came back. */
+/* Delay after a failure. It doubles each time the addresses moved and came back. */
 #define HANDOVER_RETRY_NS     (10 * NS_PER_S)
 #define HANDOVER_RETRY_MAX_NS (640 * NS_PER_S)
 
 enum handover_phase {
     HANDOVER_NONE,
-    HANDOVER_PREPARING, /* the successor is getting ready */
-    HANDOVER_QUIESCING, /* it is ready: new connections wait, what has begun here ends */
-    HANDOVER_RELEASING, /* this node gives up the addresses, and then resigns */
-    HANDOVER_VERIFYING, /* this node is not Active any more; is the other one seen to serve? */
-    HANDOVER_REVERTING, /* it is not: this node asks for it back */
-    HANDOVER_DRAINING,  /* another node is Active; what served here ends */
+    HANDOVER_PREPARING, /* The successor is getting ready. */
+    /* The successor is ready: new connections are held while requests in flight finish. */
+    HANDOVER_QUIESCING,
+    HANDOVER_RELEASING, /* This node releases the addresses and then resigns. */
+    HANDOVER_VERIFYING, /* This node is no longer Active and checks that the successor serves. */
+    HANDOVER_REVERTING, /* Verification failed: this node requests the router back. */
+    HANDOVER_DRAINING,  /* Another node is Active; the local registries stop. */
     HANDOVER_DONE,
-    HANDOVER_FAILED, /* given up; see why */
+    HANDOVER_FAILED, /* Aborted; see failure_reason. */
     HANDOVER_PHASES,
 };
 
 struct handover {
     enum handover_phase phase;
-    int target;                     /* the node it is to go to, or HANDOVER_ANYBODY */
-    int successor;                  /* the one chosen, -1: none */
-    bool is_forced;                 /* to `asked`, whether or not it is well and ready */
-    int64_t hold_ns;                /* how long new connections may wait; 0: nothing waits */
-    struct monotime held_since;     /* since when they do; 0: not yet */
-    struct monotime quiesced_since; /* since when nothing serves here; 0: it does */
-    bool stop_local;                /* what serves here is to end now, before the addresses go */
-    bool was_interrupted;           /* it did not in time: answers under way were cut */
-    bool was_readable;              /* a read through the addresses was answered before */
-    bool is_verified;               /* and after */
-    bool requests_return;           /* this node is ready to take it back, and says so */
-    unsigned revert_count;  /* how often in a row it went and came back; begins anew after DONE */
-    uint32_t failed_nodes;  /* bit per node: named already, and nothing came of it */
-    uint32_t avoided_nodes; /* the same, of the one before: rather another node */
-    struct monotime since;  /* of the phase */
-    struct monotime started_at; /* of it all */
-    int64_t prepare_ns;         /* how long a successor may take to get ready, or this node again */
-    int64_t drain_ns;           /* how long what served here may take to end */
-    char failure_reason[HANDOVER_REASON_BYTES]; /* it failed; "" */
+    int target;                 /* The requested target node, or HANDOVER_ANY_NODE. */
+    int successor;              /* The chosen node; -1 if none. */
+    bool is_forced;             /* Hand over to `target` even if it is not healthy and ready. */
+    int64_t hold_ns;            /* How long new connections may be held; 0 disables holding. */
+    struct monotime held_since; /* When the hold began; 0 if it has not yet. */
+    /* When the local registries stopped serving; 0 while they serve. */
+    struct monotime quiesced_since;
+    bool stop_local;      /* The local registries must stop now, before the addresses move. */
+    bool was_interrupted; /* Draining timed out, and responses in flight were interrupted. */
+    bool was_readable;    /* A test read through the addresses succeeded before the move. */
+    bool is_verified;     /* A test read succeeded after the move. */
+    bool requests_return; /* This node is ready to take the router back and announces that. */
+    /* Consecutive times the router moved and came back; reset after HANDOVER_DONE. */
+    unsigned revert_count;
+    uint32_t failed_nodes; /* Bit mask of the nodes already tried without success. */
+    /* Bit mask of the nodes that failed in the previous handover; others are preferred. */
+    uint32_t avoided_nodes;
+    struct monotime since;      /* Start of the current phase. */
+    struct monotime started_at; /* Start of the handover. */
+    /* Time allowed for a successor to get ready, or for this node to get ready again. */
+    int64_t prepare_ns;
+    int64_t drain_ns;                           /* Time allowed for the local registries to stop. */
+    char failure_reason[HANDOVER_REASON_BYTES]; /* Why the handover failed; empty otherwise. */
 };
 
-/* Another node, as it says itself. */
+/* Another node's state, as reported by that node. */
 struct handover_peer {
-    int node; /* index among the nodes */
+    int node; /* Index in the node list. */
     int priority;
-    bool can_take_over; /* heard, eligible, neither drained nor in maintenance */
-    bool is_available;  /* heard, and neither drained nor in maintenance: enough for force */
-    bool is_ready;      /* and each service that follows serves there already */
-    const char *blocked_reason; /* why it could not, in words; NULL: it could */
+    bool can_take_over; /* Reachable, eligible, and neither drained nor in maintenance. */
+    /* Reachable and neither drained nor in maintenance; enough for a forced handover. */
+    bool is_available;
+    bool is_ready; /* Every registry that follows the router already serves on that node. */
+    const char *blocked_reason; /* Why the node cannot take over; NULL if it can. */
 };
 
-/* How the kernel has new connections to the addresses. */
+/* State of the kernel's hold on new connections to the addresses. */
 struct handover_hold {
-    bool is_held;               /* they wait */
-    bool has_unsent_data;       /* and some client has not got all that was written for it */
-    struct monotime queried_at; /* when that was asked */
-    bool stops_gracefully;      /* what serves here ends what it has begun when it is told to end */
+    bool is_held;         /* New connections are being held. */
+    bool has_unsent_data; /* Some client has not yet received all data written to its socket. */
+    struct monotime queried_at; /* When the unsent data was queried. */
+    /* The local registry finishes its requests in flight when it is stopped. */
+    bool stops_gracefully;
 };
 
-/* A read from here through the addresses, by a connection of its own. */
+/* Result of a test read from this node through the virtual addresses, on a new connection. */
 enum handover_read {
-    HANDOVER_READ_NONE, /* there is nothing to read, or nobody knows how */
+    HANDOVER_READ_NONE, /* There is nothing to read, or no known way to read it. */
     HANDOVER_READ_PENDING,
     HANDOVER_READ_GOOD,
     HANDOVER_READ_BAD,
 };
 
 struct handover_evidence {
-    bool is_active;       /* this node holds the router */
-    bool is_other_active; /* another one is heard as Active */
-    bool is_drained;      /* nothing that follows the router only while Active runs here */
-    bool is_ready_here;   /* each service that follows serves here */
+    bool is_active;       /* This node is Active for the router. */
+    bool is_other_active; /* Another node advertises as Active. */
+    bool is_drained;      /* No registry that should run only on the Active node still runs here. */
+    bool is_ready_here;   /* Every registry that follows the router serves on this node. */
     struct handover_hold hold;
     enum handover_read read;
-    const char *read_text; /* what came of it, in words */
+    const char *read_text; /* Description of the test read's result. */
     size_t peer_count;
     struct handover_peer peers[HANDOVER_PEERS];
 };
 
-/* The node it would go to, `asked` or the best one; -1: none could. */
+/* Returns the node that would take over: `target` or the best candidate; -1 if none can. */
 int handover_choose(const struct handover_evidence *evidence, int target);
 
-/* One that follows a failed one remembers with whom that failed. `handover` is zeroed at first. */
+/*
+ * Starts a handover. After a failed one, the nodes that failed are remembered. `handover` must be
+ * zeroed before its first use.
+ */
 void handover_begin(struct handover *handover, int target, int64_t prepare_ns, int64_t drain_ns,
                     struct monotime now);
 
-/* One step as the evidence is now. Returns whether the phase changed. */
+/* Advances the state machine by one step. Returns whether the phase changed. */
 bool handover_step(struct handover *handover, const struct handover_evidence *evidence,
                    struct monotime now);
 
-/* When to look again although nothing happened; after `now`, or there would be no end of looking. */
+/* Returns when to step again if no event occurs. Always after `now`, to avoid a busy loop. */
 struct monotime handover_next_check(const struct handover *handover, struct monotime now);
 
-/* When a failed one may be tried again without being asked to. */
+/* Returns when a failed handover may be retried automatically. */
 struct monotime handover_retry_time(const struct handover *handover);
 
-/* The node that was named last, or else the one it was asked for; -1: none. */
+/* Returns the last announced successor, or else the requested target; -1 if there is neither. */
 int handover_destination(const struct handover *handover);
 
 bool handover_is_in_progress(const struct handover *handover);
 
-const char *handover_phase_name(enum handover_phase phase); /* "prepares" */
+const char *handover_phase_name(enum handover_phase phase); /* For example "prepares". */
 
 #endif

@@ -8,7 +8,8 @@ static enum registry_hook_state from_vrrp_state(enum vrrp_state state)
         return REGISTRY_HOOK_MASTER;
     case VRRP_BACKUP:
         return REGISTRY_HOOK_BACKUP;
-    case VRRP_INITIALIZE: /* it has been more: no link, no address */
+    /* The router fell back to Initialize because it has no link or no address. */
+    case VRRP_INITIALIZE:
     case VRRP_STATES:
         return REGISTRY_HOOK_FAULT;
     }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * turn - what hooks are told of a virtual router's state, in keepalived's words, or of a registry's.
+ * hook_state - tracks the state that is reported to hooks, for a virtual router (with keepalived's
+ * state names) or a registry.
  *
- * Pure. A regha-vrrp that is away, or back and not decided yet, is no change; one that resumes what
- * it was is none either.
+ * Pure. It is not a state change if regha-vrrp is down, has restarted and is still undecided, or
+ * resumes its previous state.
  */
 #ifndef SUPERVISORD_POLICY_HOOK_STATE_H
 #define SUPERVISORD_POLICY_HOOK_STATE_H
@@ -14,20 +15,20 @@
 #include "registry-launcher/message.h"
 #include "vrrp/message.h"
 
-/* All zero: nothing is known yet. */
+/* All zero while no state is known. */
 struct hook_state {
-    uint8_t state; /* enum registry_hook_state */
+    uint8_t state; /* An enum registry_hook_state. */
     uint8_t previous;
-    int64_t since_ns; /* with the state what names the change */
+    int64_t since_ns; /* Together with `state`, uniquely identifies the transition. */
 };
 
-/* Take in how the router stands. `is_decided`: its state counts. */
+/* Records the router's current state. The state is ignored unless `is_decided` is set. */
 void hook_state_update_router(struct hook_state *hook_state, enum vrrp_state state,
                               int64_t since_ns, bool is_decided);
 
 /*
- * The same of a registry, whose process was started at `started_ns` (0: a launcher that is new
- * started none yet). Another process in the same state is a change.
+ * Records the state of a registry whose process started at `started_ns` (0 if a new launcher has
+ * not started one yet). A new process in the same state counts as a change.
  */
 void hook_state_update_registry(struct hook_state *hook_state, enum registry_state state,
                                 int64_t started_ns);

@@ -2,7 +2,7 @@
 /*
  * operator - what operators have said about this node: ready, drained, in maintenance, paused.
  *
- * Pure. core/operator_save stores them across restarts, with the user id and time of each command.
+ * Pure. core/state/operator_save stores them across restarts, with the user id and time of each command.
  */
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H
@@ -14,23 +14,24 @@
 
 enum operator_mode {
     OPERATOR_READY,
-    OPERATOR_DRAINED,     /* holds nothing, after a hand-over; until ready */
-    OPERATOR_MAINTENANCE, /* the same, and MinIO was asked whether it may leave */
+    OPERATOR_DRAINED,     /* Hands over its routers and holds none until it is set to ready. */
+    OPERATOR_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
     OPERATOR_MODES,
 };
 
 #define OPERATOR_FOREVER INT64_MAX
 
-/* An operator's word on one registry of this node, which goes before the policy. */
+/* Operator override for running one registry on this node. It takes precedence over the policy. */
 enum operator_run {
     OPERATOR_RUN_AUTO,
-    OPERATOR_RUN_STOP, /* does not run here until it is told to start */
+    OPERATOR_RUN_STOP, /* The registry stays stopped here until an operator starts it. */
 };
 
 enum operator_write {
     OPERATOR_WRITE_AUTO,
-    OPERATOR_WRITE_READONLY,  /* until readwrite */
-    OPERATOR_WRITE_READWRITE, /* whatever the store is like, until it is well again */
+    OPERATOR_WRITE_READONLY, /* Read-only until an operator sets it to readwrite. */
+    /* Writable regardless of the storage's health, until the storage is healthy again. */
+    OPERATOR_WRITE_READWRITE,
 };
 
 #define OPERATOR_NAME_BYTES 32
@@ -45,7 +46,7 @@ struct operator_registry {
     uid_t uid;
 };
 
-/* One that is not asked, and counts for nothing. */
+/* A disabled probe: it is not run and affects no decision. */
 struct operator_probe {
     char name[OPERATOR_NAME_BYTES];
     int64_t wall_ns;
@@ -54,41 +55,42 @@ struct operator_probe {
 
 struct operator_state {
     enum operator_mode mode;
-    bool mode_is_transient; /* only until reghad starts again: for a shutdown of the host */
-    int64_t mode_wall_ns;   /* CLOCK_REALTIME when it was said; 0: never */
+    /* The mode lasts only until reghad restarts; used for a host shutdown. */
+    bool mode_is_transient;
+    int64_t mode_wall_ns; /* CLOCK_REALTIME when the mode was set; 0 means never. */
     uid_t mode_uid;
-    int64_t paused_until_wall_ns; /* 0: not paused; OPERATOR_FOR_EVER: until resumed */
+    int64_t paused_until_wall_ns; /* 0 if not paused; OPERATOR_FOREVER if paused until resumed. */
     int64_t paused_wall_ns;
     uid_t paused_uid;
-    size_t registry_count; /* those of which something was said */
+    size_t registry_count; /* Number of registries that have an override. */
     struct operator_registry registries[OPERATOR_REGISTRIES];
-    size_t probe_count; /* those that are disabled */
+    size_t probe_count; /* Number of disabled probes. */
     struct operator_probe probes[OPERATOR_PROBES];
 };
 
 bool operator_is_paused(const struct operator_state *state, int64_t wall_ns);
 
-/* The operator's word on this registry; NULL: there is none. */
+/* Returns the override for this registry, or NULL if there is none. */
 const struct operator_registry *operator_registry(const struct operator_state *state,
                                                   const char *name);
 
-/* Whether people keep this registry stopped here. */
+/* Whether an operator has stopped this registry on this node. */
 bool operator_has_stopped(const struct operator_state *state, const char *name);
 
 /*
- * Its entry, to be changed, made if there is none; NULL: there is no room. One that says nothing any
- * more goes with operator_tidy().
+ * Returns the registry's entry for modification, creating it if needed; NULL if the table is full.
+ * operator_prune() removes entries that no longer override anything.
  */
 struct operator_registry *operator_add_registry(struct operator_state *state, const char *name);
 void operator_prune(struct operator_state *state);
 
-/* The word that disables this probe; NULL: it is enabled. */
+/* Returns the override that disables this probe, or NULL if it is enabled. */
 const struct operator_probe *operator_probe(const struct operator_state *state, const char *name);
 
-/* Disable what `probe` names, or enable it again. False: there is no room. */
+/* Disables or re-enables a probe. Disabling returns false if the table is full. */
 bool operator_disable_probe(struct operator_state *state, const struct operator_probe *probe);
 void operator_enable_probe(struct operator_state *state, const char *name);
 
-const char *operator_mode_name(enum operator_mode mode); /* "ready" "drained" "maintenance" */
+const char *operator_mode_name(enum operator_mode mode); /* "ready", "drained" or "maintenance". */
 
 #endif

@@ -5,23 +5,26 @@
 #include "supervisord/policy/role_verdict.h"
 
 /*
- * a service that fails by what all nodes most likely share: its storage, or the registry
- * that a cache asks.
+ * Handles a registry that fails because of a dependency which all nodes probably share: its
+ * storage, or the upstream registry of a cache.
  *
- * Pure. A part of role. The service answers, so no restart would mend it. Only another node can show
- * whether it fails there, too: one tries, once. Where it does, the address stays with that node for as
- * long as the failure lasts. Not even that try is made where it would cut another service that serves.
+ * Pure. Part of role. The registry itself answers, so a restart would not help. Only another node
+ * can show whether the failure occurs there too, so one node gets one try. If it fails as well, the
+ * addresses stay on that node for as long as the failure lasts. The try is skipped if it would
+ * interrupt another registry that serves.
  */
 
-/* A failure that is shorter than this is not worth a try. */
+/* A shorter failure does not justify a failover. */
 #define ROLE_DEPENDENCY_GRACE_NS (10 * NS_PER_S)
 
-/* A failure that goes on elsewhere is told anew when this part of its time is over. */
+/*
+ * A failure that persists on the Active node is reported again after this fraction of its lifetime.
+ */
 #define RENEWAL_DIVISOR 4
 
 /*
- * Whether the failure of this requirement, which is not in doubt any more, is one of what is behind
- * the service. A read that hangs while the store is seen to be read is the service's own.
+ * Whether this requirement's confirmed failure is caused by a dependency of the registry. A read
+ * that hangs while the storage is known to be readable is the registry's own fault.
  */
 static bool role_dependency_is_cause(const struct role_requirement *requirement)
 {
@@ -56,7 +59,9 @@ static bool do_others_serve(const struct role_evidence *evidence, size_t registr
     return false;
 }
 
-/* Whether the address stays here though the service fails: kept in `memory`. */
+/*
+ * Whether this node keeps the addresses although the registry fails. Stores the result in `memory`.
+ */
 static bool role_dependency_stays_active(const struct role_evidence *evidence,
                                          struct role_memory *memory, size_t registry)
 {
@@ -69,11 +74,11 @@ static bool role_dependency_stays_active(const struct role_evidence *evidence,
     return memory->stays_active;
 }
 
-/* How the service is on the node that holds the address. */
+/* State of the registry on the Active node. */
 enum active_result {
     ACTIVE_RESULT_UNKNOWN,
-    ACTIVE_RESULT_FAILS,  /* it would do so here */
-    ACTIVE_RESULT_SERVES, /* what all share is well again */
+    ACTIVE_RESULT_FAILS,  /* It would fail here too. */
+    ACTIVE_RESULT_SERVES, /* The shared dependency has recovered. */
 };
 
 static enum active_result result_on_active_node(const struct role_evidence *evidence,
@@ -93,7 +98,10 @@ static enum active_result result_on_active_node(const struct role_evidence *evid
     return ACTIVE_RESULT_UNKNOWN;
 }
 
-/* The service whose failure is remembered; their number: it follows no more. */
+/*
+ * Returns the index of the registry whose failure is recorded, or registry_count if it no longer
+ * follows the router.
+ */
 static size_t role_dependency_failed_registry(const struct role_evidence *evidence,
                                               const struct role_memory *memory)
 {
@@ -106,8 +114,8 @@ static size_t role_dependency_failed_registry(const struct role_evidence *eviden
 }
 
 /*
- * Forget a failure whose time is over. One of what all share lasts as long as it does on the node that
- * holds the address, and is over when the service serves there.
+ * Clears an expired failure. A dependency failure lasts as long as it persists on the Active node,
+ * and ends when the registry serves there.
  */
 static void role_dependency_expire_failure(const struct role_evidence *evidence,
                                            struct role_memory *memory, struct role_verdict *verdict,
@@ -124,7 +132,8 @@ static void role_dependency_expire_failure(const struct role_evidence *evidence,
         on_active = result_on_active_node(evidence, registry);
     if (on_active == ACTIVE_RESULT_FAILS) {
         memory->failed_until = monotime_add(now, forget_ns);
-        verdict->failed_mask |= UINT32_C(1) << registry; /* who takes over from it shall know */
+        /* The next node to take over must see this failure. */
+        verdict->failed_mask |= UINT32_C(1) << registry;
         verdict->next_check =
             monotime_earlier(verdict->next_check, monotime_add(now, forget_ns / RENEWAL_DIVISOR));
         return;
@@ -137,7 +146,7 @@ static void role_dependency_expire_failure(const struct role_evidence *evidence,
         verdict->recovered_mask |= UINT32_C(1) << registry;
 }
 
-/* How many nodes could take over, and have not failed the same way within forget. */
+/* Returns how many nodes could take over and have not had the same failure within `forget`. */
 static size_t role_dependency_untried_nodes(const struct role_evidence *evidence, size_t registry,
                                             size_t *ret_others)
 {
@@ -158,15 +167,16 @@ static size_t role_dependency_untried_nodes(const struct role_evidence *evidence
 /* The role decision. */
 
 /*
- * The degraded band, best first. Within three of its steps the best nodes still come first, so that
- * a cold cluster with nobody eligible elects the one with the highest priority.
+ * Base priorities in the degraded band, best first. The first two have three steps each that
+ * preserve the configured order, so that a cold cluster without a healthy node still elects the
+ * node with the highest priority.
  */
-#define BAND_LOCAL_FAULT 6 /* to 8: something here is down, the store is not */
-#define BAND_STORAGE     3 /* to 5: the store cannot be reached from here */
-#define BAND_FAILED      2 /* a service failed here: last of all */
+#define BAND_LOCAL_FAULT 6 /* 6 to 8: something local is down, but not the storage. */
+#define BAND_STORAGE     3 /* 3 to 5: the storage is unreachable from this node. */
+#define BAND_FAILED      2 /* A registry failed on this node; ranks last. */
 #define BAND_STEPS       ((size_t)3)
 
-/* Where no node can run it, it is tried again this often: somebody may be repairing it. */
+/* Retry interval for a registry that no node can run, because an operator may be repairing it. */
 #define RETRY_NS (30 * NS_PER_S)
 
 static uint8_t band_priority(uint8_t lowest, size_t higher_priority_nodes)
@@ -182,7 +192,10 @@ static bool is_running(const struct role_registry *registry)
     return registry->state == REGISTRY_STARTING || registry->state == REGISTRY_RUNNING;
 }
 
-/* A probe of a service counts only from its start_timeout on, and not while it is being stopped. */
+/*
+ * Whether a probe's result counts. A registry's probe counts only after its start_timeout, and not
+ * while the registry is stopping.
+ */
 static bool requirement_counts(const struct role_evidence *evidence,
                                const struct role_requirement *requirement, struct monotime now)
 {
@@ -195,7 +208,7 @@ static bool requirement_counts(const struct role_evidence *evidence,
            monotime_reached(monotime_add(registry->started, registry->start_timeout_ns), now);
 }
 
-/* On a guessed interface a node first hears whether another one is Active elsewhere. */
+/* If the interface was guessed, the node first waits to learn whether another node is Active. */
 static bool awaits_peers(const struct role_evidence *evidence)
 {
     bool peer_seen = evidence->receives_adverts || evidence->peer_count == 0;
@@ -219,7 +232,10 @@ static bool awaits_first_results(const struct role_evidence *evidence)
     return false;
 }
 
-/* The election waits for the first evidence; a router that is found Active is not questioned. */
+/*
+ * Whether the election still waits for the first evidence. A router that is already Active does not
+ * wait.
+ */
 static bool is_in_startup_hold(const struct role_evidence *evidence, struct role_memory *memory,
                                struct monotime now)
 {
@@ -236,7 +252,7 @@ static void degrade(struct role_verdict *verdict, enum role_cause cause, uint8_t
                     size_t cause_index)
 {
     if (verdict->cause != ROLE_HEALTHY && verdict->priority <= priority)
-        return; /* the worst finding is the one that is told */
+        return; /* Only the worst cause is reported. */
     verdict->cause = cause;
     verdict->priority = priority;
     verdict->cause_index = (int)cause_index;
@@ -251,7 +267,10 @@ static void record_failure(const struct role_evidence *evidence, struct role_mem
     memory->is_dependency_failure = false;
 }
 
-/* The storage behind the service fails, and has for a while: one other node shall try. */
+/*
+ * Handles a failure of the storage behind a registry: once it has lasted a while, one other node
+ * gets a try.
+ */
 static void evaluate_dependency_failure(const struct role_evidence *evidence,
                                         struct role_memory *memory,
                                         const struct role_requirement *requirement,
@@ -268,7 +287,10 @@ static void evaluate_dependency_failure(const struct role_evidence *evidence,
     memory->is_dependency_failure = true;
 }
 
-/* Restart it once; if that does not help, another node shall try. */
+/*
+ * Handles a failing registry probe: restart the registry once, and if that does not help, fail
+ * over.
+ */
 static void evaluate_registry_probe(const struct role_evidence *evidence,
                                     struct role_memory *memory, size_t registry,
                                     struct role_verdict *verdict, struct monotime now)
@@ -282,7 +304,7 @@ static void evaluate_registry_probe(const struct role_evidence *evidence,
         return;
     }
     if (monotime_since(*restarted, evidence->registries[registry].started) < 0)
-        return; /* what is probed is the process from before the restart */
+        return; /* The probe still sees the process from before the restart. */
     record_failure(evidence, memory, registry, verdict, now);
 }
 
@@ -311,7 +333,7 @@ static void evaluate_requirements(const struct role_evidence *evidence, struct r
     }
 }
 
-/* The registry failed on every node: this one is not to blame, and moving on would not help. */
+/* Whether the registry has failed on all other nodes too, so that a failover would not help. */
 static bool failed_everywhere(const struct role_evidence *evidence, size_t registry)
 {
     size_t others;
@@ -319,7 +341,10 @@ static bool failed_everywhere(const struct role_evidence *evidence, size_t regis
     return role_dependency_untried_nodes(evidence, registry, &others) == 0 && others > 0;
 }
 
-/* The launcher gave up on it. Once that is forgotten it is tried again, and has its time for that. */
+/*
+ * Handles a registry that the launcher gave up on. Once the failure expires, the registry is
+ * retried and gets its start timeout.
+ */
 static void evaluate_failed_registry(const struct role_evidence *evidence,
                                      struct role_memory *memory, size_t i,
                                      struct role_verdict *verdict, struct monotime now)
@@ -354,7 +379,7 @@ static void evaluate_registries(const struct role_evidence *evidence, struct rol
 
         if (registry->is_healthy)
             verdict->recovered_mask |= UINT32_C(1) << i;
-        /* A launcher that is away changes nothing where its registry runs already. */
+        /* An unavailable launcher does not matter on a node where the registry already runs. */
         if (!registry->is_known && (evidence->state != VRRP_ACTIVE || registry->is_lost))
             degrade(verdict, ROLE_REGISTRY_UNKNOWN,
                     band_priority(BAND_LOCAL_FAULT, evidence->higher_priority_nodes), i);
@@ -366,16 +391,17 @@ static void evaluate_registries(const struct role_evidence *evidence, struct rol
 }
 
 /*
- * A failure of the registry counts against this node, unless this one is Active and all others
- * failed, too: then the address stays.
+ * Degrades this node for a registry failure, unless it is Active and all other nodes have failed
+ * too. In that case it keeps the addresses.
  */
 static void apply_recorded_failure(const struct role_evidence *evidence, struct role_memory *memory,
                                    struct role_verdict *verdict)
 {
     const size_t registry = role_dependency_failed_registry(evidence, memory);
 
+    /* The registry no longer follows this router, or has recovered. */
     if (registry == evidence->registry_count || evidence->registries[registry].is_healthy)
-        memory->failed_until = (struct monotime){0}; /* it follows no more, or was mended */
+        memory->failed_until = (struct monotime){0};
     if (memory->failed_until.ns == 0)
         return;
     verdict->next_check = monotime_earlier(verdict->next_check, memory->failed_until);
@@ -390,8 +416,8 @@ static void apply_recorded_failure(const struct role_evidence *evidence, struct 
 }
 
 /*
- * A store that all nodes share fails here and works elsewhere: yield, once. If the address comes
- * back within `forget` it stays, for moving it did not help.
+ * Yields once if the shared storage fails here but works elsewhere. If the addresses return within
+ * `forget`, they stay, because the failover did not help.
  */
 static void evaluate_lost_storage(const struct role_evidence *evidence, struct role_memory *memory,
                                   struct role_verdict *verdict, struct monotime now)
@@ -414,7 +440,10 @@ static void evaluate_lost_storage(const struct role_evidence *evidence, struct r
                 band_priority(BAND_STORAGE, evidence->higher_priority_nodes), (size_t)lost);
 }
 
-/* All other nodes are silent. If the gateway is, too, this node is cut off, and not they. */
+/*
+ * Whether this node counts as isolated. If all other nodes are unreachable and the gateway is too,
+ * the fault is on our side.
+ */
 static bool is_isolated(const struct role_evidence *evidence)
 {
     if (!evidence->is_alone)
@@ -431,8 +460,9 @@ static bool is_isolated(const struct role_evidence *evidence)
 }
 
 /*
- * The interface is a guess, and another node is Active that is not heard there: it is in the network that
- * the addresses belong to, and this node, which would never hear it, would be a second holder.
+ * Whether the guessed interface is wrong: another node is Active, but its adverts do not arrive on
+ * it. That node is on the addresses' real network, and this node would cause a split brain by
+ * becoming Active too.
  */
 static bool is_on_wrong_network(const struct role_evidence *evidence)
 {
@@ -476,10 +506,10 @@ static struct role_verdict evaluate_health(const struct role_evidence *evidence,
 }
 
 /*
- * Whether a node that could take over may run the registry. Nodes that are heard decide, and the
- * one that holds the address, even if its reghad is down. Silent nodes count only where none is
- * heard, for their registries may run. A node whose reghad is down must not block a takeover
- * between the others.
+ * Whether a node that could take over may run the registry. Reachable nodes count, and so does the
+ * Active node even if its reghad is down. Unreachable nodes count only if no node is reachable,
+ * because their registries may still run. A node whose reghad is down must not block a takeover
+ * among the others.
  */
 static bool may_run_elsewhere(const struct role_evidence *evidence, size_t registry)
 {
@@ -500,9 +530,9 @@ static bool may_run_elsewhere(const struct role_evidence *evidence, size_t regis
 }
 
 /*
- * An operator keeps a registry stopped here: this node would hold the address and not serve, so
- * nodes that run the registry come first. If it is stopped everywhere, that changes nothing, and
- * the address may have other registries.
+ * Degrades this node if an operator has stopped a registry here, so that nodes that run it are
+ * preferred. If the registry is stopped everywhere, nothing changes, because other registries may
+ * use the same address.
  */
 static void apply_operator_stop(const struct role_evidence *evidence, struct role_verdict *verdict)
 {
@@ -512,10 +542,10 @@ static void apply_operator_stop(const struct role_evidence *evidence, struct rol
             degrade(verdict, ROLE_REGISTRY_STOPPED, BAND_FAILED, i);
 }
 
-/* An operator's word goes before all health, and before a pause. */
+/* Applies operator overrides and handovers, which take precedence over health and over a pause. */
 static void apply_overrides(const struct role_evidence *evidence, struct role_verdict *verdict)
 {
-    /* A node that is to be empty takes the router back only where no other node serves. */
+    /* A drained node takes the router back only if no other node serves. */
     const bool is_out_of_service =
         evidence->mode != ROLE_MODE_READY && evidence->handover != ROLE_HANDOVER_RETURN;
     const bool is_taking_over =
@@ -526,7 +556,10 @@ static void apply_overrides(const struct role_evidence *evidence, struct role_ve
         withdraw_candidacy(verdict, ROLE_HANDING_OVER);
         verdict->yield = true;
     }
-    /* An operator forced it here, whatever the probes say. The cause is shown all the same. */
+    /*
+     * An operator forced the router onto this node, regardless of the probes. The cause is still
+     * shown.
+     */
     if (evidence->is_pinned && verdict->candidate)
         verdict->priority = evidence->priority;
     verdict->successor = is_taking_over && verdict->candidate &&
@@ -542,7 +575,7 @@ static void apply_overrides(const struct role_evidence *evidence, struct role_ve
                            evidence->mode == ROLE_MODE_DRAINED ? ROLE_DRAINED : ROLE_MAINTENANCE);
 }
 
-/* A service that was just started is judged when its time is up. */
+/* Returns when the next start timeout of a running registry expires. */
 static struct monotime next_start_timeout(const struct role_evidence *evidence, struct monotime now)
 {
     struct monotime next = MONOTIME_NEVER;
@@ -558,10 +591,10 @@ static struct monotime next_start_timeout(const struct role_evidence *evidence, 
 }
 
 /*
- * While paused the last verdict stays; only the election still decides where registries run. After
- * a restart there is no verdict to keep: health is judged until all is well, for a probe that is
- * down in the first seconds must not count as long as the pause lasts. No registry is restarted
- * meanwhile.
+ * While paused, the last verdict is kept, and only the election decides where registries run. After
+ * a reghad restart there is no verdict to keep, so health is evaluated until it is good; otherwise
+ * a probe that is down in the first seconds would count for the whole pause. No registry is
+ * restarted meanwhile.
  */
 static struct role_verdict evaluate_paused(const struct role_evidence *evidence,
                                            const struct role_memory *memory, struct monotime now)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_evidence - what is known of one virtual router, as role judges it.
+ * role_evidence - the inputs from which role_evaluate() computes the verdict for one virtual
+ * router.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_EVIDENCE_H
 #define SUPERVISORD_POLICY_ROLE_EVIDENCE_H
@@ -10,65 +11,74 @@
 #include "registry-launcher/message.h"
 #include "vrrp/message.h"
 
-#define ROLE_REQUIREMENTS 64 /* of all that move as one */
+#define ROLE_REQUIREMENTS 64 /* Total for all routers that fail over together. */
 #define ROLE_REGISTRIES   16
 #define ROLE_STORES       64
 #define ROLE_PEERS        32
 #define ROLE_NO_REGISTRY  (-1)
 
-/* A probe of something that all nodes share, here and as the best of the other nodes sees it. */
+/*
+ * State of a probe of a resource that all nodes share, both here and on the other node with the
+ * best result.
+ */
 struct role_shared_probe {
     enum probe_health health;
-    struct monotime changed;         /* of health; 0: never */
-    struct monotime failure_started; /* the first since the last success; 0: it does not fail */
-    struct monotime
-        failed_attempt_start; /* when the last attempt that failed began; 0: the last one did not */
-    bool is_up_elsewhere;     /* by the last word of another node */
-    struct monotime
-        contradicted_since; /* since when a success there contradicts ours; 0: it does not */
+    struct monotime changed; /* When the health last changed; 0 means never. */
+    /* Start of the first failure since the last success; 0 if not failing. */
+    struct monotime failure_started;
+    struct monotime failed_attempt_start; /* Start of the last attempt if it failed; otherwise 0. */
+    bool is_up_elsewhere;                 /* Another node last reported this probe as UP. */
+    /* Since when a success on another node contradicts our failure; 0 if it does not. */
+    struct monotime contradicted_since;
     int64_t interval_ns, timeout_ns;
-    bool is_refused; /* the last attempt here: nobody listens, which is known at once */
-    bool is_hanging; /* or no answer came in time */
+    bool is_refused; /* The last local attempt was refused, which is detected at once. */
+    bool is_hanging; /* The last local attempt timed out. */
 };
 
-/* A required probe, as it stands. */
+/* Current state of a required probe. */
 struct role_requirement {
     enum probe_health health;
     enum probe_scope scope;
-    bool is_storage;       /* it asks the object store itself */
-    bool reads_storage;    /* it asks something that reads from the store */
-    bool storage_in_doubt; /* the storage read behind it is not UP: its failure is everybody's */
-    int registry;          /* the service it judges, or ROLE_NO_SERVICE */
+    bool is_storage;    /* The probe queries the object storage directly. */
+    bool reads_storage; /* The probe queries something that reads from the storage. */
+    /* The underlying storage probe is not UP, so a failure is not specific to this node. */
+    bool storage_in_doubt;
+    int registry; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
     struct role_shared_probe shared;
-    enum probe_fault fault; /* of the last failure */
+    enum probe_fault fault; /* Kind of the last failure. */
 };
 
-/* Earlier attempts to mend a registry, which still count. It lives as long as the registry. */
+/* Earlier recovery attempts for a registry. Lives as long as the registry. */
 struct role_recovery {
-    struct monotime retried_at;   /* when it was tried again after it had failed; 0: never */
-    struct monotime restarted_at; /* when it last was, for its probe; 0: never */
+    /* When the registry was last retried after failing; 0 means never. */
+    struct monotime retried_at;
+    /* When the registry was last restarted because of its probe; 0 means never. */
+    struct monotime restarted_at;
 };
 
-/* A service that follows the router. */
+/* A registry that follows the router. */
 struct role_registry {
     struct role_recovery *recovery;
-    bool is_known;      /* the launcher has reported it since it was last lost */
-    bool is_lost;       /* it is to run and does not, and there is no launcher to start it */
-    bool is_unreadable; /* its configuration cannot be read here */
+    bool is_known; /* The launcher has reported the registry since its last disconnect. */
+    /* The registry should run but does not, and no launcher is available to start it. */
+    bool is_lost;
+    bool is_unreadable; /* The registry's configuration cannot be read on this node. */
     enum registry_state state;
-    struct monotime started; /* of the process that runs; 0: none */
+    struct monotime started; /* Start time of the running process; 0 if there is none. */
     int64_t start_timeout_ns;
-    bool is_stopped_by_operator; /* by people, on this node */
-    bool is_healthy;             /* it has served without a failure for some time */
-    bool is_cache;               /* it starts only while the registry that it asks answers */
+    bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
+    bool is_healthy;             /* The registry has served without failure for some time. */
+    /* A pull-through cache, which starts only while its upstream registry answers. */
+    bool is_cache;
 };
 
-/* Another node that could hold the address, as it said last. */
+/* The last reported state of another node that could become Active. */
 struct role_peer {
-    bool is_reachable, is_active; /* its news are fresh; it is heard to hold the address */
-    bool is_out_of_service;       /* drained or in maintenance, and does not hold the address */
-    uint32_t failed_mask, stopped_mask; /* bit per service: within forget; by people */
-    uint32_t ready_mask;                /* bit per service: it has served since it was started */
+    bool is_reachable, is_active; /* The node's status is fresh; the node is seen to be Active. */
+    bool is_out_of_service;       /* Drained or in maintenance, and not Active. */
+    /* Bit per registry: failed within `forget`; stopped by an operator. */
+    uint32_t failed_mask, stopped_mask;
+    uint32_t ready_mask; /* Bit per registry: has served since it started. */
 };
 
 enum role_store_use {
@@ -76,20 +86,20 @@ enum role_store_use {
     ROLE_STORE_WRITE = 1 << 1,
 };
 
-/* A probe of the object store, whether or not it is required. */
+/* A probe of the object storage, whether required or not. */
 struct role_store {
-    unsigned uses; /* what it shows: enum role_store_use */
+    unsigned uses; /* What the probe tests; a mask of enum role_store_use. */
     struct role_shared_probe shared;
 };
 
-/* How registries go on when the store fails on all nodes; policy.on_store_*. */
+/* What registries do when the storage fails on all nodes (policy.on_store_*). */
 enum role_on_store {
-    ROLE_ON_STORE_READONLY, /* refuse pushes, in words; only where reads still work */
+    ROLE_ON_STORE_READONLY, /* Reject pushes with an error message; only while reads still work. */
     ROLE_ON_STORE_KEEP,
     ROLE_ON_STORE_STOP,
 };
 
-/* policy.on_isolated */
+/* Values of policy.on_isolated. */
 enum role_on_isolated {
     ROLE_ON_ISOLATED_HOLD_IF_GATEWAY,
     ROLE_ON_ISOLATED_RELEASE,
@@ -104,20 +114,20 @@ struct role_policy {
     enum role_on_isolated on_isolated;
 };
 
-/* The mode that an operator gave this node. */
+/* The mode that an operator set for this node. */
 enum role_mode {
     ROLE_MODE_READY,
     ROLE_MODE_DRAINED,
     ROLE_MODE_MAINTENANCE,
 };
 
-/* A hand-over of the router that is under way. */
+/* This node's part in a handover of the router. */
 enum role_handover {
     ROLE_HANDOVER_NONE,
-    ROLE_HANDOVER_GIVE,      /* from here, and the other one is ready for it */
-    ROLE_HANDOVER_TAKE,      /* to here: be ready */
-    ROLE_HANDOVER_RETURN,    /* to here, back: the node that took it does not serve */
-    ROLE_HANDOVER_ELSEWHERE, /* between two others: stay out of the way */
+    ROLE_HANDOVER_GIVE,      /* From this node, and the successor is ready. */
+    ROLE_HANDOVER_TAKE,      /* To this node, which must get ready. */
+    ROLE_HANDOVER_RETURN,    /* Back to this node, because the successor does not serve. */
+    ROLE_HANDOVER_ELSEWHERE, /* Between two other nodes; this node steps aside. */
 };
 
 struct role_evidence {
@@ -127,27 +137,30 @@ struct role_evidence {
     struct role_registry registries[ROLE_REGISTRIES];
     size_t store_count;
     struct role_store stores[ROLE_STORES];
-    bool store_unsettled; /* one of its peers is silent, or being cut: reads stall for a while */
+    /* A storage peer is silent or being cut off, so reads stall for a while. */
+    bool store_unsettled;
     size_t peer_count;
     struct role_peer peers[ROLE_PEERS];
-    bool is_alone;             /* other nodes were heard, and all are silent without a farewell */
-    enum probe_health gateway; /* UNKNOWN, too, where there is none */
-    enum vrrp_state state;     /* of the router, here */
-    uint8_t priority;          /* configured */
-    size_t higher_priority_nodes; /* nodes whose configured priority is higher */
-    bool is_witness, vrid_in_use; /* a keepalived of this machine holds the VRID */
+    /* All other nodes were reachable and fell silent without announcing a shutdown. */
+    bool is_alone;
+    enum probe_health gateway;    /* Also UNKNOWN if there is no gateway. */
+    enum vrrp_state state;        /* VRRP state of the router on this node. */
+    uint8_t priority;             /* Configured priority. */
+    size_t higher_priority_nodes; /* Number of nodes with a higher configured priority. */
+    bool is_witness, vrid_in_use; /* vrid_in_use: a keepalived on this host uses the VRID. */
     /*
-     * No network of this host holds the addresses, so that nothing but a guess says on which interface
-     * they belong; and whether adverts of another node come there.
+     * The interface is only a guess, because no network of this host contains the addresses.
+     * receives_adverts is set if another node's adverts arrive on that interface.
      */
     bool interface_guessed, receives_adverts;
-    bool interface_missing; /* there is no such interface at all */
+    bool interface_missing; /* The interface does not exist. */
     enum role_mode mode;
-    bool is_forced; /* the mode, even if nobody takes over */
+    bool is_forced; /* Apply the mode even if no node takes over. */
     bool is_paused;
     enum role_handover handover;
-    bool is_pinned; /* an operator forced it here: health does not take it away for a while */
-    struct monotime probing_since; /* when reghad began to ask its probes and processes */
+    /* An operator forced the router onto this node; for a while, bad health does not move it. */
+    bool is_pinned;
+    struct monotime probing_since; /* When reghad started to query its probes and processes. */
     struct role_policy policy;
 };
 

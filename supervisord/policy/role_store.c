@@ -1,14 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/policy/role_store.h"
 
-/* Judge again this often while the store is unsettled, for no event tells when that ends. */
+/*
+ * Polling interval while the storage is unsettled, because no event signals the end of that state.
+ */
 #define RECHECK_NS NS_PER_S
 
 bool role_store_is_local_fault(const struct role_requirement *requirement, bool unsettled)
 {
     if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
         return false;
-    /* One that does not even answer what needs no storage is to blame whatever the storage does. */
+    /*
+     * A registry that fails even requests that need no storage is at fault, whatever the storage
+     * does.
+     */
     if (requirement->fault == PROBE_FAULT_SERVER)
         return true;
     return !requirement->reads_storage || (!requirement->storage_in_doubt && !unsettled);
@@ -36,8 +41,8 @@ bool role_store_in_doubt(const struct role_store_backend *backend, struct monoti
         return true;
     const struct monotime recovered_at = monotime_later(backend->changed, backend->failed);
     /*
-     * A probe that failed with the store may succeed once, and fail again by an attempt from
-     * before.
+     * A probe that failed with the storage may succeed once and then fail again from an older
+     * attempt.
      */
     return !monotime_reached(monotime_add(recovered_at, recover_ns), now);
 }
@@ -60,14 +65,14 @@ bool role_store_is_lost_here(const struct role_shared_probe *shared, bool unsett
 {
     const int64_t probe_cycle_ns = shared->interval_ns + shared->timeout_ns;
     const bool use_short_wait = shared->is_refused && probe_cycle_ns > ROLE_REFUSED_NS;
-    /* A store that failed on all nodes does not come back on all of them at the same moment. */
+    /* A storage that failed on all nodes does not recover on all of them at the same moment. */
     const struct monotime due =
         monotime_add(shared->contradicted_since, use_short_wait ? ROLE_REFUSED_NS : probe_cycle_ns);
 
     if (shared->health != PROBE_DOWN || shared->failure_started.ns == 0 ||
         shared->contradicted_since.ns == 0)
         return false;
-    /* A server of the store waits for the silent peer, each for as long as its connections let it. */
+    /* Each storage server waits for the silent peer until its own connections time out. */
     if (unsettled && shared->is_hanging)
         return false;
     if (monotime_reached(due, now))
@@ -91,7 +96,7 @@ int role_store_find_lost(const struct role_evidence *evidence, struct monotime n
     return -1;
 }
 
-/* When the last probe that shows this use was disabled; 0: one is still enabled. */
+/* Returns when the last probe of this use was disabled; 0 if one is still enabled. */
 static struct monotime all_disabled_since(const struct role_evidence *evidence,
                                           enum role_store_use use_mask)
 {
@@ -109,10 +114,13 @@ static struct monotime all_disabled_since(const struct role_evidence *evidence,
     return last;
 }
 
-/* How one use of the store is, of all probes that show it: one that is UP proves that it works. */
+/*
+ * Health of one use of the storage (read or write), combined from all probes that test it. DOWN
+ * takes precedence over UP.
+ */
 struct use_health {
     bool is_up, is_down;
-    struct monotime since; /* when the first failure of one that is DOWN began, or UP began */
+    struct monotime since; /* When the first failure of a DOWN probe began, or when UP began. */
 };
 
 static struct use_health combine_probes(const struct role_evidence *evidence,
@@ -120,7 +128,8 @@ static struct use_health combine_probes(const struct role_evidence *evidence,
 {
     struct use_health use_health = {.since = all_disabled_since(evidence, use_mask)};
 
-    use_health.is_up = use_health.since.ns != 0; /* nobody speaks against it */
+    /* With all probes disabled, assume that it works. */
+    use_health.is_up = use_health.since.ns != 0;
     for (size_t i = 0; i < evidence->store_count; i++) {
         const struct role_store *store = &evidence->stores[i];
         const bool down = store->shared.health == PROBE_DOWN;
@@ -137,7 +146,7 @@ static struct use_health combine_probes(const struct role_evidence *evidence,
     return use_health;
 }
 
-/* True once `since` is longer ago than readonly_hold. */
+/* Whether readonly_hold has elapsed since `since`. */
 static bool has_lasted(const struct role_evidence *evidence, struct monotime since,
                        struct monotime now, struct monotime *ret_next_check)
 {
@@ -149,7 +158,10 @@ static bool has_lasted(const struct role_evidence *evidence, struct monotime sin
     return false;
 }
 
-/* Reads fail on all nodes: stop if the policy says so. A read-only registry stays read-only. */
+/*
+ * Handles reads failing on all nodes: stops the registries if the policy requires it. A read-only
+ * registry stays read-only.
+ */
 static void handle_reads_down(const struct role_evidence *evidence, struct role_memory *memory,
                               const struct use_health *read, struct monotime now,
                               struct monotime *ret_next_check)
@@ -159,8 +171,8 @@ static void handle_reads_down(const struct role_evidence *evidence, struct role_
 }
 
 /*
- * A registry waits for a store that has just lost a peer. A restart would cut its clients, and when
- * they ask again the store would begin anew to wait for the peer.
+ * Whether a registry is waiting for a storage that has just lost a peer. A restart would interrupt
+ * its clients, and their retries would make the storage wait for that peer all over again.
  */
 static bool are_reads_stalled(const struct role_evidence *evidence)
 {
@@ -176,8 +188,8 @@ static bool are_reads_stalled(const struct role_evidence *evidence)
 }
 
 /*
- * Since `since` reads work and writes do not. That must last for readonly_hold: after an outage of
- * both, reads may come back a moment before writes.
+ * Handles reads working but writes failing since `since`. This must last for readonly_hold, because
+ * after a full outage reads may recover slightly before writes.
  */
 static void handle_writes_down(const struct role_evidence *evidence, struct role_memory *memory,
                                struct monotime since, struct monotime now,
@@ -185,7 +197,7 @@ static void handle_writes_down(const struct role_evidence *evidence, struct role
 {
     const enum role_on_store policy = evidence->policy.on_store_readonly;
 
-    /* Forget what another policy decided, or an outage of reads that is over. */
+    /* Clear what a different policy decided, or what a past read outage caused. */
     memory->readonly &= policy == ROLE_ON_STORE_READONLY;
     memory->store_stop &= policy == ROLE_ON_STORE_STOP;
     if (policy == ROLE_ON_STORE_KEEP || !has_lasted(evidence, since, now, ret_next_check))
@@ -213,15 +225,15 @@ void role_store_evaluate(const struct role_evidence *evidence, struct role_memor
                            ret_next_check);
         return;
     }
-    /* UNKNOWN turns nothing back: what was read-only stays so until writes are seen to work. */
+    /* UNKNOWN reverts nothing: registries stay read-only until writes are seen to work. */
     if (read.is_up || write.is_up)
         memory->store_stop = false;
     if (!write.is_up || !memory->readonly ||
         !has_lasted(evidence, write.since, now, ret_next_check))
         return;
     /*
-     * A storage peer has just fallen silent. Writes may need it, and the last probe was asked
-     * before.
+     * A storage peer has just fallen silent. Writes may need it, and the last probe ran before
+     * that.
      */
     if (evidence->store_unsettled)
         *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_NS));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_verdict - what role says of one virtual router, and what it remembers of it.
+ * role_verdict - the result of role_evaluate() for one virtual router, and the state kept between
+ * evaluations.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_VERDICT_H
 #define SUPERVISORD_POLICY_ROLE_VERDICT_H
@@ -9,60 +10,66 @@
 
 enum role_cause {
     ROLE_HEALTHY,
-    ROLE_WITNESS,             /* votes, holds nothing */
-    ROLE_VRID_IN_USE,         /* a keepalived of this machine holds the VRID */
-    ROLE_STARTING,            /* first results are awaited */
-    ROLE_REQUIREMENT_DOWN,    /* a required local probe */
-    ROLE_STORAGE_DOWN,        /* the same, and it is the object store here */
-    ROLE_STORAGE_LOST,        /* what all share fails here, and works elsewhere */
-    ROLE_REGISTRY_FAILED,     /* crash loop, or its probe fails although it was restarted */
-    ROLE_FAILED_EVERYWHERE,   /* the same, and every other node failed the same way: stays */
-    ROLE_REGISTRY_UNKNOWN,    /* the launcher is away: nothing could be started */
-    ROLE_REGISTRY_UNREADABLE, /* its configuration cannot be read here */
-    ROLE_REGISTRY_STOPPED,    /* people keep it stopped here */
-    ROLE_ISOLATED,            /* nobody is heard */
-    ROLE_WRONG_NETWORK,       /* another node is Active, in a network that is not here (yet) */
+    ROLE_WITNESS,          /* A witness votes but never becomes Active. */
+    ROLE_VRID_IN_USE,      /* A keepalived on this host uses the VRID. */
+    ROLE_STARTING,         /* Waiting for the first results. */
+    ROLE_REQUIREMENT_DOWN, /* A required local probe is down. */
+    ROLE_STORAGE_DOWN,     /* A required probe of the local object storage is down. */
+    ROLE_STORAGE_LOST,     /* A shared resource fails here but works on another node. */
+    ROLE_REGISTRY_FAILED,  /* The registry crash-loops, or its probe still fails after a restart. */
+    ROLE_FAILED_EVERYWHERE,   /* The registry has failed on all nodes, so the addresses stay. */
+    ROLE_REGISTRY_UNKNOWN,    /* The launcher is unavailable, so nothing can be started. */
+    ROLE_REGISTRY_UNREADABLE, /* The registry's configuration cannot be read on this node. */
+    ROLE_REGISTRY_STOPPED,    /* An operator stopped the registry on this node. */
+    ROLE_ISOLATED,            /* No other node is reachable. */
+    ROLE_WRONG_NETWORK,       /* The addresses' network is not (yet) configured on this host. */
     ROLE_DRAINED,
     ROLE_MAINTENANCE,
-    ROLE_HANDING_OVER,   /* another node is ready to take over */
-    ROLE_STEPPING_ASIDE, /* two other nodes hand over to each other */
-    ROLE_READS_FAIL,     /* the service does not serve for want of what all share: stays */
+    ROLE_HANDING_OVER,   /* Another node is ready to take over. */
+    ROLE_STEPPING_ASIDE, /* A handover between two other nodes is in progress. */
+    ROLE_READS_FAIL, /* The registry fails because of a shared dependency; the addresses stay. */
     ROLE_CAUSES,
 };
 
 struct role_verdict {
-    bool candidate;   /* may become Active at all */
-    bool yield;       /* of no candidate: the address goes first, to the one that was named */
-    bool successor;   /* the one that was named: takes over at once */
-    uint8_t priority; /* to be advertised */
+    bool candidate; /* This node may become Active. */
+    /* Only if not a candidate: release the addresses first, to the announced successor. */
+    bool yield;
+    bool successor;   /* This node is the announced successor and takes over at once. */
+    uint8_t priority; /* Priority to advertise. */
     enum role_cause cause;
-    int cause_index;            /* requirement, store or service that decided; -1: none */
-    uint32_t restart_mask;      /* bit per service: restart it, its probe fails */
-    uint32_t retry_mask;        /* bit per service: forget that it failed, try again */
-    uint32_t failed_mask;       /* bit per service: it has just failed here */
-    uint32_t recovered_mask;    /* bit per service: it serves again, and no failure counts */
-    bool run;                   /* the services shall run here */
-    bool readonly;              /* and refuse pushes */
-    bool store_stop;            /* they do not run because of the store */
-    struct monotime next_check; /* judge again then, even if nothing happens */
+    int cause_index; /* Index of the deciding requirement, storage probe or registry; -1 if none. */
+    uint32_t restart_mask; /* Bit per registry: restart it because its probe fails. */
+    uint32_t retry_mask;   /* Bit per registry: clear its failure and start it again. */
+    uint32_t failed_mask;  /* Bit per registry: it has just failed on this node. */
+    /* Bit per registry: it serves again, and earlier failures no longer count. */
+    uint32_t recovered_mask;
+    bool run;                   /* The registries should run on this node. */
+    bool readonly;              /* The registries should reject pushes. */
+    bool store_stop;            /* The registries are stopped because of the storage. */
+    struct monotime next_check; /* Evaluate again at this time even if no event occurs. */
 };
 
-/* Earlier judgements that still count. All zero at first. */
+/* State kept between evaluations. Initially all zero. */
 struct role_memory {
-    bool startup_hold_over;       /* the first results are in, or the wait for them is over */
-    struct monotime failed_until; /* a service failed here: rank last until then; 0: none did */
-    const struct role_recovery *failed_registry; /* the one of that service */
-    bool failure_expired;                        /* that has just ended */
-    bool is_dependency_failure;       /* it fails for want of what all share; see role_tried.h */
-    bool failed_elsewhere;            /* by another node, where it fails the same way */
-    bool stays_active;                /* with the address */
-    bool is_yielding;                 /* because what all share fails here only */
-    struct monotime yielded_at;       /* when that last began; 0: never */
-    struct monotime last_unsettled;   /* when the store last was; 0: never */
-    bool readonly;                    /* the services refuse pushes */
-    bool store_stop;                  /* or do not run, for the store's sake */
-    bool has_last_verdict;            /* it is from before the pause, or good: the pause keeps it */
-    struct role_verdict last_verdict; /* for a pause */
+    /* The first results have arrived, or the wait for them has timed out. */
+    bool startup_hold_over;
+    /* After a registry failure, this node ranks last until this time; 0 if none failed. */
+    struct monotime failed_until;
+    const struct role_recovery *failed_registry; /* Identifies the failed registry. */
+    bool failure_expired;                        /* The failure has just expired. */
+    /* The failure is caused by a shared dependency; see role_dependency.h. */
+    bool is_dependency_failure;
+    bool failed_elsewhere;      /* Another node has tried and failed in the same way. */
+    bool stays_active;          /* This node keeps the addresses despite the failure. */
+    bool is_yielding;           /* Yielding because a shared resource fails on this node only. */
+    struct monotime yielded_at; /* When this node last began to yield; 0 means never. */
+    struct monotime last_unsettled; /* When the storage was last unsettled; 0 means never. */
+    bool readonly;                  /* The registries reject pushes. */
+    bool store_stop;                /* The registries are stopped because of the storage. */
+    /* `last_verdict` predates the pause or is healthy, so the pause keeps it. */
+    bool has_last_verdict;
+    struct role_verdict last_verdict; /* The last verdict, kept for use during a pause. */
 };
 
 #endif

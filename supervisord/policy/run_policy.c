@@ -7,7 +7,7 @@ static bool should_run(const struct run_policy_evidence *evidence)
                              !evidence->store_stop);
 }
 
-/* Why it is not changed yet; RUN_BY_ROLE: nothing is awaited. */
+/* Returns why the decision is deferred, or RUN_BY_ROLE if nothing is pending. */
 static enum run_reason deferral_reason(const struct run_policy_evidence *evidence)
 {
     const bool is_active_active = evidence->mode == RUN_MODE_ACTIVE_ACTIVE;
@@ -17,7 +17,10 @@ static enum run_reason deferral_reason(const struct run_policy_evidence *evidenc
         return RUN_AS_FOUND;
     if (evidence->facts_pending && !is_up)
         return RUN_AWAITS_FACTS;
-    /* The Active node purges, so a cold cluster elects first; that takes no second. */
+    /*
+     * The Active node purges uploads, so a cold cluster holds the election first. That takes less
+     * than a second.
+     */
     if (is_active_active && evidence->is_electing && !is_up)
         return RUN_AWAITS_ELECTION;
     if (!should_run(evidence) && evidence->is_finishing && evidence->wanted)

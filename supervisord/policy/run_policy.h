@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * run_policy - whether a registry shall run on this node, and which one purges uploads.
+ * run_policy - decides whether a registry runs on this node, and which node purges uploads.
  *
- * Pure, and the only place that decides it: from the role's verdict on the router that the registry
- * follows, its mode, the operator's word, and what is still awaited. A registry that was found
- * running goes on while there is no verdict. One whose configuration nobody understands runs all
- * the same: a degraded registry beats none.
+ * Pure. No other module makes this decision. The inputs are the role verdict for the router that
+ * the registry follows, the registry's mode, operator overrides, and what is still pending. A
+ * registry found running keeps running while there is no verdict. A registry whose configuration
+ * regha cannot parse runs anyway, because a degraded registry is better than none.
  */
 #ifndef SUPERVISORD_RUN_POLICY_H
 #define SUPERVISORD_RUN_POLICY_H
@@ -14,7 +14,10 @@
 
 #include "base/monotime.h"
 
-/* Purging moves with the Active role only once that has stayed: for that a process is replaced. */
+/*
+ * Upload purging follows the Active role only after the role has been stable this long, because the
+ * change restarts the registry.
+ */
 #define RUN_POLICY_SETTLED_NS (10 * 60 * NS_PER_S)
 
 /* A registry's `mode`: which nodes run it. */
@@ -25,36 +28,37 @@ enum run_mode {
 
 struct run_policy_evidence {
     enum run_mode mode;
-    bool is_decided;      /* the router's state counts */
-    bool is_electing;     /* nobody is known to be Active */
-    bool in_startup_hold; /* first results are awaited: no verdict yet */
-    bool run;             /* the verdict for what runs on the Active node only */
-    bool candidate;       /* the verdict: this node may serve */
-    bool store_stop;      /* the verdict: nothing runs, for the store's sake */
-    bool is_lingering;    /* the role went a moment ago and may come back */
-    bool is_finishing;    /* the node leaves, and has connections at the shared port */
-    bool facts_pending;   /* its own configuration is being read */
-    bool bundle_pending;  /* the nodes have not agreed yet on the files that it is to run with */
-    bool is_gc_paused;    /* a collector of garbage relies on it that nothing runs */
-    bool is_stopped_by_operator; /* by people, on this node */
-    bool
-        stops_for_handover; /* new connections wait: what is under way ends before the addresses go */
-    bool wanted;            /* so far */
-    bool found_running;     /* the launcher was told to run it, by us or by a reghad before */
+    bool is_decided;      /* The router's state is valid. */
+    bool is_electing;     /* No node is known to be Active. */
+    bool in_startup_hold; /* No verdict yet, because the first results are pending. */
+    bool run;             /* Verdict: run the registries that run on the Active node only. */
+    bool candidate;       /* Verdict: this node may serve. */
+    bool store_stop;      /* Verdict: nothing runs because of the storage. */
+    bool is_lingering;    /* The Active role was lost a moment ago and may return. */
+    bool is_finishing;    /* The node is leaving the shared port but still has connections there. */
+    bool facts_pending;   /* The registry's configuration is still being read. */
+    bool bundle_pending;  /* The nodes have not yet agreed on the registry's bundle. */
+    bool is_gc_paused;    /* A garbage collector requires that no registry runs. */
+    bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
+    /* New connections are held; requests in flight must finish before the addresses move. */
+    bool stops_for_handover;
+    bool wanted; /* The previous decision. */
+    /* The launcher already has a goal to run it, from this or a previous reghad. */
+    bool found_running;
 };
 
-/* Why it runs or does not; the first that holds. */
+/* Why the registry runs or does not. The first reason that applies wins. */
 enum run_reason {
     RUN_GC_PAUSED,
     RUN_STOPPED_BY_OPERATOR,
     RUN_HANDED_OVER,
-    RUN_AS_FOUND,        /* no verdict yet: what was found running goes on */
-    RUN_AWAITS_FACTS,    /* as it is, until its configuration is read */
-    RUN_AWAITS_ELECTION, /* as it is, until a node is Active */
-    RUN_AWAITS_BUNDLE,   /* as it is, until a majority has said which bundle is current */
-    RUN_FINISHING,       /* as it is, until its connections are done */
-    RUN_LINGERING,       /* as it is, for a moment */
-    RUN_BY_ROLE,         /* as the verdict on its router wants it */
+    RUN_AS_FOUND,        /* No verdict yet: a registry found running keeps running. */
+    RUN_AWAITS_FACTS,    /* Unchanged until the registry's configuration has been read. */
+    RUN_AWAITS_ELECTION, /* Unchanged until a node is Active. */
+    RUN_AWAITS_BUNDLE,   /* Unchanged until a majority has confirmed the current bundle. */
+    RUN_FINISHING,       /* Unchanged until the registry's connections have finished. */
+    RUN_LINGERING,       /* Unchanged for a short grace period. */
+    RUN_BY_ROLE,         /* Follows the verdict for the registry's router. */
 };
 
 struct run_decision {
@@ -64,22 +68,25 @@ struct run_decision {
 
 struct run_decision run_policy_evaluate(const struct run_policy_evidence *evidence);
 
-/* How a registry was started, and how its virtual router is now. */
+/* How a registry was started, and the current state of its virtual router. */
 struct run_policy_purging {
     enum run_mode mode;
     bool is_active;
     bool is_running;
-    bool no_purging;          /* as it was started */
-    bool restarts_gracefully; /* a restart of it cuts nobody */
-    bool is_busy;             /* at a shared port: a transfer may outlast the draintimeout */
-    bool is_paused;           /* by people: it is looked at again then */
-    struct monotime since;    /* the router is in its state */
+    bool no_purging;          /* The registry was started with upload purging disabled. */
+    bool restarts_gracefully; /* The registry can be restarted without interrupting clients. */
+    bool is_busy;   /* Busy on a shared port, where a transfer may outlast the draintimeout. */
+    bool is_paused; /* Paused by an operator; evaluated again on resume. */
+    struct monotime since; /* When the router entered its current state. */
 };
 
-/* Whether a start now leaves purging to another node. */
+/* Whether a registry started now leaves upload purging to another node. */
 bool run_policy_disables_purging(enum run_mode mode, bool is_active);
 
-/* Whether it is to be replaced for that now; `ret_again`: when to ask again, MONOTIME_NEVER: not. */
+/*
+ * Whether to restart the registry now to change its upload purging. `ret_next_check` is when to
+ * call again, or MONOTIME_NEVER.
+ */
 bool run_policy_needs_purging_restart(const struct run_policy_purging *purging, struct monotime now,
                                       struct monotime *ret_next_check);
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share - which nodes get connections of a shared port, and when a node that leaves is done.
+ * share - decides which nodes get connections of a shared port, and when a leaving node is done.
  *
- * Pure. Two questions are kept apart, for a wrong answer costs very differently. A node gets *new*
- * connections only while nothing speaks against it: the first missed frame is enough to stop that, and
- * costs nothing if it was only late. It is *in the ring*, where its running connections find it, until
- * its kernel no longer answers test packets: after that its clients' connections are ended.
+ * Pure. There are two separate decisions, because errors in them differ greatly in cost. A node
+ * gets *new* connections only while it appears fully healthy: the first missed heartbeat stops
+ * them, which costs nothing if the heartbeat was merely late. A node stays *in the ring*, through
+ * which its existing connections reach it, until its kernel no longer answers test packets. After
+ * that, its clients' connections are reset.
  */
 #ifndef SUPERVISORD_POLICY_SHARE_H
 #define SUPERVISORD_POLICY_SHARE_H
@@ -14,25 +15,29 @@
 #include "vrrp/message.h"
 
 enum share_state {
-    SHARE_ABSENT,    /* it has not said that it shares the port, as an older regha does not */
-    SHARE_PATH_DOWN, /* it is heard, but no test packet comes back */
-    SHARE_LOST,      /* neither frames nor test packets */
-    SHARE_SUSPECT,   /* in the ring, as are all that follow; a frame or an answer is late */
-    SHARE_STANDBY,   /* it is well, and takes no new connections */
+    /* The node has not announced that it shares the port, for example an older regha. */
+    SHARE_ABSENT,
+    SHARE_PATH_DOWN, /* Heartbeats arrive, but test packets do not return. */
+    SHARE_LOST,      /* Neither heartbeats nor test packets arrive. */
+    /* A heartbeat or test packet is late. This and the following states are in the ring. */
+    SHARE_SUSPECT,
+    SHARE_STANDBY, /* The node is healthy but takes no new connections. */
     SHARE_SERVING,
     SHARE_STATES,
 };
 
-/* Another node. */
+/* What is known about another node. */
 struct share_evidence {
-    bool has_address;     /* it has told one lately */
-    bool reports_serving; /* in its last news */
-    bool is_skipped;      /* it has other addresses; or it is a reserve, and a better node serves */
-    bool is_reachable;    /* its frames */
-    bool is_late;         /* a frame or advert is missing, or its news are old */
-    bool is_unmanaged;    /* its reghad has been away for as long as a drain may take */
-    bool has_returned;    /* a moment ago: its own ring may still be empty */
-    bool is_starting_up;  /* this reghad: a node that is not tested yet may have connections */
+    bool has_address;     /* The node has recently announced an address. */
+    bool reports_serving; /* The node's last status reports that it serves. */
+    /* The node has different addresses, or is a reserve while a better node serves. */
+    bool is_skipped;
+    bool is_reachable; /* The node's heartbeats arrive. */
+    bool is_late;      /* A heartbeat or advert is missing, or the node's status is stale. */
+    bool is_unmanaged; /* The node's reghad has been down for as long as a drain may take. */
+    bool has_returned; /* The node has just come back, so its own ring may still be empty. */
+    /* This reghad has just started, so an untested node may have connections. */
+    bool is_starting_up;
     enum vrrp_ring_path path;
 };
 
@@ -43,36 +48,46 @@ static inline bool share_is_in_ring(enum share_state state)
     return state >= SHARE_SUSPECT;
 }
 
-/* This node, once it takes no new connections. */
+/* State of this node after it has stopped taking new connections. */
 struct share_leave {
-    struct monotime since;     /* 0: it does not leave */
-    struct monotime last_busy; /* when data last flowed or waited */
+    struct monotime since;     /* When the node began to leave; 0 if it is not leaving. */
+    struct monotime last_busy; /* When data was last transferred or queued. */
     int64_t limit_ns;
 };
 
-/* Less in a second is the talk of probes and idle clients. */
+/* Traffic below this many bytes per second comes from probes and idle clients. */
 #define SHARE_BUSY_BYTES 16384
-/* Counters come each second, and a client may think between two requests. */
+/*
+ * Idle time after which a leaving node is done. Counters arrive once per second, and a client may
+ * pause between requests.
+ */
 #define SHARE_QUIET_NS (2500 * NS_PER_MS)
 
-/* Until when its service runs on for the connections that it has; 0: it does not leave. */
+/*
+ * Returns until when the registry keeps running for its existing connections; 0 if the node is not
+ * leaving.
+ */
 struct monotime share_leave_end(const struct share_leave *leave);
 
 /*
- * This node, while its own firewall may drop the connections that it is handed; test packets do not come
- * that far. It takes none for a while, and for twice as long if the next ones fare no better.
+ * Backoff for a node whose own firewall may be dropping the connections forwarded to it, which test
+ * packets cannot detect. The node takes no new connections for a while, and for twice as long if
+ * the next SYNs also go unanswered.
  */
 struct share_syn_backoff {
-    uint64_t counted; /* unanswered SYNs that have been judged */
+    uint64_t counted; /* Unanswered SYNs already accounted for. */
     struct monotime until;
     int64_t backoff_ns;
 };
 
-#define SHARE_SYN_BACKOFF_THRESHOLD 3 /* one client sends so many in three seconds */
+#define SHARE_SYN_BACKOFF_THRESHOLD 3 /* A single client sends this many SYNs in three seconds. */
 #define SHARE_SYN_BACKOFF_NS        (60 * NS_PER_S)
 #define SHARE_SYN_BACKOFF_MAX_NS    (64 * SHARE_SYN_BACKOFF_NS)
 
-/* `unanswered`: SYNs since the last one that was answered. Returns whether a rest begins. */
+/*
+ * `unanswered` is the number of SYNs since the last answered one. Returns whether a backoff period
+ * begins.
+ */
 bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered,
                               struct monotime now);
 
