@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_place - a host that a registry's configuration names, and what it is for.
+ * registry_endpoint - a host and port named in a registry's configuration, and what it is used for.
  *
  * Pure.
  */
@@ -14,32 +14,37 @@
 
 enum registry_endpoint_kind {
     REGISTRY_ENDPOINT_NONE,
-    REGISTRY_ENDPOINT_LISTEN,       /* http.addr */
-    REGISTRY_ENDPOINT_PUSH,         /* http.host: where clients send what they push */
-    REGISTRY_ENDPOINT_STORE,        /* the storage's endpoint */
-    REGISTRY_ENDPOINT_PULL,         /* where a middleware sends clients for images */
-    REGISTRY_ENDPOINT_REDIS,        /* the cache that each read asks first */
-    REGISTRY_ENDPOINT_LOGIN,        /* where clients get their tokens */
-    REGISTRY_ENDPOINT_REMOTE,       /* what a pull-through cache caches */
-    REGISTRY_ENDPOINT_NOTIFICATION, /* who is told of pushes and pulls */
-    REGISTRY_ENDPOINT_HEALTH_CHECK, /* what must answer, else the registry answers 503 */
+    REGISTRY_ENDPOINT_LISTEN,       /* http.addr: the listen address. */
+    REGISTRY_ENDPOINT_PUSH,         /* http.host: where clients send their uploads. */
+    REGISTRY_ENDPOINT_STORE,        /* The storage endpoint. */
+    REGISTRY_ENDPOINT_PULL,         /* Where a middleware redirects clients to download images. */
+    REGISTRY_ENDPOINT_REDIS,        /* The cache that every read consults first. */
+    REGISTRY_ENDPOINT_LOGIN,        /* The token server that clients log in to. */
+    REGISTRY_ENDPOINT_REMOTE,       /* The upstream registry of a pull-through cache. */
+    REGISTRY_ENDPOINT_NOTIFICATION, /* A receiver of push and pull notifications. */
+    /* Target of a health check. The registry returns 503 while it is down. */
+    REGISTRY_ENDPOINT_HEALTH_CHECK,
     REGISTRY_ENDPOINT_KIND_COUNT,
 };
 
 struct registry_endpoint {
     uint8_t kind;
-    uint16_t port;                           /* 0: none is written */
-    uint32_t line;                           /* 0: the value is from the environment */
-    char host[REGISTRY_ENDPOINT_HOST_BYTES]; /* a name, or an address without brackets; "": none */
+    uint16_t port; /* 0 if no port is given. */
+    uint32_t line; /* 0: the value is from the environment */
+    /* A name, or an address without brackets; "" if none. */
+    char host[REGISTRY_ENDPOINT_HOST_BYTES];
 };
 
 /*
- * Host and port of "scheme://user@host:port/path" or a part of that; the user is not kept, for it
- * may come with a password. False: that is no host.
+ * Parses the host and port from "scheme://user@host:port/path" or a part of that. The user is
+ * discarded, because it may include a password. Returns false if there is no valid host.
  */
 bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_endpoint);
 
-/* This machine, whichever it is: a loopback address or a name for one. */
+/*
+ * Returns true if `host` always means the local machine: a loopback or wildcard address, or a name
+ * for one.
+ */
 bool registry_endpoint_is_loopback(const char *host);
 
 #endif

@@ -156,7 +156,7 @@ static const struct registry_key redis_tls[] = {
     KEY(3, "certificate", TEXT, REDIS_CERTIFICATE),
     KEY(3, "key", TEXT, REDIS_KEY),
     KEY(3, "rootcas", TEXTS, REDIS_CA),
-    KEY(3, "clientcas", TEXTS, REDIS_OLD_CA), /* the name before 3.1 */
+    KEY(3, "clientcas", TEXTS, REDIS_OLD_CA), /* The name of rootcas before version 3.1. */
     END,
 };
 

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_key - the keys of a registry's own configuration, and what regha wants to know of them.
+ * registry_key - the schema of a registry's own configuration, and which of its values regha
+ * extracts.
  *
- * Pure. One table for docker-registry 2.8 and Distribution 3, each key with the versions that know
- * it: a registry passes over a key that it does not know, whatever its value is. Source:
- * Distribution, configuration/configuration.go of v2.8.2 and v3.1.1.
+ * Pure. One table covers docker-registry 2.8 and Distribution 3. Each key lists the versions that
+ * support it, because a registry ignores an unknown key whatever its value. Source: Distribution,
+ * configuration/configuration.go of v2.8.2 and v3.1.1.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H
 
 #include <stdint.h>
 
-/* Sets of versions. */
+/* Bit masks of registry versions. */
 enum {
     REGISTRY_2 = 1,
     REGISTRY_3 = 2,
@@ -22,19 +23,19 @@ enum registry_kind {
     REGISTRY_TEXT,
     REGISTRY_FLAG,
     REGISTRY_NUMBER,
-    REGISTRY_DURATION,     /* "30s"; a bare number counts nanoseconds */
-    REGISTRY_CHOICE,       /* one of `words`, in capitals or not */
-    REGISTRY_EXACT_CHOICE, /* one of `words` as it stands */
-    REGISTRY_TEXTS,        /* a list of them */
-    REGISTRY_HEADERS,      /* names, each with a list of texts */
-    REGISTRY_OPTIONS,      /* names and values that somebody else judges */
-    REGISTRY_GROUP,        /* `members` */
-    REGISTRY_GROUPS,       /* a list of groups */
-    REGISTRY_LISTS,        /* names, each with a list of groups */
-    REGISTRY_SECTION,      /* registry_section judges it */
+    REGISTRY_DURATION,     /* A duration such as "30s". A bare number means nanoseconds. */
+    REGISTRY_CHOICE,       /* One of `choices`, case-insensitive. */
+    REGISTRY_EXACT_CHOICE, /* One of `choices`, case-sensitive. */
+    REGISTRY_TEXTS,        /* A list of strings. */
+    REGISTRY_HEADERS,      /* A mapping from names to lists of strings. */
+    REGISTRY_OPTIONS,      /* A free-form mapping that is validated elsewhere. */
+    REGISTRY_GROUP,        /* A mapping with the keys in `members`. */
+    REGISTRY_GROUPS,       /* A list of groups. */
+    REGISTRY_LISTS,        /* A mapping from names to lists of groups. */
+    REGISTRY_SECTION,      /* Validated by distribution/registry_section. */
 };
 
-/* The values that are kept while a configuration is judged. */
+/* Identifies the values that are extracted while a configuration is validated. */
 enum registry_meaning {
     REGISTRY_MEANS_NOTHING,
     REGISTRY_MEANS_STORAGE,
@@ -52,11 +53,11 @@ enum registry_meaning {
     REGISTRY_MEANS_MINIMUM_TLS,
     REGISTRY_MEANS_CIPHER,
     REGISTRY_MEANS_CACHE_FILE,
-    REGISTRY_MEANS_LETSENCRYPT_HOST, /* for which a certificate is got */
+    REGISTRY_MEANS_LETSENCRYPT_HOST, /* A host name for which Let's Encrypt issues a certificate. */
     REGISTRY_MEANS_DEBUG,
     REGISTRY_MEANS_NOTIFICATION_URL,
-    REGISTRY_MEANS_REDIS,       /* of version 2 */
-    REGISTRY_MEANS_REDIS_ADDRS, /* of version 3 */
+    REGISTRY_MEANS_REDIS,       /* redis.addr in version 2. */
+    REGISTRY_MEANS_REDIS_ADDRS, /* redis.addrs in version 3. */
     REGISTRY_MEANS_REDIS_USER,
     REGISTRY_MEANS_REDIS_PASSWORD,
     REGISTRY_MEANS_REDIS_DATABASE,
@@ -74,12 +75,12 @@ enum registry_meaning {
 };
 
 struct registry_key {
-    const char *name; /* NULL: the end of the table */
+    const char *name; /* NULL terminates the table. */
     enum registry_kind kind;
     uint8_t versions;
     enum registry_meaning meaning;
     const struct registry_key *members;
-    const char *choices; /* separated by blanks */
+    const char *choices; /* Allowed values, separated by spaces. */
 };
 
 const struct registry_key *registry_key_root(void);

@@ -10,20 +10,20 @@
 #define MIB INT64_C(1048576)
 
 enum kind {
-    OPTION_ANY,    /* any value does */
-    OPTION_STRING, /* neither a number nor a truth value, unless it is in quotes */
+    OPTION_ANY,    /* Any value is accepted. */
+    OPTION_STRING, /* A string. Numbers and booleans are accepted only in quotes. */
     OPTION_BOOL,
-    OPTION_LOOSE_BOOL, /* in quotes, too */
-    OPTION_INTEGER,    /* in quotes, too */
+    OPTION_LOOSE_BOOL, /* A boolean, which may be quoted. */
+    OPTION_INTEGER,    /* An integer, which may be quoted. */
     OPTION_CHOICE,
     OPTION_LIST,
 };
 
 struct option {
-    const char *name; /* NULL: the end */
+    const char *name; /* NULL terminates the table. */
     enum kind kind;
-    uint8_t versions; /* that judge it */
-    uint8_t required; /* those that start with none */
+    uint8_t versions; /* Registry versions that validate this option. */
+    uint8_t required; /* Registry versions that do not start without it. */
     int64_t min, max;
     const char *choices;
 };
@@ -31,7 +31,7 @@ struct option {
 struct plugin {
     enum registry_plugin_kind kind;
     const char *name;
-    uint8_t versions; /* that know it */
+    uint8_t versions; /* Registry versions that have this plugin. */
     const struct option *options;
 };
 
@@ -203,7 +203,7 @@ static bool is_choice(const char *choices, const char *text)
     return found && length > 0;
 }
 
-/* NULL: the value is right. */
+/* Returns NULL if the value is valid, otherwise a description of what it must be. */
 static const char *check_value(const struct option *option, const struct yaml_tree_node *node)
 {
     const struct yaml_value value = value_of(node);
@@ -228,7 +228,7 @@ static const char *check_value(const struct option *option, const struct yaml_tr
     return node->kind == YAML_TREE_LIST ? NULL : "a list";
 }
 
-/* An option without a value is as good as none, except to those that want a text or a truth value. */
+/* A null value counts as absent, except for options that require a string, a boolean or a list. */
 static void validate_option(struct registry_validator *validator,
                             const struct registry_plugin *plugin, const struct option *option)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_option - what storage drivers, authentications and middleware want of their options.
+ * registry_option - validates the options of storage drivers, authentication backends and
+ * middleware.
  *
- * A registry hands these to whoever is named, who judges them at the start and ends it with a
- * mistake in them. Source: Distribution, registry/storage/driver and registry/auth of v2.8.2 and
- * v3.1.1.
+ * A registry passes the options to the named plugin. The plugin validates them at startup, and the
+ * registry exits if they are invalid. Source: Distribution, registry/storage/driver and
+ * registry/auth of v2.8.2 and v3.1.1.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_OPTION_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_OPTION_H
@@ -17,22 +18,25 @@ enum registry_plugin_kind {
     REGISTRY_OPTION_MIDDLEWARE,
 };
 
-/* One that is named: `path` says where, as in "storage.s3"; `options` may be NULL. */
+/*
+ * A plugin named in the configuration. `path` is its key path, such as "storage.s3". `options` may
+ * be NULL.
+ */
 struct registry_plugin {
     enum registry_plugin_kind kind;
     const char *name;
     const char *path;
-    const struct yaml_tree_node *node; /* where it is named */
+    const struct yaml_tree_node *node; /* The node that names the plugin. */
     const struct yaml_tree_node *options;
 };
 
 void registry_option_validate(struct registry_validator *validator,
                               const struct registry_plugin *plugin);
 
-/* The text of an option; "" if there is none, or if it is not one value. */
+/* Returns the value of an option, or "" if it is missing or not a scalar. */
 const char *registry_option_text(const struct yaml_tree_node *options, const char *name);
 
-/* A truth value, in quotes or not; `otherwise` if there is none. */
+/* Returns a boolean option, quoted or not, or `default_value` if there is none. */
 bool registry_option_bool(const struct yaml_tree_node *options, const char *name,
                           bool default_value);
 

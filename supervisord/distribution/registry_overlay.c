@@ -163,7 +163,7 @@ static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
 }
 
 /*
- * Sections with fixed keys. registry_reading merges a repeated group and resets it at a null, so the
+ * Sections with fixed keys. registry_validator merges a repeated group and resets it at a null, so the
  * variable is appended as a repetition. Unknown keys and list indexes have no effect.
  */
 static const struct yaml_tree_node *apply_to_group(struct variable *variable,

@@ -14,7 +14,7 @@
 
 /*
  * Replaces `*root` with a tree that includes the variables; the original tree is not modified.
- * `environment` is a NULL-terminated list of NAME=value, `versions` a set from registry_key.h.
+ * `environment` is a NULL-terminated list of NAME=value, `versions` a set from distribution/registry_key.h.
  * Returns 0, -ENOMEM or -EINVAL. The message names the variable and never contains its value.
  */
 int registry_overlay_apply(const struct yaml_tree_node **root, const char *const *environment,

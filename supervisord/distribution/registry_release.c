@@ -14,7 +14,7 @@
 
 #define BUILDINFO_SECTION ".go.buildinfo"
 #define SECTIONS_MAX      256
-#define SECTION_BYTES     65536 /* what is behind it is of no interest */
+#define SECTION_BYTES     65536 /* Only this much of the section is read. */
 
 static bool read_at(int fd, void *bytes, size_t length_bytes, uint64_t offset)
 {
@@ -85,7 +85,10 @@ bool registry_release_has_driver(const char *path, const char *driver)
     void *const bytes = mmap(NULL, size_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
     if (bytes == MAP_FAILED)
         return true;
-    /* The names of its functions begin so; s3 and s3aws are both of s3-aws. */
+    /*
+     * The driver's function names start with its package path. The package s3-aws provides both s3
+     * and s3aws.
+     */
     const int length = snprintf(package, sizeof(package), "registry/storage/driver/%s",
                                 strncmp(driver, "s3", 2) == 0 ? "s3-aws" : driver);
     const bool has_driver = memmem(bytes, size_bytes, package, (size_t)length) != NULL;

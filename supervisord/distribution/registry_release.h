@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_release - which version of the registry a program is, without running it.
+ * registry_release - determines the version of a registry binary without running it.
  *
- * Programs of Go carry the path of their main package in a section of their own. Source: Go,
+ * Go programs store the path of their main package in a dedicated ELF section. Source: Go,
  * debug/buildinfo.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_RELEASE_H
@@ -10,12 +10,15 @@
 
 #include <stdbool.h>
 
-/* 2: docker-registry 2.x; 3: Distribution 3; 0: something else, or it cannot be read. */
+/*
+ * Returns 2 for docker-registry 2.x, 3 for Distribution 3, or 0 for any other or unreadable
+ * program.
+ */
 int registry_release_of(const char *path);
 
 /*
- * Whether a program of such a release was built with a storage driver: packagers leave some out.
- * True if nobody can tell.
+ * Checks whether a registry binary includes a storage driver, because packagers omit some. Returns
+ * true if that cannot be determined.
  */
 bool registry_release_has_driver(const char *path, const char *driver);
 

@@ -40,9 +40,10 @@ static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
     return value.kind == YAML_VALUE_BOOL;
 }
 
-/* The names in a map of which one is to be chosen. */
+/* The candidates in a mapping that must select exactly one plugin. */
 struct choice {
-    const char *const *ignored_keys; /* that are no choice; ended by NULL */
+    /* NULL-terminated list of the keys that are not plugin names. */
+    const char *const *ignored_keys;
     const struct yaml_tree_item *first;
     const struct yaml_tree_item *second;
 };
@@ -107,7 +108,7 @@ const struct yaml_tree_node *registry_section_middleware(const struct registry_v
                           "storage");
 }
 
-/* A section has a mapping for each of its names, or none. */
+/* Context for checking that each entry of a section is a mapping or null. */
 struct section {
     struct registry_validator *validator;
     const char *name;
@@ -124,7 +125,7 @@ static void validate_section_entry(void *owner, const struct yaml_tree_item *ite
                                   "%s: must be a mapping", path);
 }
 
-/* A section that names one of several: as a mapping, or by its bare name. */
+/* Validates a section that selects one plugin, either as a mapping or by its bare name. */
 static void validate_section(struct registry_validator *validator, const char *name,
                              const struct yaml_tree_node *node, const struct choice *choice)
 {
@@ -162,7 +163,7 @@ static void validate_redirect(struct registry_validator *validator,
                                   "storage.redirect.disable: must be true or false");
 }
 
-/* With purging each of its keys must be there. */
+/* Unless upload purging is disabled, all of its keys are required. */
 static void validate_purging(struct registry_validator *validator,
                              const struct yaml_tree_node *purging)
 {
@@ -231,7 +232,10 @@ static void validate_cache(struct registry_validator *validator)
             "storage.cache.blobdescriptor: is redis, must come with redis.addrs");
 }
 
-/* Without an endpoint of one's own it is Amazon's, whose regions look like eu-west-1. */
+/*
+ * Checks the form of an AWS region, such as eu-west-1, which is required if there is no custom
+ * endpoint.
+ */
 static bool is_aws_region(const char *text)
 {
     size_t parts = 1;
@@ -351,7 +355,7 @@ static void validate_tls_version(struct registry_validator *validator)
                                   "http.tls.minimumtls: must be one of " TLS_VERSIONS);
 }
 
-/* With TLS 1.3 alone Distribution 3 has no use for them. */
+/* Distribution 3 ignores the cipher suites if only TLS 1.3 is allowed. */
 static void validate_ciphers(struct registry_validator *validator)
 {
     const bool is_tls13_only =
@@ -370,7 +374,7 @@ static void validate_ciphers(struct registry_validator *validator)
     }
 }
 
-/* Without a certificate the rest of it says nothing. */
+/* Without a certificate, the other TLS settings have no effect. */
 static void validate_tls(struct registry_validator *validator)
 {
     const struct yaml_tree_node *certificate =

@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_section - what a registry judges when it starts, beyond the kinds of its values.
+ * registry_section - the checks that a registry makes at startup, beyond the types of its values.
  *
- * Storage, authentication, middleware, TLS and the rest of http. Source: Distribution,
- * registry/handlers/app.go and registry/registry.go of v2.8.2 and v3.1.1.
+ * Covers storage, authentication, middleware, TLS and the rest of the http section. Source:
+ * Distribution, registry/handlers/app.go and registry/registry.go of v2.8.2 and v3.1.1.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_SECTION_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_SECTION_H
 
 #include "supervisord/distribution/registry_validator.h"
 
-/* After registry_reading_take(). */
+/* Call this after registry_validator_run(). */
 void registry_section_validate(struct registry_validator *validator);
 
-/* The storage's driver, "" if there is none, and its options, which may be NULL. */
+/* Returns the name of the storage driver, or "". `ret_options` receives its options, or NULL. */
 const char *registry_section_driver(const struct registry_validator *validator,
                                     const struct yaml_tree_node **ret_options);
 
 /* The type of the blob descriptor cache, under its current or its former key; NULL: not set. */
 const struct yaml_tree_node *registry_section_cache(const struct registry_validator *reading);
 
-/* The kind of authentication, "" if there is none, and its options. */
+/* Returns the name of the authentication backend, or "", and its options. */
 const char *registry_section_auth(const struct registry_validator *validator,
                                   const struct yaml_tree_node **ret_options);
 
-/* The middlewares of the storage, a list; NULL: none. */
+/* Returns the list of storage middleware, or NULL. */
 const struct yaml_tree_node *
 registry_section_middleware(const struct registry_validator *validator);
 

@@ -9,11 +9,12 @@
 
 #define NS_PER_MS 1000000
 
-/* A group that is being read. */
+/* The mapping that is being validated. */
 struct scope {
     struct registry_validator *validator;
     const struct registry_key *members;
-    const struct registry_key *key; /* of all values there, where the names are free */
+    /* If the mapping has arbitrary names, the schema for all of its values. */
+    const struct registry_key *key;
 };
 
 static void format_message(char *message, size_t size_bytes, const struct yaml_tree_node *node,
@@ -104,7 +105,7 @@ static void reject_value(struct registry_validator *validator, const struct regi
                               expected);
 }
 
-/* Nothing that was found here for the key, and for those in it, counts any more. */
+/* Discards the values extracted in this scope for the key and its members. */
 static void discard_found(struct registry_validator *validator, const struct registry_key *key)
 {
     size_t kept = validator->found_scope_start;
@@ -145,7 +146,10 @@ static bool is_choice(const char *choices, const char *text, bool is_exact)
     return false;
 }
 
-/* A number is one of nanoseconds, which nobody means. */
+/*
+ * Validates a duration. Warns about a small bare number, which means nanoseconds and is hardly ever
+ * intended.
+ */
 static bool validate_duration(struct registry_validator *validator,
                               const struct yaml_tree_node *node, const struct yaml_value *value)
 {
@@ -160,7 +164,7 @@ static bool validate_duration(struct registry_validator *validator,
     return value->kind != YAML_VALUE_BOOL;
 }
 
-/* NULL: the value is right. */
+/* Returns NULL if the value is valid, otherwise a description of what it must be. */
 static const char *check_scalar(struct registry_validator *validator,
                                 const struct registry_key *key, const struct yaml_tree_node *node,
                                 const struct yaml_value *value)
@@ -248,13 +252,14 @@ static void visit_pair(void *owner, const struct yaml_tree_item *item)
         return;
     snprintf(validator->path + length, sizeof(validator->path) - length, "%s%s",
              length > 0 ? "." : "", item->name->text);
+    /* A repeated key replaces the earlier value, but repeated groups are merged. */
     if (!scope->key && (key->kind != REGISTRY_GROUP || item->value->kind == YAML_TREE_SCALAR))
-        discard_found(validator, key); /* a group that comes twice is one */
+        discard_found(validator, key);
     visit_value(validator, key, item->value);
     validator->path[length] = '\0';
 }
 
-/* All values are judged alike where the names are free. */
+/* If the mapping has arbitrary names, all values are validated against the same schema. */
 static void visit_map(struct registry_validator *validator, const struct registry_key *key,
                       const struct yaml_tree_node *node)
 {

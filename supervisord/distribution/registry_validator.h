@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_reading - a registry's configuration held against its keys, as the registry does it.
+ * registry_validator - validates a registry's configuration against the schema, as the registry
+ * itself would.
  *
- * Says which versions refuse it, each with its first mistake, and keeps the values that
- * registry_key.h has a meaning for. If a key is written twice, the later value counts.
+ * It records which registry versions reject the configuration, with the first error of each, and
+ * extracts the values that have a meaning in distribution/registry_key.h. If a key occurs twice,
+ * the later value wins.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
@@ -25,44 +27,51 @@ struct registry_found_value {
 };
 
 struct registry_validator {
-    unsigned rejected_by; /* a set of versions */
-    char first_errors
-        [2][REGISTRY_VALIDATOR_MESSAGE_BYTES]; /* of version 2 and of 3: "line N: PATH: ..." */
-    char unknown_plugin
-        [REGISTRY_VALIDATOR_MESSAGE_BYTES]; /* a driver or its like that no release has; "": none */
-    char path[REGISTRY_VALIDATOR_PATH_BYTES]; /* of the value at hand */
+    unsigned rejected_by; /* Bit mask of registry versions. */
+    /* First error for version 2 and for version 3, as "line N: PATH: ...". */
+    char first_errors[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    /* Message about a driver or other plugin that no release has, or "". */
+    char unknown_plugin[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    char path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
     size_t found_count;
-    size_t found_scope_start; /* so many are of other groups of a list */
+    /* Number of leading `found` entries that belong to earlier groups of a list. */
+    size_t found_scope_start;
     struct registry_found_value found[REGISTRY_VALIDATOR_FOUND_MAX];
     size_t warnings_bytes;
-    char warnings
-        [REGISTRY_VALIDATOR_WARNINGS_BYTES]; /* sentences, each with its NUL: allowed, but unwise */
+    /* Consecutive NUL-terminated warnings about settings that are valid but unwise. */
+    char warnings[REGISTRY_VALIDATOR_WARNINGS_BYTES];
 };
 
-/* `root` NULL: an empty file. */
+/* Validates the document. `root` is NULL for an empty file. */
 void registry_validator_run(struct registry_validator *validator,
                             const struct yaml_tree_node *root);
 
-/* The value that means this; of several the next one after `before`, which is NULL at first. */
+/*
+ * Iterates over the values with this meaning. Returns the one after `previous`, or the first if
+ * `previous` is NULL.
+ */
 const struct yaml_tree_node *registry_validator_next(const struct registry_validator *validator,
                                                      enum registry_meaning meaning,
                                                      const struct yaml_tree_node *previous);
 
-/* Its text; "" if there is none. */
+/* Returns the first value with this meaning as a string, or "". */
 const char *registry_validator_text(const struct registry_validator *validator,
                                     enum registry_meaning meaning);
 
-/* These versions refuse the value at `node`, of which the line is told; NULL: the file as a whole. */
+/*
+ * Records that `versions` reject the value at `node`, whose line is reported. NULL refers to the
+ * whole file.
+ */
 __attribute__((format(printf, 4, 5))) void
 registry_validator_reject(struct registry_validator *validator, unsigned versions,
                           const struct yaml_tree_node *node, const char *format, ...);
 
-/* No release knows it, but a registry that somebody has built may. */
+/* Records a plugin that no release has, but that a custom build may have. */
 __attribute__((format(printf, 3, 4))) void
 registry_validator_unknown_plugin(struct registry_validator *validator,
                                   const struct yaml_tree_node *node, const char *format, ...);
 
-/* A registry takes it, and it is most likely not what was meant. */
+/* Records a warning: the registry accepts the value, but it is probably not what was intended. */
 __attribute__((format(printf, 3, 4))) void
 registry_validator_warn(struct registry_validator *validator, const struct yaml_tree_node *node,
                         const char *format, ...);

@@ -18,7 +18,7 @@
 
 #define NAME_CHARS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
 #define HOST_CHARS  NAME_CHARS ":%"
-#define HOST_LENGTH 54 /* with brackets and port it fits into REGISTRY_LISTEN_BYTES */
+#define HOST_LENGTH 54 /* Leaves space for brackets and a port within REGISTRY_LISTEN_BYTES. */
 
 _Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_LIST_BYTES,
                "there is room for all remarks");
@@ -85,7 +85,7 @@ static void copy_value(struct extractor *extractor, const struct yaml_tree_node 
                capacity_bytes - 1);
 }
 
-/* More of them than there is room for are not judged. */
+/* Endpoints beyond the capacity are dropped and not checked. */
 static void add_endpoint(struct extractor *extractor, const struct yaml_tree_node *node,
                          enum registry_endpoint_kind kind)
 {
@@ -109,7 +109,7 @@ static void add_endpoints(struct extractor *extractor, enum registry_meaning mea
         add_endpoint(extractor, node, kind);
 }
 
-/* A port may have the name of its service. */
+/* A port may be given as a service name. */
 static uint16_t read_port(const char *text)
 {
     static const struct {
@@ -123,7 +123,10 @@ static uint16_t read_port(const char *text)
     return url_parse_port(text, strlen(text));
 }
 
-/* ":5000", "127.0.0.1:5000", "[::1]:https". Returns the port; 0: there is none that stays. */
+/*
+ * Parses ":5000", "127.0.0.1:5000" or "[::1]:https". Returns the port, or 0 if there is no fixed
+ * port.
+ */
 static uint16_t parse_listen_address(const char *text, char host[REGISTRY_LISTEN_BYTES])
 {
     const char *colon = strrchr(text, ':');
@@ -165,7 +168,7 @@ static void extract_addr(struct extractor *extractor)
     add_endpoint(extractor, node, REGISTRY_ENDPOINT_LISTEN);
 }
 
-/* At port 0 it listens somewhere, which disturbs nobody. */
+/* Port 0 is allowed: the debug server then uses a free port, which conflicts with nothing. */
 static void extract_debug(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_DEBUG);
@@ -182,7 +185,7 @@ static void extract_debug(struct extractor *extractor)
                node->text);
 }
 
-/* It becomes part of what the probes ask for. */
+/* The prefix becomes part of the probes' URLs, so its characters are restricted. */
 static void extract_prefix(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_PREFIX);
@@ -210,12 +213,14 @@ static void extract_drain(struct extractor *extractor)
     const struct yaml_value value = yaml_value_read(node->text, node->is_plain);
     if (value.kind != YAML_VALUE_STRING)
         ns = value.integer;
+    /* An invalid duration has already been rejected. */
     else
-        (void)yaml_value_parse_duration(node->text, &ns); /* else it was refused before */
-    extractor->facts.drain_ns = ns >= NS_PER_MS ? ns : 0; /* a bare number counts nanoseconds */
+        (void)yaml_value_parse_duration(node->text, &ns);
+    /* A bare number means nanoseconds; treat less than 1 ms as unset. */
+    extractor->facts.drain_ns = ns >= NS_PER_MS ? ns : 0;
 }
 
-/* Let's Encrypt has certificates for names, not for addresses. */
+/* Let's Encrypt issues certificates for names, not for addresses. */
 static void extract_server_name(struct extractor *extractor, const char *name)
 {
     char *server_name = extractor->facts.server_name;
@@ -239,7 +244,7 @@ static void extract_tls(struct extractor *extractor)
     while ((name = registry_validator_next(&extractor->validator, REGISTRY_MEANS_LETSENCRYPT_HOST,
                                            name)))
         extract_server_name(extractor, name->text);
-    /* At another port stands a proxy, which may have a certificate of its own. */
+    /* A different port implies a proxy, which may have its own certificate. */
     if (url_parse(registry_validator_text(&extractor->validator, REGISTRY_MEANS_HOST), &url) ==
             URL_OK &&
         (facts->letsencrypt || url.port == facts->port))
@@ -251,7 +256,7 @@ static void extract_tls(struct extractor *extractor)
     add_files(extractor, REGISTRY_MEANS_CLIENT_CA, "http.tls.clientcas");
 }
 
-/* The registry reads it as Go does a URL, in which a host needs a scheme before it. */
+/* The registry parses http.host as a Go URL, in which a host must be preceded by a scheme. */
 static void extract_host(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_HOST);
@@ -333,7 +338,7 @@ static void extract_s3(struct extractor *work, const struct s3_config *s3)
     memcpy(facts->ca_file, s3->ca_file, sizeof(facts->ca_file));
 }
 
-/* Where each driver has the address of its storage, if that is not its maker's. */
+/* The option in which each driver takes a custom storage endpoint. */
 static const struct {
     const char *driver, *option;
 } storage_endpoint_options[] = {{"s3", "regionendpoint"},
@@ -368,8 +373,8 @@ static void extract_storage(struct extractor *extractor)
 }
 
 /*
- * Clients are sent to the storage by default. A middleware has an address for them, and so has the
- * redirectendpoint of s3, but not with every release.
+ * By default, clients are redirected to the storage. A middleware can name another target, and so
+ * can the s3 option redirectendpoint in the releases that support it.
  */
 static void extract_redirects(struct extractor *extractor)
 {
@@ -402,7 +407,7 @@ static void extract_redirects(struct extractor *extractor)
         facts->redirect.kind != REGISTRY_ENDPOINT_NONE && facts->endpoint_count > initial_count;
 }
 
-/* A middleware's files, whether it sends clients anywhere or not. */
+/* Collects the files of each middleware, whether or not redirects are enabled. */
 static void extract_middleware(struct extractor *extractor)
 {
     const struct yaml_tree_node *list = registry_section_middleware(&extractor->validator);
@@ -424,12 +429,12 @@ static void extract_auth(struct extractor *extractor)
         snprintf(path, sizeof(path), "auth.%s.%s", name, files[i]);
         add_file(extractor, yaml_tree_find(options, files[i]), path);
     }
-    /* With autoredirect clients log in where they pull. */
+    /* With autoredirect, clients log in at the address that they pull from. */
     if (strcmp(name, "token") == 0 && !registry_option_bool(options, "autoredirect", false))
         add_endpoint(extractor, yaml_tree_find(options, "realm"), REGISTRY_ENDPOINT_LOGIN);
 }
 
-/* Nothing but the cache of blob descriptors uses Redis. */
+/* Redis is used only by the blob descriptor cache. */
 static void extract_redis(struct extractor *extractor)
 {
     static const struct {
@@ -468,7 +473,10 @@ static void extract_all(struct extractor *extractor)
     add_endpoints(extractor, REGISTRY_MEANS_NOTIFICATION_URL, REGISTRY_ENDPOINT_NOTIFICATION);
 }
 
-/* A refusal by one version is judged where it is known which program is to run. */
+/*
+ * Fails only if all versions reject the configuration. A rejection by one version is evaluated
+ * later, when the binary is known.
+ */
 static int finish_extraction(struct extractor *extractor, struct err *err)
 {
     const struct registry_validator *validator = &extractor->validator;

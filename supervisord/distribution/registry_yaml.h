@@ -4,8 +4,8 @@
  * which places and files it names.
  *
  * Reads the YAML of docker-registry 2.8 and Distribution 3 as they do, and refuses what both refuse.
- * Foreign bytes: yaml_tree has the bounds, registry_reading and registry_section the registry's own
- * rules. registry_overlay applies the environment first. The facts contain no secret; the storage
+ * Foreign bytes: distribution/yaml_tree has the bounds, registry_validator and distribution/registry_section the registry's own
+ * rules. distribution/registry_overlay applies the environment first. The facts contain no secret; the storage
  * model does.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
@@ -24,30 +24,36 @@
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
 
 struct registry_facts {
-    char addr[REGISTRY_LISTEN_BYTES]; /* http.addr, its port a number: ":5000", "127.0.0.1:5000" */
-    char host[REGISTRY_LISTEN_BYTES]; /* its host part, "" for all */
+    /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
+    char addr[REGISTRY_LISTEN_BYTES];
+    char host[REGISTRY_LISTEN_BYTES]; /* Host part of `addr`; "" means all addresses. */
     uint16_t port;
-    char debug[REGISTRY_LISTEN_BYTES]; /* http.debug.addr in the same way; "": none */
+    char debug[REGISTRY_LISTEN_BYTES]; /* http.debug.addr in the same form as `addr`, or "". */
     uint16_t debug_port;
-    char prefix[REGISTRY_LISTEN_BYTES]; /* http.prefix without its last slash: "/registry" */
+    /* http.prefix without a trailing slash, such as "/registry". */
+    char prefix[REGISTRY_LISTEN_BYTES];
     bool tls;
-    bool letsencrypt;      /* http.tls.letsencrypt: it answers only a client that asks for a name */
-    char server_name[128]; /* one to ask it for; "": it says none */
-    bool client_certificates;         /* http.tls.clientcas: a probe without one is refused */
-    bool has_secret;                  /* http.secret */
-    bool readonly;                    /* storage.maintenance.readonly.enabled */
-    bool is_proxy;                    /* proxy.remoteurl: a pull-through cache */
-    int64_t drain_ns;                 /* http.draintimeout; 0: none */
-    char auth[16];                    /* "", "htpasswd", "token", "silly" */
-    char storage[16];                 /* "s3", "filesystem", ... */
-    char s3_url[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself */
-    bool s3_tls_verify;               /* not s3.skipverify */
+    /* http.tls.letsencrypt is set, so clients must send a TLS server name (SNI). */
+    bool letsencrypt;
+    /* A TLS server name that the registry accepts; "" if none is configured. */
+    char server_name[128];
+    /* http.tls.clientcas is set, so a probe without a client certificate is rejected. */
+    bool client_certificates;
+    bool has_secret;  /* http.secret is set. */
+    bool readonly;    /* storage.maintenance.readonly.enabled is true. */
+    bool is_proxy;    /* proxy.remoteurl is set: the registry is a pull-through cache. */
+    int64_t drain_ns; /* http.draintimeout; 0 if not set. */
+    char auth[16];    /* Authentication backend: "", "htpasswd", "token" or "silly". */
+    char storage[16]; /* Storage driver, such as "s3" or "filesystem". */
+    char s3_url[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself. */
+    bool s3_tls_verify;               /* The inverse of s3.skipverify. */
     bool endpoint_has_proxy;          /* the registry reaches the endpoint through HTTP(S)_PROXY */
     char bucket[64];
     struct registry_endpoint
-        redirect;               /* the storage's endpoint if clients are sent there for images */
-    bool redirect_is_explicit;  /* somebody has decided so */
-    bool has_redirect_endpoint; /* Distribution 3 sends them there instead, 2.8 does not know it */
+        redirect; /* The storage endpoint, if clients are redirected there to download images. */
+    bool redirect_is_explicit; /* storage.redirect is set explicitly. */
+    /* Redirectendpoint is set. Distribution 3 redirects clients there instead; 2.8 ignores it. */
+    bool has_redirect_endpoint;
     bool redis_tls;
     uint8_t endpoint_count;
     struct registry_endpoint endpoints[REGISTRY_YAML_ENDPOINTS_MAX];
@@ -57,14 +63,17 @@ struct registry_facts {
     bool is_accessible;          /* regha has what it needs to access the storage */
     bool has_inmemory_cache;     /* of blob descriptors */
     uint16_t files_bytes;
-    char files[REGISTRY_LIST_BYTES]; /* paths it refers to: htpasswd, certificates, token keys */
-    char certificate[REGISTRY_PATH_BYTES]; /* http.tls.certificate */
+    /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
+    char files[REGISTRY_LIST_BYTES];
+    char certificate[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     uint16_t warnings_bytes;
-    char warnings[REGISTRY_LIST_BYTES]; /* sentences about what is allowed, but unwise */
-    uint8_t
-        rejected_by; /* a set of versions (registry_key.h) that do not start with it: one of them,
-                           or both if somebody's own build may know more than they */
-    char reject_reason[192]; /* and why */
+    char warnings[REGISTRY_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
+    /*
+     * Bit mask of the versions (see distribution/registry_key.h) that do not start with this
+     * configuration. Both are set only for an unknown plugin, which a custom build may have.
+     */
+    uint8_t rejected_by;
+    char reject_reason[192]; /* The reason for `rejected_by`. */
 };
 
 /* Everything that determines a registry's settings. */

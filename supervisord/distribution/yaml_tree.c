@@ -12,11 +12,11 @@
 
 #define SHOWN_BYTES 64
 
-/* A list or map that is being read. */
+/* A list or map that is still being parsed. */
 struct level {
     struct yaml_tree_node *node;
     struct yaml_tree_item *last;
-    const struct yaml_tree_node *name; /* of a map: of the value that comes next */
+    const struct yaml_tree_node *name; /* In a map: the key whose value comes next. */
 };
 
 struct anchor {
@@ -33,7 +33,8 @@ struct builder {
     size_t values;
     size_t depth;
     struct level levels[YAML_TREE_DEPTH_MAX];
-    const struct anchor *anchors; /* the newest one first: it hides those of the same name */
+    /* Newest first, so that an anchor shadows older ones of the same name. */
+    const struct anchor *anchors;
     const struct yaml_tree_node *root;
 };
 
@@ -56,7 +57,7 @@ static int fail_out_of_memory(struct builder *builder)
     return err_set(builder->err, ENOMEM, "no memory");
 }
 
-/* "<<" in quotes is a name like any other. */
+/* A quoted "<<" is an ordinary key. */
 static bool is_merge(const struct yaml_tree_node *name)
 {
     return name && name->is_plain && strcmp(name->text, "<<") == 0;
@@ -92,7 +93,7 @@ static int append_item(struct builder *builder, struct level *level,
     return 0;
 }
 
-/* A node has its place as soon as it begins. */
+/* Attaches a node to its parent. This happens as soon as the node starts. */
 static int attach_node(struct builder *builder, const struct yaml_tree_node *node)
 {
     if (builder->depth == 0) {
@@ -137,7 +138,10 @@ static int register_anchor(struct builder *builder, const yaml_char_t *name,
     return 0;
 }
 
-/* A tag says that the text is one, as quotes do; "!!int" and its like change nothing. */
+/*
+ * An explicit tag makes a scalar a string, as quotes do, except for "!!int", "!!bool", "!!float"
+ * and "!!null".
+ */
 static bool is_plain(const yaml_event_t *event)
 {
     const char *tag = (const char *)event->data.scalar.tag;
@@ -196,7 +200,7 @@ static int open_level(struct builder *builder, enum yaml_tree_kind kind, const y
     return result;
 }
 
-/* All that is in it is whole by now. */
+/* Finishes a list or map. All of its children are complete at this point. */
 static int close_level(struct builder *builder)
 {
     struct yaml_tree_node *node = builder->levels[--builder->depth].node;
@@ -242,7 +246,7 @@ static int handle_event(struct builder *builder, const yaml_event_t *event)
     return 0;
 }
 
-/* The parser knows the place of a byte that is no character, but not its line. */
+/* For an invalid byte, libyaml reports the offset but not the line. */
 static unsigned line_of(const yaml_parser_t *parser, const char *bytes, size_t length_bytes)
 {
     unsigned line = 1;
@@ -254,7 +258,7 @@ static unsigned line_of(const yaml_parser_t *parser, const char *bytes, size_t l
     return line;
 }
 
-/* The parser's own sentence, never the text of the file, which may hold secrets. */
+/* Reports only libyaml's own message, never the file's content, which may contain secrets. */
 static int fail_syntax(struct builder *builder, const yaml_parser_t *parser)
 {
     return fail_at_line(builder, "is no YAML: %.*s%s", SHOWN_BYTES,
@@ -313,7 +317,7 @@ int yaml_tree_read_variable(const char *name, const char *value, struct arena *a
     return build(&builder, value, strlen(value), ret_root);
 }
 
-/* In a list of maps the first one counts most, so it comes last. */
+/* In a list of merged maps the first one takes precedence, so it is visited last. */
 static void visit_merged(const struct yaml_tree_node *from,
                          void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
 {

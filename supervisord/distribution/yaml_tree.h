@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * yaml_tree - a YAML document as a tree, with its aliases and merge keys.
+ * yaml_tree - parses a YAML document into a tree, with support for aliases and merge keys.
  *
- * Foreign bytes: a tree has a limited depth and a limited number of values, those that aliases
- * repeat included, so that whatever goes through one ends soon. Its memory is the arena's.
+ * The input is untrusted. The depth and the number of values are limited, including those repeated
+ * through aliases, so every traversal ends quickly. All memory belongs to the arena.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_YAML_TREE_H
 #define SUPERVISORD_DISTRIBUTION_YAML_TREE_H
@@ -29,23 +29,25 @@ struct yaml_tree_node {
     enum yaml_tree_kind kind;
     unsigned line;
     const char *variable; /* the environment variable that the node comes from; NULL: the file */
-    const char *text;     /* of a scalar; else "" */
-    bool is_plain;        /* a scalar without quotes: it may stand for a number, or for nothing */
-    const struct yaml_tree_item *first, *last; /* of a list or map */
-    unsigned depth;                            /* with what is in it; 0: not read to its end yet */
+    const char *text;     /* Value of a scalar; "" for other nodes. */
+    bool is_plain;        /* An unquoted scalar, which may denote a number or null. */
+    const struct yaml_tree_item *first, *last; /* Items of a list or map. */
+    unsigned depth; /* Height of this subtree; 0 while the node is still being parsed. */
     unsigned value_count;
 };
 
 struct yaml_tree_item {
-    const struct yaml_tree_node *name; /* of a map's; a scalar */
+    const struct yaml_tree_node *name; /* Key of a map item; always a scalar. */
     const struct yaml_tree_node *value;
     const struct yaml_tree_item *next, *previous;
-    bool is_merge; /* "<<": the pairs of the value, a map or a list of maps, belong here */
+    /* The key is "<<": the value, a map or a list of maps, is merged into this map. */
+    bool is_merge;
 };
 
 /*
- * The first document of these bytes, which need not end with NUL; `ret_root` is NULL if there is
- * none. Returns 0, -ENOMEM, or -EINVAL and a sentence with the line.
+ * Parses the first document in `bytes`, which need not be NUL-terminated. `ret_root` is NULL if
+ * there is no document. Returns 0, -ENOMEM, or -EINVAL with a message that includes the line
+ * number.
  */
 int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
                    const struct yaml_tree_node **ret_root, struct err *err);
@@ -54,11 +56,14 @@ int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
 int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
                             const struct yaml_tree_node **ret_root);
 
-/* Calls `take` for each pair of the map, merged ones in their place: of two alike the last counts. */
+/*
+ * Calls `visit` for each pair of the map, expanding merge keys in place. Of duplicate keys, the
+ * last one visited is the effective one.
+ */
 void yaml_tree_for_each(const struct yaml_tree_node *map,
                         void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner);
 
-/* The value of that name; NULL: `map` is no map, or has none. */
+/* Returns the value for the key `name`, or NULL if `map` is not a map or lacks the key. */
 const struct yaml_tree_node *yaml_tree_find(const struct yaml_tree_node *map, const char *name);
 
 #endif

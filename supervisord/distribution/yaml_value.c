@@ -8,7 +8,7 @@
 
 #define DIGITS "0123456789"
 
-#define NUMBER_BYTES 48 /* a longer text is no number that anybody means */
+#define NUMBER_BYTES 48 /* A longer scalar is not a plausible number. */
 
 static bool is_one_of(const char *text, const char *const *names)
 {
@@ -17,7 +17,7 @@ static bool is_one_of(const char *text, const char *const *names)
     return *names;
 }
 
-/* Returns 0 to 35, or 99 for what is no digit in any base. */
+/* Returns the digit's value from 0 to 35, or 99 if it is not a digit in any base. */
 static unsigned digit_of(char byte)
 {
     if (byte >= '0' && byte <= '9')
@@ -29,7 +29,7 @@ static unsigned digit_of(char byte)
     return 99;
 }
 
-/* "0x", "0o", "0b", or a bare 0 before other digits, which is octal. */
+/* Consumes a "0x", "0o" or "0b" prefix and returns the base. A bare leading 0 means octal. */
 static unsigned parse_base_prefix(const char **text)
 {
     const char letter = (char)((*text)[0] == '0' ? (*text)[1] | 0x20 : 0);
@@ -66,7 +66,10 @@ static int64_t saturate_to_int64(double number)
     return number > limit ? INT64_MAX : number < -limit ? INT64_MIN : (int64_t)number;
 }
 
-/* Digits with a point somewhere. Returns how many bytes that are, or 0 if there is no digit. */
+/*
+ * Parses digits with an optional decimal point. Returns the bytes consumed, or 0 if there is no
+ * digit.
+ */
 static size_t parse_decimal(const char *text, double *ret_number)
 {
     double number = 0, scale = 1;
@@ -87,7 +90,7 @@ static size_t parse_decimal(const char *text, double *ret_number)
     return digits > 0 ? i : 0;
 }
 
-/* [-+], digits with a point somewhere, and an exponent, which may be long and then makes nothing. */
+/* Parses a sign, a decimal number and an optional exponent. An exponent above 400 is capped. */
 static bool parse_float(const char *text, int64_t *ret_integer)
 {
     const bool is_negative = text[0] == '-';
@@ -111,7 +114,7 @@ static bool parse_float(const char *text, int64_t *ret_integer)
     return length > 0 && *text == '\0';
 }
 
-/* Underscores may stand between the digits. */
+/* Underscores between the digits are ignored. */
 static struct yaml_value parse_number(const char *text)
 {
     struct yaml_value value = {.kind = YAML_VALUE_STRING};
@@ -157,7 +160,7 @@ bool yaml_value_parse_bool(const char *text, bool *ret_value)
     return *ret_value || is_one_of(text, false_names);
 }
 
-/* The unit at `text` in nanoseconds, and its length; 0: none. */
+/* Returns the unit at `text` in nanoseconds, or 0 if it is unknown, and stores its length. */
 static double parse_unit(const char *text, size_t *ret_length)
 {
     static const struct {

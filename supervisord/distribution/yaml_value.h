@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * yaml_value - what a text stands for, as the registry's parser takes it.
+ * yaml_value - resolves the type and value of a YAML scalar as the registry's parser does.
  *
- * Pure. That is YAML 1.1: "yes", "on" and "y" are truth values, 010 is eight, and what is in quotes
- * is a text. Source: https://yaml.org/type/, and gopkg.in/yaml.v2, which registries are built with.
+ * Pure. The rules are those of YAML 1.1: "yes", "on" and "y" are booleans, 010 is eight, and
+ * anything in quotes is a string. Sources: https://yaml.org/type/, and gopkg.in/yaml.v2, which
+ * registries are built with.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_YAML_VALUE_H
 #define SUPERVISORD_DISTRIBUTION_YAML_VALUE_H
@@ -12,7 +13,7 @@
 #include <stdint.h>
 
 enum yaml_value_kind {
-    YAML_VALUE_NULL, /* null, ~, or no text at all */
+    YAML_VALUE_NULL, /* null, ~, or an empty scalar. */
     YAML_VALUE_BOOL,
     YAML_VALUE_INTEGER,
     YAML_VALUE_FLOAT,
@@ -22,16 +23,22 @@ enum yaml_value_kind {
 struct yaml_value {
     enum yaml_value_kind kind;
     bool boolean;
-    int64_t integer; /* of a fraction without what is behind the point */
+    int64_t integer; /* A float is truncated to its integer part. */
 };
 
-/* `is_plain`: it is not in quotes. */
+/* `is_plain` is true if the scalar is not quoted. */
 struct yaml_value yaml_value_read(const char *text, bool is_plain);
 
-/* "30s", "1h2m", "1.5h", "-3us", "0", as Go's time.ParseDuration(); false: it is none. */
+/*
+ * Parses "30s", "1h2m", "1.5h", "-3us" or "0" like Go's time.ParseDuration(). Returns false if it
+ * is invalid.
+ */
 bool yaml_value_parse_duration(const char *text, int64_t *ret_ns);
 
-/* "true", "T", "1", "false", "f", "0" and so on, as Go's strconv.ParseBool(); false: it is none. */
+/*
+ * Parses "true", "T", "1", "false", "f", "0" and so on like Go's strconv.ParseBool(). Returns false
+ * if it is invalid.
+ */
 bool yaml_value_parse_bool(const char *text, bool *ret_value);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * allowed - whether root's local policy allows what a configuration would have the launcher run.
+ * allowlist - checks that root's local policy allows the programs that a configuration makes the
+ * launcher run.
  *
- * The policy is written at the start and by `systemctl reload reghad`, by root. A reload that
- * reghad begins by itself cannot change it. So a configuration is refused whose programs the
- * launcher would refuse to start: a new registry that cannot be started would make the address
- * move.
+ * Root writes the policy at startup and on `systemctl reload reghad`. A reload that reghad starts
+ * by itself cannot change it. A configuration with programs that the launcher would refuse is
+ * therefore rejected, because a new registry that cannot be started would cause a failover.
  */
 #ifndef SUPERVISORD_SETTINGS_ALLOWLIST_H
 #define SUPERVISORD_SETTINGS_ALLOWLIST_H
@@ -15,8 +15,9 @@
 #include "supervisord/settings/settings.h"
 
 /*
- * Says on `out` what is not allowed by the file `path`, and how to allow it. Where that cannot be
- * read the launcher refuses everything and says so: a reload makes no difference.
+ * Returns false and writes to `out` what the policy file `path` does not allow, and how to allow
+ * it. Returns true if the file is unreadable: the launcher then refuses and logs everything, so the
+ * reload makes no difference.
  */
 bool allowlist_check(const struct settings *settings, const char *path, FILE *out);
 

@@ -46,7 +46,7 @@ static void write_list(const struct dump *dump, const struct key *key, const voi
     fputs(count > 0 ? " )" : ")", dump->out);
 }
 
-/* A key that is not set has no value; its rule is noted instead. */
+/* For a key that is not set, writes a comment with the description of its default. */
 static void write_value(const struct dump *dump, const struct key *key, const void *base)
 {
     const void *field = (const char *)base + key->offset;
@@ -60,7 +60,7 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
                 key->default_rule ? key->default_rule : "unknown here");
         return;
     }
-    /* A hidden value is a comment: read again, it would be a wrong one. */
+    /* A masked secret is commented out, because the mask would be read back as a wrong value. */
     fprintf(dump->out, "%s%s = ", key->secret ? "# " : "", key->name);
     if (key->arity == KEY_ARITY_ONE)
         key_write_value(key, field, dump->out);
@@ -72,7 +72,10 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
 
 static void write_group(struct dump *dump, const struct key *keys, const void *base);
 
-/* Derived variables are in the environment, which is no key; a secret is not shown. */
+/*
+ * Derived environment variables belong to no key, so they are listed as comments. The secret is not
+ * shown.
+ */
 static void write_derived(struct dump *dump, const struct settings_registry *registry)
 {
     if (registry->secret_derived) {

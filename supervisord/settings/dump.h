@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * dump - the whole effective configuration as a file that reads back to the same settings.
+ * dump - writes the effective configuration as a file that parses back to the same settings.
  *
- * Each value with its origin as a comment. No secret is ever printed.
+ * Each value has its origin as a comment. Secrets are never printed.
  */
 #ifndef SUPERVISORD_DUMP_H
 #define SUPERVISORD_DUMP_H

@@ -21,7 +21,7 @@ static struct facts_entry *find_entry(struct facts *facts, const char *path)
     return NULL;
 }
 
-/* Finds or makes it. NULL: no room. */
+/* Finds or creates the entry for `path`. Returns NULL if the table is full. */
 static struct facts_entry *get_or_add_entry(struct facts *facts, const char *path)
 {
     struct facts_entry *entry = find_entry(facts, path);
@@ -32,8 +32,8 @@ static struct facts_entry *get_or_add_entry(struct facts *facts, const char *pat
 }
 
 /*
- * If a registry's file cannot be read now, that is no mistake in regha.conf: the last facts count,
- * or those of the bundle in force.
+ * A registry file that is currently unreadable is not an error in regha.conf. The last known facts
+ * are used, or those of the active bundle.
  */
 static int find_cached_facts(void *owner, const struct registry_params *params,
                              const struct registry_facts **ret_facts)
@@ -62,14 +62,14 @@ int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FIL
     host_ops = host_settings(host);
     host_ops.find_facts = find_cached_facts;
     host_ops.facts_error = NULL;
-    host_ops.check_file_as_user = NULL; /* the launcher does, each ten seconds */
-    host_ops.has_driver = NULL;         /* the registry says it at its start */
+    host_ops.check_file_as_user = NULL; /* The launcher checks the files every ten seconds. */
+    host_ops.has_driver = NULL;         /* The registry reports a missing driver when it starts. */
     r = settings_read(path, &host_ops, errors, warnings, ret_settings);
     host_free(host);
     return r;
 }
 
-/* The bytes of a configuration: all bytes count when it is compared. */
+/* A parsed configuration. It is compared with memcmp(), so padding must be zeroed. */
 struct parsed {
     struct registry_facts facts;
     struct registry_storage storage;
@@ -121,7 +121,8 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
 }
 
 /*
- * The launcher has sealed the file; its size is compared with the one that the message announces.
+ * The launcher has sealed the memfd. Its size is checked against the length announced in the
+ * message.
  */
 static int parse_memfd(int fd, size_t length_bytes, struct parsed *ret_parsed, struct err *err)
 {
@@ -147,7 +148,8 @@ static void merge_facts(struct facts_entry *entry)
     entry->merged.has_secret = entry->facts.has_secret;
     entry->merged.files_bytes = entry->facts.files_bytes;
     memcpy(entry->merged.files, entry->facts.files, sizeof(entry->merged.files));
-    entry->merged.redirect = entry->facts.redirect; /* which decides on the environment */
+    /* These determine the registry's environment. */
+    entry->merged.redirect = entry->facts.redirect;
     entry->merged.redirect_is_explicit = entry->facts.redirect_is_explicit;
     entry->merged.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
 }
@@ -160,7 +162,8 @@ int facts_update(struct facts *facts, const char *path, int fd, size_t length_by
 
     if (!entry)
         return err_set(err, ENOSPC, "more than %d configurations of registries", FACTS_MAX);
-    memset(&parsed, 0, sizeof(parsed)); /* compared as a whole, padding too */
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(&parsed, 0, sizeof(parsed));
     const int r = parse_memfd(fd, length_bytes, &parsed, err);
     if (r < 0) {
         snprintf(entry->error, sizeof(entry->error), "%.191s", err->text);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * facts - what the registries' own configurations say, as the launcher captured them.
+ * facts - caches what is known from each registry's own configuration, as captured by the launcher.
  *
- * reghad may not read those files: they hold the store's keys. A child of the launcher reads
- * them as the registry's user and hands over a bundle in a sealed memory file; here its
- * configuration is parsed and the facts are kept.
+ * reghad may not read those files, because they contain the storage keys. A child of the launcher
+ * reads them as the registry's user and passes a bundle in a sealed memfd. This module parses the
+ * configuration in that bundle and keeps the result, the "facts".
  */
 #ifndef SUPERVISORD_SETTINGS_FACTS_H
 #define SUPERVISORD_SETTINGS_FACTS_H
@@ -16,29 +16,35 @@
 #define FACTS_MAX 16
 
 struct facts_entry {
-    char path[REGISTRY_PATH_BYTES]; /* "": free */
+    /* Path of the registry's configuration; "" if the entry is unused. */
+    char path[REGISTRY_PATH_BYTES];
     bool is_captured;
     struct registry_facts facts;
     bool has_running;
     char running_digest[DIGEST_TEXT_BYTES];
-    struct registry_facts running;   /* of the bundle in force, which these files may not be */
-    struct registry_facts merged;    /* as the settings are completed with */
+    /* Facts of the active bundle, which may differ from this node's files. */
+    struct registry_facts running;
+    /* `running` merged with `facts`; used to complete the settings. */
+    struct registry_facts merged;
     struct s3_config s3, running_s3; /* contain secrets */
-    char error[192]; /* why the newest capture could not be understood; "": it could */
+    char error[192];                 /* Why the latest capture could not be parsed, or "". */
 };
 
 struct facts {
     struct facts_entry entries[FACTS_MAX];
 };
 
-/* settings_read() of this host, with the facts from here; all zero knows none. */
+/*
+ * Calls settings_read() for this host with the cached facts. A zeroed `facts` is a valid empty
+ * cache.
+ */
 int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FILE *warnings,
                         struct settings **ret_settings);
 
 /*
- * Take in the captured bundle of the configuration `path`, `length_bytes` in the memory file `fd`
- * (stays the caller's). Returns 1 if the facts changed, 0 if not, or a negative errno with facts as
- * before.
+ * Updates the facts for `path` from a captured bundle of `length_bytes` in the memfd `fd`, which
+ * the caller keeps. Returns 1 if the facts changed, 0 if not, or a negative errno with the facts
+ * unchanged.
  */
 int facts_update(struct facts *facts, const char *path, int fd, size_t length_bytes,
                  struct err *err);
@@ -55,10 +61,10 @@ bool facts_set_running(struct facts *facts, const char *path, const char *digest
 /* The S3 settings with their secrets, from the active bundle if there is one. 0, or -ENOENT. */
 int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);
 
-/* Forget what was captured from elsewhere than where the registries of `settings` are. */
+/* Drops the entries that no registry in `settings` refers to. */
 void facts_prune(struct facts *facts, const struct settings *settings);
 
-/* NULL if nothing was captured from there yet. */
+/* Returns NULL if nothing has been captured for `path` yet. */
 const struct facts_entry *facts_find(const struct facts *facts, const char *path);
 
 #endif

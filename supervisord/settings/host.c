@@ -24,8 +24,8 @@
 #define KEY_FILE_BYTES_MAX 256
 
 /*
- * Mode bits with which a file is no secret. A credential of systemd may have an access list for the
- * service's user, and the list's mask then stands where the group's bits are.
+ * Mode bits that a secret file must not have. A systemd credential may have an ACL for the
+ * service's user, and the ACL's mask then appears in the group bits.
  */
 #define FORBIDDEN_FILE_MODE       (S_IRWXG | S_IRWXO)
 #define FORBIDDEN_CREDENTIAL_MODE (S_IWGRP | S_IRWXO)
@@ -100,7 +100,10 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
         snprintf(ret_name, IFNAMSIZ, "%s", name);
         return 0;
     }
-    /* An alternative name, as ip-link(8) has them: the kernel finds it, and lists it nowhere. */
+    /*
+     * Try an alternative name (see ip-link(8)), which the kernel resolves but getifaddrs() does not
+     * list.
+     */
     if (!if_indextoname(if_nametoindex(name), primary_name))
         return -ENODEV;
     memcpy(ret_name, primary_name, IFNAMSIZ);
@@ -217,7 +220,8 @@ static int decode_key(const struct file *file, mode_t forbidden_mode, uint8_t ke
     const char *end;
     size_t decoded_bytes;
 
-    if (strcmp(file->bytes, "none") == 0) /* by SetCredential= of etc/systemd/regha-credentials */
+    /* The placeholder from SetCredential= in etc/systemd/regha-credentials. */
+    if (strcmp(file->bytes, "none") == 0)
         return -ENOENT;
     if (file->stat.st_mode & forbidden_mode)
         return -EPERM;
@@ -307,7 +311,7 @@ static bool has_permission(const struct stat *status, const struct passwd *user,
     if (status->st_uid == user->pw_uid)
         return status->st_mode & permission << 6;
     if (getgrouplist(user->pw_name, user->pw_gid, groups, &count) < 0)
-        count = 0; /* in more than 64: the mode for others counts */
+        count = 0; /* More than 64 groups: fall back to the permissions for others. */
     for (int i = 0; i < count; i++)
         if (groups[i] == status->st_gid)
             return status->st_mode & permission << 3;
@@ -322,7 +326,7 @@ static bool may_run(void *owner, const char *name, const char *path)
 
     (void)owner;
     if (!user || user->pw_uid == 0 || strlen(path) >= sizeof(dir))
-        return true; /* another sentence tells of such a user */
+        return true; /* A missing or root user is reported elsewhere. */
     for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {
         snprintf(dir, sizeof(dir), "%.*s", (int)(slash - path + 1), path);
         if (stat(dir, &status) < 0 || !has_permission(&status, user, S_IXOTH))
@@ -349,7 +353,7 @@ static int find_sysctl(void *owner, const char *name)
         return -errno;
     if (fscanf(in, "%d", &value) != 1)
         value = -EINVAL;
-    (void)fclose(in); /* only read */
+    (void)fclose(in); /* Read-only stream: a close error loses nothing. */
     return value;
 }
 
@@ -365,7 +369,10 @@ static int find_file(void *owner, const char *path, struct err *err)
     return access(path, R_OK) == 0 ? 0 : err_errno(err, "%s cannot be read", path);
 }
 
-/* Printable, so that it can be compared with what other configurations say. */
+/*
+ * Only printable ASCII is allowed, so that the password can be compared with those in other
+ * configurations.
+ */
 static bool is_password(const char *text, size_t length)
 {
     for (size_t i = 0; i < length; i++)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * host - the settings_host of this machine: its addresses, users, programs and files.
+ * host - implements struct settings_host for this machine: its addresses, users, programs and
+ * files.
  *
- * A snapshot of the addresses is taken when it is made; make a new one for each reading. Reads
- * what its user may read, and no more: the registry's own configuration comes from the launcher
- * where its facts are given from outside.
+ * The addresses are a snapshot taken at creation, so create a new host for each configuration load.
+ * It reads only what the current user may read. A caller that gets the registries' configurations
+ * from the launcher supplies those facts itself.
  */
 #ifndef SUPERVISORD_HOST_H
 #define SUPERVISORD_HOST_H
@@ -17,16 +18,19 @@
 struct host;
 
 int host_new(struct host **ret_host, struct err *err);
-void host_free(struct host *host); /* NULL is fine */
+void host_free(struct host *host); /* Accepts NULL. */
 
 /*
- * Answers from this host, facts included: the registry's file is read when it is asked for. A
- * caller that has them from elsewhere puts in its own find_facts and facts_error; these get the
- * host as their owner, and find the caller's data at host_owner().
+ * Returns the callbacks for this host. Its find_facts reads a registry's file on demand. A caller
+ * may replace find_facts and facts_error; the replacements receive the host as `owner` and get the
+ * caller's data from host_owner().
  */
 struct settings_host host_settings(struct host *host);
 
-/* A find_facts that knows nothing: for what does not depend on the registries' configurations. */
+/*
+ * A find_facts that always returns -EAGAIN, for uses that do not depend on the registries'
+ * configurations.
+ */
 int host_no_facts(void *owner, const struct registry_params *params,
                   const struct registry_facts **ret_facts);
 
@@ -40,14 +44,14 @@ int host_resolve_registry(const struct registry_params *params, const char *yaml
                           struct registry_facts *ret_facts, struct registry_storage *ret_storage,
                           struct err *err);
 
-/* Data of the caller's, for its own find_facts. */
+/* Stores user data for the caller's own find_facts. */
 void host_set_owner(struct host *host, void *owner);
 void *host_owner(const struct host *host);
 
 /*
- * The key in the file at `path`: 64 hexadecimal digits, which only its owner may read. If
- * systemd has handed over a credential of the file's name, that one counts. -ENOENT, -EACCES,
- * -EPERM: wrong mode, -EINVAL: wrong content.
+ * Reads the key in the file `path`: 64 hexadecimal digits, readable only by the owner. A systemd
+ * credential with the file's name takes precedence. Returns 0, -ENOENT, -EACCES, -EPERM for a wrong
+ * mode, or -EINVAL for wrong content.
  */
 int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES]);
 

@@ -22,7 +22,7 @@ struct reply {
 struct check_request {
     const struct passwd *user;
     const char *path;
-    int reply_fd; /* where the answer goes */
+    int reply_fd; /* Pipe to which the child writes its reply. */
 };
 
 static int check_request(void *argument)
@@ -41,7 +41,7 @@ static int check_request(void *argument)
     if (expiry_s != 0)
         reply.remaining_s = expiry_s - (int64_t)time(NULL);
     return write(request->reply_fd, &reply, sizeof(reply)) !=
-           sizeof(reply); /* the child ends, and frees */
+           sizeof(reply); /* The child exits now, which frees the file's buffer. */
 }
 
 int host_file_check_as_user(const char *user, const char *path, int64_t *ret_remaining_s)

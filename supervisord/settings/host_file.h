@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * host_look - a file as another user finds it.
+ * host_file - checks whether another user can read a file.
  *
- * Root alone can look so: a child becomes that user and reads. It waits for that child, which the
- * daemon must not do, and never needs to.
+ * Only root can do this: a child process switches to that user and reads the file. The call blocks
+ * until the child exits, so the daemon must not use it, and never needs to.
  */
 #ifndef SUPERVISORD_SETTINGS_HOST_FILE_H
 #define SUPERVISORD_SETTINGS_HOST_FILE_H
@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 /*
- * 0, or why the user cannot read the file: -ENOENT, -EACCES, -EISDIR; -ENOSYS: nobody can tell
- * here. `ret_left_s` is how long a certificate is still valid, below 0 if it is not; for others it
- * is INT64_MAX.
+ * Returns 0 if `user` can read the file, a negative errno such as -ENOENT, -EACCES or -EISDIR if
+ * not, or -ENOSYS if the check is not possible. For a certificate, `ret_remaining_s` is its
+ * remaining validity, negative if it has expired; for other files it is INT64_MAX.
  */
 int host_file_check_as_user(const char *user, const char *path, int64_t *ret_remaining_s);
 

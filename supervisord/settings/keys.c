@@ -144,7 +144,7 @@ const struct key settings_keys_probe[] = {
 
 /* Keys of a registry. */
 
-#define PROBE_SUFFIX_LENGTH 5 /* -read, of the name of a registry's probe */
+#define PROBE_SUFFIX_LENGTH 5 /* Length of "-read", which is appended to name a registry's probe. */
 #define COMMAND_MAX         32
 #define FILES_MAX           32
 #define ENVIRONMENT_MAX     32
@@ -232,7 +232,10 @@ static const struct key settings_keys_registry[] = {
      KEY_GROUP_FORM(file_keys, "local_files"),
      KEY_DEFAULT_RULE("those named in its own configuration"),
      KEY_HELP("files that must be the same on every node")},
-    /* Empty, for an inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic. */
+    /*
+     * The environment is empty by default, because an inherited AWS_CA_BUNDLE makes docker-registry
+     * 2.8.2 panic.
+     */
     {"environment", KEY_PACKED(KEY_KIND_TEXT, settings_registry, environment, environment_bytes),
      KEY_COUNT(0, ENVIRONMENT_MAX), KEY_RANGE(2, REGISTRY_LIST_BYTES - 1), KEY_DEFAULT_RULE("none"),
      KEY_HELP("NAME=value that it finds in its environment, which is empty otherwise")},
@@ -284,11 +287,12 @@ static const struct key settings_keys_registry[] = {
 
 /* All other keys. */
 
-#define PROBES_SPARE    (11 * SETTINGS_REGISTRIES_MAX + 1) /* and the gateway's */
+/* Derived probes: up to 11 per registry, and one for the gateway. */
+#define PROBES_SPARE    (11 * SETTINGS_REGISTRIES_MAX + 1)
 #define DRIVES_MAX      1024
 #define SOCKET_PATH_MAX (sizeof(((struct sockaddr_un *)0)->sun_path) - 1)
 
-/* key_files is a list of two, one behind the other. */
+/* key_files is parsed as an array of two, so both members must be adjacent. */
 _Static_assert(offsetof(struct settings_cluster, old_key_file) ==
                    offsetof(struct settings_cluster, key_file) + SETTINGS_PATH_BYTES,
                "the old key file must lie behind the key file");
@@ -449,14 +453,15 @@ static const char *const on_store_names[] = {
     [ROLE_ON_STORE_STOP] = "stop",
 };
 
-/* Where reads fail, too, there is nothing to be read-only for. */
+/* There is no "readonly" here, because it is pointless if reads fail too. */
 static const char *const on_down_names[] = {
     [SETTINGS_ON_DOWN_KEEP] = "keep",
     [SETTINGS_ON_DOWN_STOP] = "stop",
 };
 
 /*
- * No majority is asked: many may write to a shared store, so both sides of a partition may serve.
+ * There is no quorum option: shared storage allows several writers, so both sides of a partition
+ * may serve.
  */
 static const char *const on_isolated_names[] = {
     [ROLE_ON_ISOLATED_HOLD_IF_GATEWAY] = "hold-if-gateway",
@@ -514,8 +519,8 @@ static const struct key breaker_keys[] = {
      KEY_DEFAULT("1"),
      KEY_HELP("how many peers may be cut off or lost at a time; 0: none is ever cut off")},
     /*
-     * MinIO's read quorum counts drives: 12 of the 16 of four nodes. With two of these nodes cut
-     * off every GET ends in 503.
+     * MinIO's read quorum counts drives: 12 of the 16 drives of four nodes. With two of these nodes
+     * cut off, every GET fails with 503.
      */
     {"drives_per_node", KEY_INT(settings_breaker, drives_per_node), KEY_RANGE(1, DRIVES_MAX),
      KEY_DEFAULT_RULE("not known"),

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_keys - the tables of all keys of the configuration; everything else follows from them.
+ * keys - the tables of all configuration keys, which drive parsing, defaults, the dump and the
+ * manual.
  */
 #ifndef SUPERVISORD_SETTINGS_KEYS_H
 #define SUPERVISORD_SETTINGS_KEYS_H
 
 #include "supervisord/settings/syntax/key.h"
 
-/* Each is ended by a key without name: of struct settings, and of its lists of larger structs. */
+/* Returns the table for struct settings. Every table ends with a key whose name is NULL. */
 const struct key *settings_keys_root(void);
-extern const struct key settings_keys_probe[]; /* of struct probe_params */
+extern const struct key settings_keys_probe[]; /* Table for struct probe_params. */
 
 #endif

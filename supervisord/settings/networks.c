@@ -14,8 +14,8 @@
 
 struct local_address {
     char interface[IFNAMSIZ];
-    struct address address; /* with the length of its prefix */
-    bool is_virtual;        /* regha put it there */
+    struct address address; /* Includes the prefix length. */
+    bool is_virtual;        /* A virtual address that regha added. */
 };
 
 struct networks {
@@ -46,7 +46,7 @@ static bool address_from_sockaddr(const struct sockaddr *from, struct address *r
     return true;
 }
 
-/* "rg4-51-2": the macvlan of a virtual router. */
+/* Matches the name of a virtual router's macvlan, such as "rg4-51-2". */
 static bool is_our_device(const char *name)
 {
     unsigned family, vrid, parent;
@@ -54,7 +54,7 @@ static bool is_our_device(const char *name)
     return sscanf(name, KERNEL_DEVICE_NAME, &family, &vrid, &parent) == 3;
 }
 
-/* "eth0:1" is a label of an address on eth0. */
+/* Strips an address label: "eth0:1" becomes "eth0". */
 static void copy_interface_name(const char *name, char interface[IFNAMSIZ])
 {
     memset(interface, 0, IFNAMSIZ);
@@ -66,7 +66,8 @@ static void add_local_address(struct networks *networks, const struct ifaddrs *e
     struct local_address local_address;
     struct address mask;
 
-    memset(&local_address, 0, sizeof(local_address)); /* it is hashed as bytes */
+    /* Zero the padding too, because the struct is hashed as bytes. */
+    memset(&local_address, 0, sizeof(local_address));
     if (!address_from_sockaddr(entry->ifa_addr, &local_address.address))
         return;
     local_address.is_virtual = is_our_device(entry->ifa_name);
@@ -152,7 +153,7 @@ int networks_find_prefix(const struct networks *networks, const struct address *
 
     for (size_t i = 0; i < networks->address_count; i++) {
         const struct local_address *local_address = &networks->addresses[i];
-        /* A /32 is no network. */
+        /* A host prefix (/32 or /128) is not a network. */
         if (local_address->is_virtual ||
             local_address->address.prefix_bits ==
                 address_bytes(&local_address->address) * BITS_PER_BYTE ||
@@ -167,7 +168,7 @@ int networks_find_prefix(const struct networks *networks, const struct address *
 
 bool networks_has_interface(const struct networks *networks, const char *name)
 {
-    /* getifaddrs(3) lists an interface without an IP address, too: by its link, AF_PACKET. */
+    /* getifaddrs(3) also lists interfaces without an IP address, through their AF_PACKET entry. */
     for (const struct ifaddrs *entry = networks->list; entry; entry = entry->ifa_next)
         if (strcmp(entry->ifa_name, name) == 0)
             return true;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * networks - this host's interfaces and addresses, and in which network an address belongs.
+ * networks - this host's interfaces and addresses, and the network that an address belongs to.
  *
- * Addresses that regha put on the host are no fact about it: a node that holds one would else find that
- * it belongs where it happens to be. So virtual addresses, and macvlans that carry some, are no networks.
- * A snapshot; make another one when regha-net tells of a change.
+ * Virtual addresses and the macvlans that carry them are not treated as networks. Otherwise a node
+ * that has a virtual address would conclude that the address belongs on whatever interface it is
+ * on. The data is a snapshot; create a new one when regha-net reports a change.
  */
 #ifndef SUPERVISORD_NETWORKS_H
 #define SUPERVISORD_NETWORKS_H
@@ -18,12 +18,15 @@
 struct networks;
 
 int networks_new(struct networks **ret_networks, struct err *err);
-void networks_free(struct networks *networks); /* NULL is fine */
+void networks_free(struct networks *networks); /* Accepts NULL. */
 
-/* From now on no network is found by an address of these virtual routers. 0 or -ENOMEM. */
+/* Excludes the addresses of these virtual routers from network lookups. Returns 0 or -ENOMEM. */
 int networks_exclude_vips(struct networks *networks, const struct settings *settings);
 
-/* On which interface it is; of several networks that hold it the smallest. 0 or -ENOENT. */
+/*
+ * Find the interface that has the address itself, or the longest prefix that contains it. Return 0
+ * or -ENOENT.
+ */
 int networks_find_address(const struct networks *networks, const struct address *address,
                           char interface[IFNAMSIZ]);
 int networks_find_prefix(const struct networks *networks, const struct address *address,
@@ -32,8 +35,8 @@ int networks_find_prefix(const struct networks *networks, const struct address *
 bool networks_has_interface(const struct networks *networks, const char *name);
 
 /*
- * Another number if another interface has an address, or one has another address; never 0. Link-local
- * ones do not count: each container brings one.
+ * Returns a non-zero hash that changes when the addresses or their interfaces change. Link-local
+ * addresses are ignored, because every container adds one.
  */
 uint32_t networks_hash(const struct networks *networks);
 

@@ -14,7 +14,7 @@
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/settings/syntax/parse.h"
 
-/* One reading of one file. */
+/* State while one configuration file is loaded. */
 struct loader {
     const char *path;
     const struct settings_host *host;
@@ -94,7 +94,10 @@ int settings_read(const char *path, const struct settings_host *host, FILE *erro
     return 0;
 }
 
-/* "PATH:LINE: ..." as "line LINE: ...", for the path says nothing; "PATH: ..." is of no line. */
+/*
+ * Rewrites "PATH:LINE: ..." as "line LINE: ...", and strips "PATH: ", because the path of the memfd
+ * is meaningless.
+ */
 static void write_errors(char *text, const char *path, FILE *out)
 {
     const size_t path_length = strlen(path);
@@ -121,17 +124,18 @@ void settings_validate_text(const char *text, const struct settings_host *host, 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (!collected || !file || fputs(text, file) < 0 || fflush(file) != 0)
         fputs("cannot be checked: no memory\n", out);
+    /* Errors are written to `collected`. */
     else
-        (void)settings_read(path, host, collected, NULL, &settings); /* it has said why not */
+        (void)settings_read(path, host, collected, NULL, &settings);
     settings_free(settings);
     if (file)
-        (void)fclose(file); /* it has been read */
+        (void)fclose(file); /* The memfd has already been read, so a close error does not matter. */
     if (collected && fclose(collected) == 0)
         write_errors(errors, path, out);
     free(errors);
 }
 
-/* The derived secrets are not left behind in freed memory. */
+/* Wipes the secrets first, so that they do not remain in freed memory. */
 void settings_free(struct settings *settings)
 {
     if (!settings)
@@ -158,7 +162,8 @@ void settings_describe(FILE *out)
 }
 
 /*
- * The launcher's policy on its way. Two lists may name one program, and a policy names none twice.
+ * The launcher's policy while it is built. Two lists may name the same program, but the policy must
+ * not repeat it.
  */
 struct policy {
     const char *user;
@@ -220,7 +225,7 @@ static void write_registry_port(const struct settings *settings,
     char text[ADDRESS_TEXT_BYTES];
     struct registry_endpoint endpoint;
 
-    /* Clients do not come to a loopback address. */
+    /* Skip a loopback address, which clients cannot reach. */
     if (!colon || (registry_endpoint_parse(registry->params.listen, &endpoint) &&
                    strcmp(endpoint.host, "0.0.0.0") != 0 && strcmp(endpoint.host, "::") != 0 &&
                    registry_endpoint_is_loopback(endpoint.host)))

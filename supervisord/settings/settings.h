@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings - the configuration as checked, typed values: what this node does.
+ * settings - the validated configuration of this node, as typed values.
  *
- * settings_read() makes them of a file: settings_text joins the files, settings_parse fills the
- * structs by the tables of settings_keys, derive completes them, settings_check and settings_judge
- * find what is wrong. A struct settings has been checked, and never changes: a reload makes another
- * one. All its memory is in one arena, and is freed by settings_free(). The name is not config, for
- * config_* is libconfig's.
+ * settings_read() builds the settings from a file in these stages:
+ *
+ * - syntax/text joins the file and its includes.
+ * - syntax/parse fills the structs, driven by the key tables.
+ * - derive/ fills in omitted values.
+ * - check/ finds and reports errors.
+ *
+ * A struct settings is always valid and never changes; a reload creates a new one. All of its
+ * memory is in one arena, which settings_free() releases. The module is not called "config" because
+ * libconfig owns the config_ prefix.
  */
 #ifndef SUPERVISORD_SETTINGS_H
 #define SUPERVISORD_SETTINGS_H
@@ -14,28 +19,35 @@
 #include "supervisord/settings/model/model.h"
 
 /*
- * Read the file at `path`, judge it, and complete it with defaults and what is derived. Returns 0,
- * or -EINVAL once every mistake is written to `mistakes`, a line each: where, what it is, what it
- * must be. A syntax error comes alone. `warnings` gets what is allowed but unwise. No memory is
- * kept on failure.
+ * Reads and validates the file at `path`, and completes it with defaults and derived values.
+ * Returns 0, or -EINVAL after writing all errors to `errors`, one per line with the location, the
+ * value and what it must be. A syntax error is reported alone. `warnings` receives what is allowed
+ * but unwise. Nothing stays allocated on failure.
  */
 int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
                   struct settings **ret_settings);
-void settings_free(struct settings *settings); /* NULL is fine */
+void settings_free(struct settings *settings); /* Accepts NULL. */
 
-/* The mistakes in a configuration that is in no file yet: "line N: KEY: SENTENCE", a line each. */
+/* Validates a configuration given as a string, and writes each error as "line N: KEY: MESSAGE". */
 void settings_validate_text(const char *text, const struct settings_host *host, FILE *out);
 
-/* The whole effective configuration as a configuration file, each value with its origin. */
+/* Writes the effective configuration as a configuration file, with the origin of each value. */
 void settings_dump(const struct settings *settings, FILE *out);
 
-/* Write every key: what it is for, what it may be, its default. The manual's table. */
+/*
+ * Writes every key with its purpose, allowed values and default. This is the table in the manual.
+ */
 void settings_describe(FILE *out);
 
-/* The local policy of REGISTRY_POLICY_PATH: "NAME USER BINARY", a line each. */
+/*
+ * Writes the launcher's local policy for REGISTRY_ALLOWLIST_PATH, as lines of "NAME USER BINARY".
+ */
 void settings_write_policy(const struct settings *settings, FILE *out);
 
-/* The ports to open between the nodes and towards the scraper, a line each. */
+/*
+ * Writes the ports that a firewall must open between the nodes and for the metrics scraper, one per
+ * line.
+ */
 void settings_write_ports(const struct settings *settings, FILE *out);
 
 #endif

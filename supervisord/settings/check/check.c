@@ -23,8 +23,8 @@ static bool shares_family(const struct vrrp_params *a, const struct vrrp_params 
 }
 
 /*
- * A VRID is unique in its network and family (RFC 9568 section 1.2). On a host that is no node, or
- * not yet, the networks of the virtual routers are not known.
+ * A VRID must be unique per network and address family (RFC 9568 section 1.2). On a host that is
+ * not (yet) a node, the routers' networks are unknown and the check is skipped.
  */
 static void check_vrid(struct settings_check *check, size_t router_index)
 {
@@ -77,7 +77,7 @@ static void check_priorities(struct settings_check *check, const struct settings
     }
 }
 
-/* Another node's priority for this virtual router that is the same; NULL: there is none. */
+/* Returns another node's equal priority for this virtual router, or NULL. */
 static const int *find_equal_priority(const struct settings *settings,
                                       const struct settings_router *router,
                                       const struct settings_priority *entry)
@@ -95,8 +95,8 @@ static const int *find_equal_priority(const struct settings *settings,
 }
 
 /*
- * With equal priorities the greater address wins, which is hardly ever meant. One warning is
- * enough.
+ * With equal priorities the higher address wins, which is rarely intended. One warning per router
+ * is enough.
  */
 static void warn_equal_priorities(struct settings_check *check,
                                   const struct settings_router *router)
@@ -133,7 +133,10 @@ static void check_version(struct settings_check *check, const struct vrrp_params
                                    &params->advert_interval_ns, NULL);
 }
 
-/* A link-local address comes first; where there is none it is derived, and needs room. */
+/*
+ * The first IPv6 address must be link-local. If none is configured, one is derived and needs a free
+ * slot.
+ */
 static void check_link_local(struct settings_check *check, const struct vrrp_params *params)
 {
     const struct address *first = first_ipv6(params);
@@ -189,7 +192,7 @@ static bool is_required_earlier(const struct settings_router *router, size_t end
     return false;
 }
 
-/* How many probes routers[at] requires that no router of the group before it does. */
+/* Counts the probes that this router requires and that no earlier router of the group does. */
 static size_t count_new_requires(const struct settings *settings, size_t router_index,
                                  const char *group)
 {
@@ -222,7 +225,7 @@ static void check_group_requires(struct settings_check *check, const struct vrrp
         settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
 }
 
-/* One election has one interval. */
+/* The routers of a group share one election, so they must have the same advert interval. */
 static void check_group(struct settings_check *check, const struct vrrp_params *params)
 {
     const struct vrrp_params *first =
@@ -236,7 +239,7 @@ static void check_group(struct settings_check *check, const struct vrrp_params *
         settings_check_add_finding(check, SETTINGS_FAULT_GROUP, &params->advert_interval_ns, NULL);
 }
 
-/* Whether the same has been said of the nodes for a virtual router before this one. */
+/* Returns true if the nodes were already reported for an earlier virtual router. */
 static bool was_reported_earlier(const struct settings *settings, const struct vrrp_params *params,
                                  uint8_t family)
 {
@@ -247,7 +250,10 @@ static bool was_reported_earlier(const struct settings *settings, const struct v
     return false;
 }
 
-/* Adverts cannot be sent to an unknown address, nor can a node's be told from a stranger's. */
+/*
+ * Every node needs an address of this family. Otherwise unicast adverts cannot be sent to it, and
+ * its adverts cannot be distinguished from those of an unknown sender.
+ */
 static void check_nodes_have_family(struct settings_check *check, const struct vrrp_params *params,
                                     uint8_t family)
 {
@@ -303,7 +309,10 @@ static void settings_check_vrrp_node(struct settings_check *check, const struct 
 
 /* Checks of names, references and limits. */
 
-/* Names of structs in an array, `step` bytes apart; the ones before `at` are compared. */
+/*
+ * Reports the name at `position` if an earlier array element has it too. The names are `stride`
+ * bytes apart.
+ */
 static void check_unique_name(struct settings_check *check, const char *names, size_t stride,
                               size_t position)
 {
@@ -317,7 +326,10 @@ static void check_unique_name(struct settings_check *check, const char *names, s
     }
 }
 
-/* RFC 4291 sections 2.5.2, 2.5.3, 2.5.5 and 2.7. */
+/*
+ * Rejects the unspecified, loopback, IPv4-mapped and multicast addresses (RFC 4291 sections 2.5.2,
+ * 2.5.3, 2.5.5 and 2.7).
+ */
 static bool is_host_ipv6(const struct address *address)
 {
     static const uint8_t zeros[ADDRESS_IPV6_BYTES];
@@ -325,7 +337,10 @@ static bool is_host_ipv6(const struct address *address)
     return address->bytes[0] != 0xff && memcmp(address->bytes, zeros, 10) != 0;
 }
 
-/* One host's, to be sent from and to; RFC 1122 section 3.2.1.3. */
+/*
+ * Requires a unicast address that is valid as both source and destination (RFC 1122 section
+ * 3.2.1.3).
+ */
 static void check_host(struct settings_check *check, const struct address *address)
 {
     if (address->family == AF_INET6 && !is_host_ipv6(address))
@@ -337,7 +352,7 @@ static void check_host(struct settings_check *check, const struct address *addre
         settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
 }
 
-/* Where a node is said to have it; NULL: none is. */
+/* Returns the first node address in the settings that equals `address`, or NULL. */
 static const struct address *find_node_address(const struct settings *settings,
                                                const struct address *address)
 {
@@ -352,7 +367,7 @@ static const struct address *find_node_address(const struct settings *settings,
     return NULL;
 }
 
-/* An address that two nodes have is the second one's mistake. */
+/* If two nodes have the same address, the error is reported for the second one. */
 static void check_node_address(struct settings_check *check, const struct address *address)
 {
     const struct address *first = find_node_address(check->settings, address);
@@ -396,7 +411,7 @@ static void check_nodes(struct settings_check *check)
                                    &settings->nodes[0].witness, NULL);
 }
 
-/* The same address earlier, in this virtual router or in one before. */
+/* Returns an earlier occurrence of the address, in this or a preceding virtual router, or NULL. */
 static const struct address *find_earlier_address(const struct settings *settings,
                                                   size_t router_index, size_t address_index)
 {
@@ -413,7 +428,10 @@ static const struct address *find_earlier_address(const struct settings *setting
     return NULL;
 }
 
-/* Notes it, by FNV-1a. False: it is new for certain, and needs no search among thousands. */
+/*
+ * Adds the address to the Bloom filter (FNV-1a). Returns false if it is certainly new, which avoids
+ * searching thousands of addresses.
+ */
 static bool maybe_seen_before(struct settings_check *check, const struct address *address)
 {
     const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_bytes(address));
@@ -456,7 +474,10 @@ static const struct probe_params *probe_named(const struct settings *settings, c
     return NULL;
 }
 
-/* A probe without a name was refused before, and may be the one that is meant. */
+/*
+ * A probe whose name was rejected has an empty name and may be the intended one, so no second error
+ * is reported.
+ */
 static void check_probe_name(struct settings_check *check, const char *name)
 {
     if (*name && !probe_named(check->settings, name) && !probe_named(check->settings, ""))
@@ -492,7 +513,10 @@ static void check_router(struct settings_check *check, size_t router_index)
     check_requires(check, router);
 }
 
-/* guard.timeout is for all virtual routers, so it must suit the slowest one. */
+/*
+ * guard.timeout applies to all virtual routers, so it must suit the one with the longest advert
+ * interval.
+ */
 static void check_guard(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
@@ -510,8 +534,9 @@ static void check_guard(struct settings_check *check)
 }
 
 /*
- * An attempt should be over when the next one is due, but for those that wait for others: MinIO's
- * cluster checks take 10 s while a peer is silent, a read takes as long as the storage.
+ * Normally the timeout must not exceed the interval. Probes that depend on other servers are
+ * exempt: MinIO's cluster checks take 10 s while a peer is unreachable, and a read takes as long as
+ * the storage needs.
  */
 static bool may_outlast_interval(const struct probe_params *probe)
 {
@@ -520,7 +545,7 @@ static bool may_outlast_interval(const struct probe_params *probe)
             probe->check != PROBE_CHECK_READY);
 }
 
-/* Two probes cannot each explain the failure of the other; the second one is named. */
+/* Two probes cannot depend on each other. The error is reported for the second one. */
 static void check_depends(struct settings_check *check, const struct probe_params *probe)
 {
     const struct probe_params *dependency =
@@ -549,7 +574,7 @@ static void check_probe(struct settings_check *check, size_t probe_index)
     check_depends(check, probe);
 }
 
-/* Shared and exec probes have limits of their own; the first one too many is named. */
+/* Shared probes and exec probes have their own limits. The first probe over a limit is reported. */
 static void check_counts(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
@@ -581,7 +606,7 @@ static void check_follows(struct settings_check *check, const struct settings_re
         settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
 }
 
-/* Texts one after the other. */
+/* Rejects "{bundle}" in any of the consecutive NUL-terminated strings. */
 static void check_no_bundle_placeholder(struct settings_check *check, const char *texts,
                                         size_t texts_bytes)
 {
@@ -590,7 +615,7 @@ static void check_no_bundle_placeholder(struct settings_check *check, const char
             settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE, texts + i, NULL);
 }
 
-/* The launcher splits the lines of its local policy at blanks, and # begins a comment. */
+/* The launcher splits the lines of its local policy at spaces, and # starts a comment there. */
 static bool is_policy_safe_path(const char *text)
 {
     for (const char *p = text; *p; p++)

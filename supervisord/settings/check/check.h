@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_check - what no key can judge alone: names that must differ or be known, inequalities.
+ * check/check - checks that involve several keys: unique names, references and inequalities.
  *
- * Pure. Works on completed settings and says what is wrong and where; settings_faults.h has the
- * sentences, which settings_judge.c writes. A value that its key has refused is zero or empty here,
- * and is passed over. Source: RFC 9568 sections 5.1.2, 5.2 and 6.1, RFC 3768 section 5.3.7, RFC
- * 2338 section 5.3.6.
+ * Pure. Runs on completed settings and returns findings, each with a fault and the field concerned.
+ * faults.h defines the messages, and report.c writes them. A value that the parser has rejected is
+ * zero or empty here and is skipped. Sources: RFC 9568 sections 5.1.2, 5.2 and 6.1, RFC 3768
+ * section 5.3.7, RFC 2338 section 5.3.6.
  */
 #ifndef SUPERVISORD_SETTINGS_CHECK_CHECK_H
 #define SUPERVISORD_SETTINGS_CHECK_CHECK_H
@@ -13,8 +13,8 @@
 #include "supervisord/settings/check/finding.h"
 
 /*
- * Judge completed settings. Fills up to `room` findings and returns how many there are, which may
- * be more.
+ * Validates completed settings. Stores up to `capacity` findings and returns their total number,
+ * which may be larger.
  */
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
                           size_t capacity);

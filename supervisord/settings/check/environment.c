@@ -5,14 +5,17 @@
 
 #include "base/macro.h"
 
-/* Each with all names that begin so. */
+/* The entries of these lists match as prefixes. */
 static const char *const reserved_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
 static const char *const file_only_prefixes[] = {
     "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
     "REGISTRY_HTTP_HOST", "REGISTRY_HTTP_NET",  "REGISTRY_HTTP_TLS",
 };
 
-/* Regha gets along without these; what it derives of the file is then not what the registry does. */
+/*
+ * These only cause a warning. regha still works, but what it derives from the file differs from
+ * what the registry does.
+ */
 static const char *const discouraged_prefixes[] = {
     "REGISTRY_HTTP_DEBUG_ADDR",
     "REGISTRY_HTTP_PREFIX",
@@ -24,7 +27,7 @@ static bool is_letter(char byte)
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
 }
 
-/* The length of the name in NAME=value; 0: a registry may not be given such a variable. */
+/* Returns the length of the name in NAME=value, or 0 if the variable is malformed or forbidden. */
 static size_t variable_name_length(const char *text)
 {
     size_t length = 0;
@@ -34,7 +37,7 @@ static size_t variable_name_length(const char *text)
     return text[length] != '=' || (length >= 3 && memcmp(text, "LD_", 3) == 0) ? 0 : length;
 }
 
-/* Before the '='. */
+/* Searches only the first `length` bytes, the variable's name. */
 static bool name_contains(const char *text, size_t length, const char *needle)
 {
     return memmem(text, length, needle, strlen(needle)) != NULL;

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_faults - what is wrong with settings as a whole, and the sentence for it.
+ * check/faults - the list of errors and warnings that involve several keys, with their messages.
  *
- * Included twice: settings_check.h makes names of REFUSED() and WARNED(), settings_judge.c
- * sentences, which begin with "is VALUE, ". In them $place stands for the path and line of the
- * value that this one is compared with, $value for its path and value, and $node, $probe and
- * $router for the name of one that is written most like this one.
+ * This X-macro list is included twice: check.h turns REFUSED() and WARNED() into enum constants,
+ * and report.c into messages, which are printed after "is VALUE, ". A message may contain one
+ * placeholder:
+ *
+ * - $place: the path and line of the value that this one is compared with.
+ * - $value: the path and value of that other value.
+ * - $node, $probe, $router: the existing name that is most similar to this value.
  */
 REFUSED(TWICE, "must differ from $place")
 REFUSED(NODE_ADDRESS, "must differ from $place, which is a node's own")

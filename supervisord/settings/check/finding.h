@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_finding - the list in which the validation of regha.conf collects errors and warnings.
+ * check/finding - the list in which the validation of regha.conf collects errors and warnings.
  */
 #ifndef SUPERVISORD_SETTINGS_CHECK_FINDING_H
 #define SUPERVISORD_SETTINGS_CHECK_FINDING_H
@@ -19,16 +19,16 @@ enum settings_fault {
 struct settings_finding {
     enum settings_fault fault;
     const void *field; /* of the settings: what is wrong */
-    const void *other; /* what it is compared with; NULL: nothing */
+    const void *other; /* The field that it was compared with, or NULL. */
 };
 
-/* The findings so far; `count` goes on when `room` is full. */
+/* The findings so far. `count` keeps increasing beyond `capacity`. */
 struct settings_check {
     const struct settings *settings;
     struct settings_finding *findings;
     size_t capacity;
     size_t count;
-    uint8_t seen[1 << 15]; /* a bit for the hash of each virtual address so far */
+    uint8_t seen[1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
 };
 
 static inline void settings_check_add_finding(struct settings_check *check,

@@ -11,7 +11,10 @@
 #define FIELD_OFFSET(field) offsetof(struct probe_params, field)
 #define TLS_TYPES           (~(TYPE_BIT(EXEC) | TYPE_BIT(FILE) | TYPE_BIT(PING) | TYPE_BIT(TCP)))
 
-/* Whose key it is; none of others. A field that is not set begins with a byte of 0. */
+/*
+ * The probe types that each type-specific key applies to. A field whose first byte is 0 counts as
+ * unset.
+ */
 static const struct {
     size_t offset;
     unsigned types;
@@ -55,7 +58,10 @@ enum settings_fault settings_check_probe_key_applies(const struct probe_params *
     return SETTINGS_FAULT_NONE;
 }
 
-/* status_count counts what lies in status: the list is where its first element is. */
+/*
+ * Maps status_count to the `status` list, whose origin is recorded at the address of its first
+ * element.
+ */
 static const void *field_at(const struct probe_params *probe, size_t offset)
 {
     return offset == FIELD_OFFSET(status_count) ? (const void *)probe->status
@@ -79,7 +85,8 @@ static bool is_reference_byte(char byte)
 }
 
 /*
- * "repository:tag" or "repository@digest", both parts there; nothing that a URL takes for its own.
+ * Accepts "repository:tag" or "repository@digest" with both parts present and no character that is
+ * special in a URL.
  */
 static bool is_reference(const char *text)
 {
@@ -94,7 +101,10 @@ static bool is_reference(const char *text)
     return separator > 0 && text[separator + 1] != '\0' && text[0] != '/';
 }
 
-/* Whether the name needs no escapes: then it is the same in the URL and in the signed text. */
+/*
+ * Returns true if the name needs no escaping, so that it is identical in the URL and in the signed
+ * string.
+ */
 static bool is_object_name(const char *text, bool may_have_slash)
 {
     for (size_t i = 0; text[i]; i++) {
@@ -131,13 +141,16 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
     if (!is_object_name(bucket->write_key, true))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
-    /* A write that hangs locks its object, and the read would hang with it. */
+    /* A hanging write locks its object, and the read would hang with it. */
     if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_TWICE, bucket->write_key,
                                    bucket->read_key);
 }
 
-/* A name of RFC 9110 section 5.1, and behind a colon what it must be. */
+/*
+ * Accepts a field name (RFC 9110 section 5.1), optionally followed by a colon and the expected
+ * value.
+ */
 static bool is_header(const char *text)
 {
     size_t name_bytes = 0;
@@ -150,7 +163,7 @@ static bool is_header(const char *text)
     return text[name_bytes] == '\0' || text[name_bytes + 1] != '\0';
 }
 
-/* Whether the text can stand in the first line of an HTTP request. */
+/* Returns true if the string may appear in an HTTP request line. */
 static bool is_visible_ascii(const char *text)
 {
     while (*text > ' ' && *text <= '~')
@@ -228,7 +241,10 @@ static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
     [URL_HAS_QUERY] = SETTINGS_FAULT_URL_QUERY,
 };
 
-/* The fault of a wrong url, for types that ask no web server; SETTINGS_FAULTS: it is one. */
+/*
+ * Returns the fault for an invalid URL of an exec, file, ping or redis probe, and
+ * SETTINGS_FAULT_NONE for other types.
+ */
 static enum settings_fault type_specific_url_fault(const struct probe_params *probe)
 {
     if (probe->type == PROBE_TYPE_EXEC)
@@ -259,7 +275,7 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
             settings_check_add_finding(check, own, probe->url, NULL);
         return;
     }
-    /* An http probe asks what it is told to. */
+    /* An http probe may have a query string. */
     if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
         return;
     if (fault != URL_OK) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_check_probe - validates the keys and the URL of one probe in regha.conf.
+ * check/probe - validates the keys and the URL of one probe in regha.conf.
  *
  * Pure.
  */
@@ -15,7 +15,10 @@ void settings_check_probe_keys(struct settings_check *check, const struct probe_
 /* Checks that the URL is well formed and that its scheme suits the probe's type. */
 void settings_check_probe_url(struct settings_check *check, const struct probe_params *probe);
 
-/* Why the key of the field at `offset` is none of the probe's type; SETTINGS_FAULTS: it is one. */
+/*
+ * Returns the fault if the field at `offset` does not apply to the probe's type, otherwise
+ * SETTINGS_FAULT_NONE.
+ */
 enum settings_fault settings_check_probe_key_applies(const struct probe_params *probe,
                                                      size_t offset);
 

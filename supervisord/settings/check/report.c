@@ -20,7 +20,10 @@ static const struct {
 #include "supervisord/settings/check/faults.h"
 };
 
-/* An element of a list may lie where the list lies; the finding is about the element. */
+/*
+ * A list element can have the same address as its list. A finding refers to the element, so try
+ * that first.
+ */
 static const struct origin *origin_of(const struct settings_reporter *reporter, const void *field)
 {
     const struct origin *origin = origin_find(reporter->settings->origins, field, ORIGIN_ELEMENT);
@@ -79,7 +82,7 @@ static void write_other(const struct settings_reporter *reporter,
     }
 }
 
-/* Names are in structs, `step` bytes apart. */
+/* Suggests the most similar name. The names are in an array of structs, `stride` bytes apart. */
 static void write_nearest(const char *names, size_t count, size_t stride, const char *name,
                           FILE *out)
 {
@@ -92,7 +95,7 @@ static void write_nearest(const char *names, size_t count, size_t stride, const 
         fprintf(out, ", the nearest is \"%s\"", nearest);
 }
 
-/* `word` begins with "$": see settings_faults.h. */
+/* Expands a placeholder that starts with "$"; see faults.h. */
 static void write_placeholder(const struct settings_reporter *reporter,
                               const struct settings_finding *finding, const char *placeholder,
                               FILE *out)
@@ -126,7 +129,10 @@ static void write_message(const struct settings_reporter *reporter,
     fputs(text, out);
 }
 
-/* The user and password of a URL are not for a log, nor is a secret in the wrong place. */
+/*
+ * Returns false if the value must not be printed: a URL with a user and password, or a misplaced
+ * secret.
+ */
 static bool may_show_value(const struct settings_finding *finding)
 {
     return finding->fault != SETTINGS_FAULT_WHICH_ROUTER &&
@@ -151,7 +157,10 @@ static void report_finding(const struct settings_reporter *reporter,
     diagnostic_end(list);
 }
 
-/* "live" and "GET" are 0, as if they were not written, so settings_check does not see them. */
+/*
+ * Reports keys that do not apply to the probe's type but are set to "live" or "GET". Those values
+ * are 0, so the pure checks cannot distinguish them from unset keys.
+ */
 static void report_zero_valued_keys(const struct settings_reporter *reporter,
                                     const struct probe_params *probe)
 {
@@ -171,7 +180,8 @@ int settings_report_all(const struct settings_reporter *reporter)
 
     if (!findings)
         return -ENOMEM;
-    (void)settings_check_all(reporter->settings, findings, found); /* the same as before */
+    /* Returns the same count as the first call. */
+    (void)settings_check_all(reporter->settings, findings, found);
     for (size_t i = 0; i < found; i++)
         report_finding(reporter, &findings[i]);
     for (size_t i = 0; i < reporter->settings->probe_count; i++)

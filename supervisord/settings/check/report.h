@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_judge - what supervisord/settings/settings_check.c finds, as sentences for people.
+ * check/report - turns the findings of the settings checks into readable errors and warnings.
  */
 #ifndef SUPERVISORD_SETTINGS_CHECK_REPORT_H
 #define SUPERVISORD_SETTINGS_CHECK_REPORT_H
@@ -11,16 +11,16 @@
 
 struct settings_reporter {
     const struct settings *settings;
-    const char *main_path; /* for what has no line of its own */
+    const char *main_path; /* Location for findings that have no line of their own. */
     struct diagnostics *errors;
     struct diagnostics *warnings;
 };
 
-/* 0 or -ENOMEM. */
+/* Runs all checks and reports their findings. Returns 0 or -ENOMEM. */
 int settings_report_all(const struct settings_reporter *reporter);
 
 /*
- * One sentence about `field`, at its line and with its path, as a mistake or a warning: by `list`.
+ * Adds a message about `field`, with its line and key path, to `list` (the errors or the warnings).
  */
 __attribute__((format(printf, 4, 5))) void
 settings_report_field(const struct settings_reporter *reporter, struct diagnostics *list,

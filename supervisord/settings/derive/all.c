@@ -9,7 +9,10 @@
 #define PRIORITY_FIRST 150
 #define PRIORITY_STEP  10
 
-/* The first node that is local; another one can only be a mistake, or a trial on one host. */
+/*
+ * This node is the first one with a local address. A second match is a misconfiguration, or a test
+ * on a single host.
+ */
 static void find_self(struct derive *derive)
 {
     struct settings *settings = derive->settings;
@@ -63,7 +66,10 @@ static const char *key_error_text(int code)
     }
 }
 
-/* A key that others may read is a mistake; without one the nodes speak plain VRRP. */
+/*
+ * A key file that is invalid or readable by others is an error. A missing one is a warning: the
+ * nodes then use plain VRRP.
+ */
 static bool read_key(struct derive *derive, const char *path, uint8_t key[DERIVE_KEY_BYTES])
 {
     const int result = derive->host->read_key(derive->host->owner, path, key);
@@ -84,11 +90,11 @@ static void load_cluster_key(struct derive *derive)
     const struct settings_cluster *cluster = &derive->settings->cluster;
     uint8_t old_key[DERIVE_KEY_BYTES];
 
-    if (cluster->key_file[0] == '\0') /* refused before */
+    if (cluster->key_file[0] == '\0') /* The parser has already reported an error. */
         return;
     derive->has_key = read_key(derive, cluster->key_file, derive->key);
     if (cluster->old_key_file[0])
-        (void)read_key(derive, cluster->old_key_file, old_key); /* only whether it is one */
+        (void)read_key(derive, cluster->old_key_file, old_key); /* Only validates the file. */
     explicit_bzero(old_key, sizeof(old_key));
 }
 

@@ -35,7 +35,10 @@ static void add_address(struct derive *derive, struct settings_node *node,
     (void)host->find_prefix(host->owner, address, attachment->network);
 }
 
-/* Every interface is in fe80::/64: the others' are taken to be where ours is. */
+/*
+ * Every interface is in fe80::/64, so the other nodes' link-local addresses are assumed to be on
+ * the same link as ours.
+ */
 static void add_link_local(struct settings_node *node, const char interface[IFNAMSIZ])
 {
     if (node->link_local.family != 0)
@@ -51,7 +54,8 @@ void derive_attachments_complete(struct derive *derive)
     settings->awaits_address = settings->self == SETTINGS_NO_NODE;
     if (settings->awaits_address)
         return;
-    memcpy(interface, derive->interface, sizeof(interface)); /* until it is there */
+    /* Fallback until the link-local address appears. */
+    memcpy(interface, derive->interface, sizeof(interface));
     if (settings->nodes[settings->self].link_local.family != 0)
         (void)host->find_address(host->owner, &settings->nodes[settings->self].link_local,
                                  interface);

@@ -8,7 +8,10 @@
 
 #define PEER_URL_SCHEME "tcp://"
 
-/* Never this host: cutting it off would cut off the store for all programs here. */
+/*
+ * This host is never watched, because opening its breaker would cut off the storage for all local
+ * programs.
+ */
 static bool is_local_address(const struct derive *derive, const struct address *address)
 {
     char interface[IFNAMSIZ];
@@ -69,8 +72,8 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
 }
 
 /*
- * The peers of a store are known only if it runs on the nodes. Names are not resolved: the name
- * server may be away now, or have another answer tomorrow.
+ * The storage peers are known only if the storage runs on the nodes. Names are not resolved,
+ * because DNS may be down now or give another answer later.
  */
 static bool is_on_nodes(const struct derive *derive, const char *host)
 {
@@ -93,7 +96,10 @@ static void watch_nodes(struct derive *derive, uint16_t port)
     }
 }
 
-/* A name with a port of its own may stand for the nodes; an address elsewhere does not. */
+/*
+ * Warns if the storage has a host name with a non-standard port, because the name may refer to the
+ * nodes. A remote address cannot.
+ */
 static void warn_storage_hostname(struct derive *derive, const char *path, const struct url *url)
 {
     struct address address;

@@ -31,7 +31,10 @@ static const struct probe_params *ready_probe(const struct settings *settings,
     return NULL;
 }
 
-/* In the dump it has all that the ready probe has, and what is set here. */
+/*
+ * Records origins, so that the dump shows all values inherited from the ready probe and those set
+ * here.
+ */
 static void record_origins(struct derive *derive, const struct probe_params *probe,
                            const struct probe_params *ready)
 {
@@ -49,7 +52,7 @@ static void record_origins(struct derive *derive, const struct probe_params *pro
         derive_record_origin(derive, probe, keys[i], "the virtual address");
 }
 
-/* One that the file has under this name is asked instead. */
+/* If the file has a probe of this name, that probe is used instead. */
 static void add_vip_probe(struct derive *derive, struct settings_registry *registry)
 {
     struct settings *settings = derive->settings;
@@ -66,7 +69,8 @@ static void add_vip_probe(struct derive *derive, struct settings_registry *regis
     memcpy(registry->vip_probe, probe.name, sizeof(registry->vip_probe));
     if (derive_has_probe(derive, probe.name))
         return;
-    if (!ready->tls_verify) /* the host of its url, such as localhost, need not be the clients' */
+    /* The host in the probe's URL, such as localhost, need not be the name that clients use. */
+    if (!ready->tls_verify)
         memcpy(probe.server_name, ready->server_name, sizeof(probe.server_name));
     probe.pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;

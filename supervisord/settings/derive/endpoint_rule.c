@@ -7,7 +7,10 @@ static const struct endpoint_rule rules[REGISTRY_ENDPOINT_KIND_COUNT] = {
                                        "no client reaches it at the virtual address, "
                                        "unless a proxy on each node passes requests on",
                                    [ENDPOINT_AT_NODE] = "on another node it cannot listen there",
-                                   /* The file is the same on all nodes, and the address one's. */
+                                   /*
+                                    * The file is the same on all nodes, but only one host can have
+                                    * the address.
+                                    */
                                    [ENDPOINT_ELSEWHERE] = "on another node it cannot listen there"},
                                   ENDPOINT_ADVISE_WILDCARD},
     [REGISTRY_ENDPOINT_PUSH] = {"http.host",

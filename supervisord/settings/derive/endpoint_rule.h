@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * place_rule - what it means when a registry's configuration names a place that does not move along.
+ * derive/endpoint_rule - what goes wrong if a registry's configuration names an endpoint that does
+ * not fail over.
  *
- * Pure. A row for each kind of place: what goes wrong where it is this machine, as each client and
- * each node understands it, or where it is one node; and what to write instead.
+ * Pure. There is one rule per kind of endpoint. It describes the problem if the endpoint is a
+ * loopback address, which means a different machine to each client and node, or if it is one
+ * particular node. It also suggests what to configure instead.
  */
 #ifndef SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H
 #define SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H
@@ -11,7 +13,7 @@
 #include "supervisord/distribution/registry_endpoint.h"
 
 enum endpoint_location {
-    ENDPOINT_AT_LOOPBACK, /* loopback */
+    ENDPOINT_AT_LOOPBACK, /* A loopback address. */
     ENDPOINT_AT_NODE,
     ENDPOINT_AT_VIP,
     ENDPOINT_ELSEWHERE,
@@ -19,14 +21,15 @@ enum endpoint_location {
 };
 
 enum endpoint_advice {
-    ENDPOINT_ADVISE_WILDCARD,     /* listen at every address */
-    ENDPOINT_ADVISE_VIP,          /* the virtual address that clients use */
-    ENDPOINT_ADVISE_LOCAL_OR_VIP, /* each node's own, or a virtual address */
+    ENDPOINT_ADVISE_WILDCARD,     /* Suggest listening on all addresses. */
+    ENDPOINT_ADVISE_VIP,          /* Suggest the virtual address that clients use. */
+    ENDPOINT_ADVISE_LOCAL_OR_VIP, /* Suggest each node's own instance, or a virtual address. */
 };
 
 struct endpoint_rule {
     const char *key;
-    const char *problems[ENDPOINT_LOCATION_COUNT]; /* half a sentence; NULL: it is right there */
+    /* The problem for each location, as a sentence fragment; NULL if there is none. */
+    const char *problems[ENDPOINT_LOCATION_COUNT];
     enum endpoint_advice advice;
 };
 

@@ -9,7 +9,7 @@
 
 #define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
 
-/* One registry's configuration. */
+/* The registry whose configuration is being checked. */
 struct context {
     struct derive *derive;
     struct settings_registry *registry;
@@ -26,7 +26,7 @@ static bool is_address_of(const struct settings_node *node, const struct address
     return false;
 }
 
-/* A node's name may have that of its domain behind it. */
+/* Matches the node's name with or without a domain suffix. */
 static bool is_name_of(const struct settings_node *node, const char *host)
 {
     const size_t length = strlen(node->name);
@@ -63,7 +63,7 @@ static enum endpoint_location locate_endpoint(const struct derive *derive,
     return *ret_node ? ENDPOINT_AT_NODE : ENDPOINT_ELSEWHERE;
 }
 
-/* The address at which clients find this registry. */
+/* Formats the virtual address at which clients reach this registry. */
 static void write_client_address(const struct context *context, char text[ADDRESS_TEXT_BYTES])
 {
     const struct settings *settings = context->derive->settings;
@@ -91,7 +91,10 @@ static void write_advice(const struct context *context, enum endpoint_advice adv
                  "127.0.0.1 there if each node has its own, else a virtual address");
 }
 
-/* To listen at all addresses is to name none; an unknown name may be another address on each node. */
+/*
+ * Returns true for a listen address that is not tied to one host: a wildcard, or an unknown name,
+ * which may resolve differently on each node.
+ */
 static bool is_unspecific_listen_address(const struct registry_endpoint *endpoint,
                                          enum endpoint_location location)
 {
@@ -111,7 +114,7 @@ static void check_endpoint(const struct context *context, const struct registry_
     const enum endpoint_location location = locate_endpoint(context->derive, endpoint, &node);
     char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
 
-    /* The only node has no other one that would miss it. */
+    /* In a single-node cluster, depending on one node is not a problem. */
     if (!rule->problems[location] || is_unspecific_listen_address(endpoint, location) ||
         (location != ENDPOINT_AT_LOOPBACK && context->derive->settings->node_count < 2))
         return;
@@ -123,7 +126,9 @@ static void check_endpoint(const struct context *context, const struct registry_
                 node ? ")" : "", rule->problems[location], advice);
 }
 
-/* A variable of that name in regha.conf is a decision. */
+/*
+ * Returns true if regha.conf sets a redirect variable, which means that the operator has decided.
+ */
 static bool has_redirect_override(const struct settings_registry *registry)
 {
     static const char name[] = "REGISTRY_STORAGE_REDIRECT";
@@ -134,7 +139,10 @@ static bool has_redirect_override(const struct settings_registry *registry)
     return false;
 }
 
-/* Whether clients are, or may be, sent to the redirectendpoint instead of the storage. */
+/*
+ * Warns if the registry may ignore its redirectendpoint. Returns true if clients are, or may be,
+ * redirected there instead of to the storage.
+ */
 static bool check_redirect_endpoint(const struct context *context)
 {
     const struct settings_host *host = context->derive->host;
@@ -156,7 +164,7 @@ static bool check_redirect_endpoint(const struct context *context)
     return release != 2;
 }
 
-/* Without a word on it a registry sends its clients to the storage for images. */
+/* By default a registry redirects its clients to the storage to download images. */
 static void check_redirects(const struct context *context)
 {
     const struct registry_endpoint *store = &context->facts->redirect;
@@ -190,8 +198,8 @@ static void check_redirects(const struct context *context)
 }
 
 /*
- * Not every registry starts with this configuration. The daemon keeps what it has, so there it is
- * no mistake.
+ * Reports a configuration that the installed registry version would reject. In the daemon this is
+ * only a warning, because the daemon keeps its running configuration.
  */
 static void check_release(const struct context *context)
 {
@@ -219,7 +227,7 @@ static void check_release(const struct context *context)
                     names[facts->rejected_by], facts->reject_reason);
 }
 
-/* Debian's package has S3, Swift and the file system. */
+/* Debian's package includes only the S3, Swift and filesystem drivers. */
 static void check_driver(const struct context *context)
 {
     const struct settings_host *host = context->derive->host;

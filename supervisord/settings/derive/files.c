@@ -30,7 +30,10 @@ static void warn_file_too_large(struct derive *derive, const struct settings_reg
                     "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
 }
 
-/* A folder may stand where the registry makes a file, as in Debian's sample configuration. */
+/*
+ * EISDIR is ignored: the path may be a directory in which the registry creates a file, as in
+ * Debian's sample configuration.
+ */
 static void check_file(struct derive *derive, const struct settings_registry *registry,
                        const char *path)
 {

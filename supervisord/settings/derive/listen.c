@@ -25,7 +25,7 @@ static void check_port(struct derive *derive, const struct settings_registry *re
                  registry->params.config, facts->port, port_owner);
 }
 
-/* A registry at "", "0.0.0.0" or "::" takes the port at every address. */
+/* A registry that listens on "", "0.0.0.0" or "::" occupies the port on every address. */
 static bool may_collide(const char *listen, const char *other)
 {
     const char *port = strrchr(listen, ':'), *other_port = strrchr(other, ':');
@@ -52,7 +52,7 @@ static void warn_port_conflict(struct derive *derive, const struct settings_regi
     }
 }
 
-/* The owner of the port that the debug server would take; NULL: none. */
+/* Returns the name of whatever already uses the debug server's port, or NULL. */
 static const char *find_debug_port_conflict(const struct settings *settings,
                                             const struct settings_registry *registry, uint16_t port)
 {
@@ -72,7 +72,7 @@ static const char *find_debug_port_conflict(const struct settings *settings,
                : NULL;
 }
 
-/* A registry ends when its debug server cannot listen. */
+/* A registry exits if its debug server cannot listen. */
 static void warn_debug_port_conflict(struct derive *derive,
                                      const struct settings_registry *registry,
                                      const struct registry_facts *facts)
@@ -89,7 +89,7 @@ static void warn_debug_port_conflict(struct derive *derive,
                     config, facts->debug, port_owner);
 }
 
-/* A registry has no capability, so it cannot bind a privileged port. */
+/* A registry has no capabilities, so it cannot bind a privileged port. */
 static void warn_privileged_port(struct derive *derive, const struct settings_registry *registry,
                                  const struct registry_facts *facts)
 {
@@ -103,7 +103,9 @@ static void warn_privileged_port(struct derive *derive, const struct settings_re
         config, facts->port, facts->port);
 }
 
-/* In a switchover the next node's registry is ready before the address is there. */
+/*
+ * In a switchover, the next node's registry must be ready before that node has the virtual address.
+ */
 static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
                                const struct registry_facts *facts)
 {

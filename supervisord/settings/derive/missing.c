@@ -18,8 +18,8 @@ static void check_interface(struct derive *derive, const char *interface)
 }
 
 /*
- * `field` is where it is written. A file that this user may not run looks like one that is no
- * program.
+ * `field` locates the setting for the message. A file that this user may not execute looks the same
+ * as one that is not a program.
  */
 static void check_program(struct derive *derive, const char *path, const char *field)
 {

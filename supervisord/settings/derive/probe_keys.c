@@ -17,7 +17,7 @@
 #define STATUS_MIN          200
 #define STATUS_MAX          399
 
-/* MinIO answers these checks only when all its nodes have, or after 10 s. */
+/* MinIO answers these checks only when all its nodes have responded, or after 10 s. */
 static bool is_cluster_check(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
@@ -72,7 +72,10 @@ static void complete_times(struct derive *derive, struct probe_params *probe)
     }
 }
 
-/* A secret file that others may read, or without a secret, is a mistake; a missing one may come. */
+/*
+ * A secret file that is malformed or readable by others is an error. A missing one is a warning,
+ * because it may appear later.
+ */
 static void check_credentials(struct derive *derive, const struct probe_params *probe)
 {
     const struct settings_host *host = derive->host;
@@ -88,7 +91,9 @@ static void check_credentials(struct derive *derive, const struct probe_params *
     settings_report_field(&derive->reporter, list, probe->credentials, "%s", err.text);
 }
 
-/* A missing file may come, or its mode may change: until then the probe cannot ask. */
+/*
+ * Only warns, because the file may appear or its mode may change. Until then the probe cannot run.
+ */
 static void check_files(struct derive *derive, const struct probe_params *probe)
 {
     const char *const paths[] = {probe->ca_file, probe->cert_file, probe->key_file};
@@ -105,11 +110,12 @@ static void check_files(struct derive *derive, const struct probe_params *probe)
 
 void derive_probe_keys_complete(struct derive *derive, struct probe_params *probe)
 {
-    /* The url of a type that was refused cannot be judged. */
+    /* The URL cannot be validated if the type was rejected. */
     if (!derive_is_set(derive, &probe->type))
         memset(probe->url, 0, sizeof(probe->url));
+    /* The default, "live", is 0, so nothing needs to be stored. */
     if (probe->type == PROBE_TYPE_MINIO && !derive_is_set(derive, &probe->check))
-        derive_record_origin(derive, probe, "check", NULL); /* live is 0 */
+        derive_record_origin(derive, probe, "check", NULL);
     if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_set(derive, probe->read)) {
         snprintf(probe->read, sizeof(probe->read), "regha/any:latest");
         derive_record_origin(derive, probe, "read", NULL);

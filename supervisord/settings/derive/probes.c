@@ -13,30 +13,31 @@
 #define CLUSTER_READ_PROBE "cluster-read"
 #define GATEWAY_PROBE      "gateway"
 #define REDIS_PROBE        "redis"
-#define REDIS_MAX          4 /* of one registry; more are not asked */
+#define REDIS_MAX          4 /* Per registry. Further Redis servers are not probed. */
 #define READ_SUFFIX        "-read"
 
 #define RISE 2
 #define FALL 3
-/* /v2/ with and without credentials. */
+/* /v2/ returns 200, or 401 if it requires credentials. */
 #define API_STATUS_MIN 200
 #define API_STATUS_MAX 401
 
-/* The registry whose probes are added. */
+/* The registry for which probes are being added. */
 struct context {
     struct derive *derive;
     const struct settings_registry *registry;
     const struct registry_facts *facts;
-    const char *storage_probe; /* the probe that reads as the registry does; "": none */
+    /* Name of the probe that reads the storage as the registry does, or "". */
+    const char *storage_probe;
 };
 
 _Static_assert(sizeof(((struct registry_facts *)0)->server_name) == PROBE_HOST_BYTES,
                "a registry's name is one to ask for");
 
-/* Where the storage is, seen from this node. */
+/* Where a backend server is, relative to this node. */
 enum locality {
-    LOCALITY_LOCAL,   /* loopback, or this node's own address */
-    LOCALITY_VIRTUAL, /* an address that a virtual router of ours holds */
+    LOCALITY_LOCAL,   /* Loopback, or one of this node's addresses. */
+    LOCALITY_VIRTUAL, /* An address of one of our virtual routers. */
     LOCALITY_REMOTE,
 };
 
@@ -49,7 +50,10 @@ static void format_read_probe_name(const struct settings_registry *registry,
     snprintf(name, PROBE_NAME_BYTES, "%.*s%s", name_max, registry->params.name, READ_SUFFIX);
 }
 
-/* The probes of a second endpoint are called minio2 and so on. */
+/*
+ * Matches the names of derived backend probes. Those for a second endpoint are called minio2 and so
+ * on.
+ */
 static bool is_backend_probe_name(const char *name)
 {
     static const char *const bases[] = {LIVE_PROBE,          CLUSTER_PROBE,
@@ -79,7 +83,7 @@ bool derive_probes_may_appear(const struct settings *settings, const char *name)
     return false;
 }
 
-/* As all of them are that ask this node or its storage. */
+/* Appends a probe with the rise and fall that all probes of this node and its storage use. */
 static struct probe_params *append_with_defaults(struct derive *derive,
                                                  const struct probe_params *probe,
                                                  const struct origin *from, const char *because)
@@ -140,9 +144,9 @@ static enum locality find_locality(const struct derive *derive, const char *host
     return LOCALITY_REMOTE;
 }
 
-#define NUMBER_BYTES 11 /* with its end */
+#define NUMBER_BYTES 11 /* A decimal number, including the NUL. */
 
-/* The name with a number behind it if there is a probe of that name. */
+/* Uses `base` as the name, with a number appended if that name is taken. */
 static void make_unique_name(const struct derive *derive, const char *base,
                              char name[PROBE_NAME_BYTES])
 {
@@ -151,7 +155,7 @@ static void make_unique_name(const struct derive *derive, const char *base,
         snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMBER_BYTES, base, number);
 }
 
-/* A router without `requires` of its own gets what is derived for it. */
+/* Makes the router require the probe, unless the file sets `requires` for this router. */
 static void require_probe(struct derive *derive, struct settings_router *router, const char *name)
 {
     if (origin_is_explicit(derive->settings->origins, router->requires))
@@ -165,7 +169,7 @@ static void require_probe(struct derive *derive, struct settings_router *router,
     derive_record_origin(derive, router, "requires", "what it serves");
 }
 
-/* An IPv6 address stands in brackets; port 0: none. */
+/* Puts an IPv6 address in brackets, and omits a port of 0. */
 static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
                       unsigned port)
 {
@@ -178,7 +182,10 @@ static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struc
              address_format_host(address, text), is_ipv6 ? "]" : "", port_suffix);
 }
 
-/* MinIO's own port at this node's address: there it hears its peers, so there it listens. */
+/*
+ * Builds a URL with the endpoint's port at this node's own address. MinIO must listen there,
+ * because its peers connect to it.
+ */
 static bool write_local_url(const struct settings *settings, const struct url *endpoint,
                             char url[PROBE_URL_BYTES])
 {
@@ -236,7 +243,7 @@ static void add_live(const struct context *context, const struct url *endpoint)
     if (locality == LOCALITY_VIRTUAL) {
         if (!write_local_url(settings, endpoint, probe.url))
             return;
-        probe.tls_verify = false; /* the certificate is the virtual address's */
+        probe.tls_verify = false; /* The certificate is issued for the virtual address. */
     }
     trust_as_registry(context, &probe);
     make_unique_name(derive, LIVE_PROBE, probe.name);
@@ -258,7 +265,7 @@ static void add_cluster(const struct context *context, enum probe_check check, c
     (void)add_registry_probe(context, &probe);
 }
 
-/* With a redis probe in the file the operator has chosen how Redis is watched. */
+/* If the file has a redis probe, the operator has chosen how to monitor Redis. */
 static bool has_configured_redis_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
@@ -275,7 +282,10 @@ static bool is_url_probed(const struct settings *settings, const char *url)
     return false;
 }
 
-/* As MinIO: at a virtual address it is this node's own that must live for it to be held here. */
+/*
+ * As for MinIO: if Redis is at a virtual address, this node may take that address only while its
+ * own Redis is up.
+ */
 static void add_redis(const struct context *context, const struct registry_endpoint *redis)
 {
     struct derive *derive = context->derive;
@@ -285,7 +295,7 @@ static void add_redis(const struct context *context, const struct registry_endpo
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
                                  .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
                                                                       : PROBE_SCOPE_LOCAL,
-                                 /* Without TLS it is as of all probes. */
+                                 /* Without TLS, keep the default of true. */
                                  .tls_verify = !context->facts->redis_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
 
@@ -318,7 +328,7 @@ static void add_redis_probes(const struct context *context)
     }
 }
 
-/* A minio probe of that kind, of this endpoint or, with NULL, of any. */
+/* Returns a minio probe with this check and URL. A NULL `url` matches any. */
 static const struct probe_params *find_minio(const struct settings *settings,
                                              enum probe_check check, const char *url)
 {
@@ -331,7 +341,7 @@ static const struct probe_params *find_minio(const struct settings *settings,
     return NULL;
 }
 
-/* With a minio or s3 probe in the file the operator has chosen how the storage is watched. */
+/* If the file has a minio or s3 probe, the operator has chosen how to monitor the storage. */
 static bool has_configured_storage_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
@@ -381,7 +391,7 @@ static const struct probe_params *find_bucket(const struct settings *settings)
     return NULL;
 }
 
-/* The probe that tells whether a failing read is the storage's fault. */
+/* Returns the name of the probe that shows whether a failing read is the storage's fault, or "". */
 static const char *storage_probe_name(const struct context *context)
 {
     const struct settings *settings = context->derive->settings;
@@ -402,7 +412,7 @@ static const char *storage_probe_name(const struct context *context)
     return probe ? probe->name : "";
 }
 
-/* Why a registry with TLS would not answer the read probe; NULL: it does. */
+/* Returns why a registry with TLS would not respond to the read probe, or NULL if it would. */
 static const char *find_tls_blocker(const struct registry_facts *facts)
 {
     if (facts->client_certificates)
@@ -413,7 +423,7 @@ static const char *find_tls_blocker(const struct registry_facts *facts)
     return NULL;
 }
 
-/* The read probe reads a manifest where it can; else it asks for /v2/, or only connects. */
+/* The read probe reads a manifest if possible. Otherwise it requests /v2/, or only connects. */
 static void configure_read_probe(const struct context *context, struct probe_params *probe)
 {
     const struct registry_facts *facts = context->facts;
@@ -428,7 +438,7 @@ static void configure_read_probe(const struct context *context, struct probe_par
         memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
     if (tls_blocker) {
         probe->type = PROBE_TYPE_TCP;
-        probe->tls_verify = true; /* as of all that speak no TLS */
+        probe->tls_verify = true; /* The default, which probes without TLS must keep. */
         scheme = "tcp";
         warn_about_config(context, tls_blocker);
     } else if (facts->is_proxy) {
@@ -452,7 +462,7 @@ static void configure_read_probe(const struct context *context, struct probe_par
              tls_blocker ? "" : facts->prefix, path);
 }
 
-/* Warn if the registry asks for credentials, and the ready probe in the file has none. */
+/* Warns if the registry requires credentials but the configured ready probe has none. */
 static void warn_missing_credentials(const struct context *context)
 {
     const struct settings *settings = context->derive->settings;
@@ -473,7 +483,10 @@ static void add_read(const struct context *context, struct settings_registry *re
 {
     struct derive *derive = context->derive;
     struct settings *settings = derive->settings;
-    /* It asks itself: the certificate is for the virtual address. */
+    /*
+     * Skip certificate verification: the probe connects locally, but the certificate is for the
+     * virtual address.
+     */
     struct probe_params probe = {.scope = PROBE_SCOPE_LOCAL, .tls_verify = false};
 
     if (registry->ready[0]) {

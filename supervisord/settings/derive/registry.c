@@ -12,17 +12,17 @@
 #define SECRET_SUBKEY    1
 #define DRAIN_DEFAULT_NS (30 * NS_PER_S)
 #define DRAIN_MARGIN_NS  (5 * NS_PER_S)
-#define DRAIN_MAX_NS     (3600 * NS_PER_S) /* as may be written */
-#define DRAIN_UNIT_NS    (300 * NS_PER_S)  /* TimeoutStopSec= in etc/systemd */
+#define DRAIN_MAX_NS     (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
+#define DRAIN_UNIT_NS    (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
 
 _Static_assert(DERIVE_KEY_BYTES == crypto_kdf_KEYBYTES, "a cluster key is one of crypto_kdf");
 
-/* Debian's package, then what builds of one's own use. */
+/* Debian's package first, then the names that self-built registries use. */
 static const char *const default_users[] = {"docker-registry", "registry", NULL};
 static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr/bin/registry",
                                                NULL};
 
-/* Users and programs are looked for only on a node that may run the registry. */
+/* Missing users and programs are reported only on a node that may run the registry. */
 static bool may_run_registry(const struct derive *derive)
 {
     const struct settings *settings = derive->settings;
@@ -55,8 +55,8 @@ static void complete_follows(struct derive *derive, struct settings_registry *re
 }
 
 /*
- * The first of `usual` that is there, else what Debian's package will bring. Returns what `find`
- * does.
+ * Selects the first candidate that exists, or else the first one, which Debian's package will
+ * install. Returns the result of `find`.
  */
 static int find_first_existing(void *owner, int (*find)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)
@@ -93,7 +93,7 @@ static void complete_user(struct derive *derive, struct settings_registry *regis
     }
 }
 
-/* True: the command is ours, not one that people wrote. */
+/* Returns true if the default command is used, false if the operator configured one. */
 static bool complete_command(struct derive *derive, struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
@@ -117,7 +117,10 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
     return is_default;
 }
 
-/* A command that names the file itself would not run the bundle that the nodes agreed on. */
+/*
+ * A command that names the configuration file directly would bypass the bundle that the nodes
+ * agreed on.
+ */
 static void check_command(struct derive *derive, const struct settings_registry *registry)
 {
     const struct registry_params *params = &registry->params;
@@ -151,7 +154,10 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
         derive_record_origin(derive, registry, "files", "its own configuration");
 }
 
-/* A registry that drains closes its listener first; another command may hold more than a port. */
+/*
+ * Handover is the default only for a registry that drains, because it closes its listener first. A
+ * custom command may hold other resources than the port.
+ */
 static void complete_handover(struct derive *derive, struct settings_registry *registry,
                               const struct registry_facts *facts, bool is_default_command)
 {
@@ -164,7 +170,7 @@ static void complete_handover(struct derive *derive, struct settings_registry *r
                          params->handover ? "its http.draintimeout" : NULL);
 }
 
-/* environment_file must be the same on every node, so it is one of the bundle's files. */
+/* environment_file must be the same on every node, so it becomes part of the bundle. */
 static void complete_environment(struct derive *derive, struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
@@ -207,8 +213,9 @@ static void complete_drain(struct derive *derive, struct settings_registry *regi
 }
 
 /*
- * Every node derives the same one, so that an upload begun on one goes on on another: with two
- * secrets the registry answers the next part of it with 404 BLOB_UPLOAD_INVALID.
+ * Derives http.secret from the cluster key. All nodes get the same secret, so an upload can
+ * continue on another node. With different secrets, the registry rejects the next chunk with 404
+ * BLOB_UPLOAD_INVALID.
  */
 static void complete_secret(struct derive *derive, struct settings_registry *registry)
 {
@@ -262,7 +269,7 @@ static const struct registry_facts *find_facts(struct derive *derive,
     const int result = host->find_facts(host->owner, &registry->params, &facts);
     if (result == 0)
         return facts;
-    if (result == -EAGAIN) /* not known yet: the daemon reads the settings again when it is */
+    if (result == -EAGAIN) /* Not captured yet. The daemon rereads the settings once it is. */
         return NULL;
     const char *reason = host->facts_error ? host->facts_error(host->owner, path) : NULL;
     reason = reason ? reason : strerror(-result);

@@ -8,7 +8,10 @@
 
 #define VERSION_2 2
 
-/* If no interface has a prefix that holds the address, it goes where this node's own address is. */
+/*
+ * If no interface has a prefix that contains the virtual address, use the interface of this node's
+ * own address.
+ */
 static void use_fallback_interface(struct derive *derive, struct settings_router *router)
 {
     struct vrrp_params *params = &router->params;
@@ -23,7 +26,7 @@ static void use_fallback_interface(struct derive *derive, struct settings_router
         address_format_host(vrrp_params_client_address(params), text), derive->interface);
 }
 
-/* An interface has one name that everybody shows, and may be configured by another. */
+/* Replaces an alternative interface name by the primary one, which all tools display. */
 static void use_primary_name(const struct derive *derive, char interface[IFNAMSIZ])
 {
     const struct settings_host *host = derive->host;
@@ -61,7 +64,7 @@ static void complete_interface(struct derive *derive, struct settings_router *ro
     }
 }
 
-/* Version 2 counts whole seconds, so the usual 100 ms cannot be its default. */
+/* VRRPv2 counts whole seconds, so it cannot use the normal default of 100 ms. */
 static void complete_interval(struct derive *derive, struct settings_router *router)
 {
     int64_t *interval_ns = &router->params.advert_interval_ns;
@@ -101,7 +104,10 @@ static int64_t guard_ns(const struct settings_guard *guard, const struct vrrp_pa
     return MAX(derived_ns, SETTINGS_GUARD_MIN_NS);
 }
 
-/* Whether each node has an address of the family at all; if not, that is told of the node. */
+/*
+ * Returns true if every node has an address of this family. If not, that is reported for the node
+ * instead.
+ */
 static bool all_nodes_have_family(const struct settings *settings, const struct vrrp_params *params,
                                   uint8_t family)
 {
@@ -113,7 +119,10 @@ static bool all_nodes_have_family(const struct settings *settings, const struct 
     return has_all;
 }
 
-/* Where an address of a node is not known, any sender has to be taken for that node. */
+/*
+ * Warns if a node's address on this interface is unknown, because adverts from any sender must then
+ * be accepted.
+ */
 static void warn_unknown_peer_address(struct derive *derive, const struct settings_router *router)
 {
     for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++) {

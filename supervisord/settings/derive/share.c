@@ -14,7 +14,10 @@ static bool is_duplicate(const struct settings *settings, const struct settings_
     return false;
 }
 
-/* Once for each family of the virtual router. Returns why not; NULL: it is added. */
+/*
+ * Adds the share once per address family of the virtual router. Returns NULL, or the reason why it
+ * was not added.
+ */
 static const char *add_share(struct settings *settings, const struct settings_router *router,
                              struct settings_share *share)
 {
@@ -36,7 +39,10 @@ static const char *add_share(struct settings *settings, const struct settings_ro
     return NULL;
 }
 
-/* NULL: any node can answer any request. A folder may be one that all nodes mount, if people say so. */
+/*
+ * Returns why the registry cannot be load-balanced, or NULL if any node can serve any request. An
+ * explicit `share = true` asserts that all nodes mount the same directory.
+ */
 static const char *find_share_blocker(const struct registry_facts *facts, bool is_explicit)
 {
     if (facts->is_proxy)
@@ -60,7 +66,7 @@ static const char *add_registry(struct settings *settings, const struct settings
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->follows) == 0)
             return add_share(settings, &settings->routers[i], &share);
-    return NULL; /* refused elsewhere */
+    return NULL; /* The unknown router is reported elsewhere. */
 }
 
 /* The launcher applies this at the start, so the bundle stays the same as on older nodes. */
@@ -97,7 +103,10 @@ void derive_share_registry(struct derive *derive, struct settings_registry *regi
     derive_record_origin(derive, registry, "share", registry->params.config);
 }
 
-/* Returns why this probe cannot say whether this node serves; NULL: it can, or may come yet. */
+/*
+ * Returns why this probe cannot show whether this node serves the port. Returns NULL if it can, or
+ * if it may still be derived.
+ */
 static const char *validate_probe(const struct settings *settings, const char *name)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
@@ -113,7 +122,7 @@ static void add_port(struct derive *derive, const struct settings_router *router
 {
     struct settings_share share = {.port = (uint16_t)port->port};
 
-    if (port->port == 0 || port->probe[0] == '\0') /* refused before */
+    if (port->port == 0 || port->probe[0] == '\0') /* The parser has already reported an error. */
         return;
     const char *reason = validate_probe(derive->settings, port->probe);
     if (reason)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The probes that use a registry's storage as the registry does: its bucket, or its folder. */
+/*
+ * Derives the probes that access a registry's storage, a bucket or a directory, in the same way as
+ * the registry.
+ */
 #include <string.h>
 
 #include "base/macro.h"
@@ -7,19 +10,19 @@
 #include "supervisord/settings/derive/derive.h"
 
 #define STORAGE_PREFIX "docker/registry/v2/"
-/* The object that the registry itself looks for when it is asked for regha/any:latest. */
+/* The object that the registry itself looks up for a request for regha/any:latest. */
 #define READ_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
-/* Beside "blobs" and "repositories", which are all that a registry reads there. */
+/* Outside of "blobs" and "repositories", the only subtrees that a registry reads. */
 #define WRITE_KEY STORAGE_PREFIX "regha/write"
 
-#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* as long as a read from the registry may take */
+#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* The same as the timeout of a read from the registry. */
 #define WRITE_INTERVAL_NS (5 * NS_PER_S)
 
 static const char origin_registry_config[] = "the registry's configuration";
 static const char origin_write_interval[] = "how soon it is told that pushes fail";
 static const char origin_read_timeout[] = "what a read from the registry may take";
 
-/* Amazon's own store has a name in each region. */
+/* Without an endpoint, uses the regional host name of Amazon S3. */
 static bool format_storage_url(const struct registry_facts *facts, char url[PROBE_URL_BYTES])
 {
     const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
@@ -33,7 +36,7 @@ static bool format_storage_url(const struct registry_facts *facts, char url[PROB
     return url_parse(url, &parsed) == URL_OK && parsed.scheme[0] == 'h';
 }
 
-/* "" and "/" are the bucket itself; other folders end without a slash. */
+/* Joins `root` and `key` with a single slash. A root of "" or "/" means the top of the bucket. */
 static bool format_object_key(const char *root, const char *key, char text[PROBE_VALUE_BYTES])
 {
     const char *begin = root + strspn(root, "/");
@@ -46,7 +49,7 @@ static bool format_object_key(const char *root, const char *key, char text[PROBE
     return length > 0 && length < PROBE_VALUE_BYTES;
 }
 
-/* Another registry may store there, too. */
+/* Another registry may use the same storage, so an equivalent probe may already exist. */
 static const struct probe_params *find_equivalent_probe(const struct derive *derive,
                                                         const struct probe_params *probe)
 {
@@ -70,7 +73,7 @@ static void record_bucket_origins(struct derive *derive, const struct probe_para
         derive_record_origin(derive, added, "write_key", origin_registry_config);
 }
 
-/* A value that is not written yet gets its default later. */
+/* Validates a copy with placeholders for the values that get their defaults later. */
 static bool is_valid_probe(const struct probe_params *probe)
 {
     struct probe_params completed = *probe;
@@ -107,7 +110,7 @@ static bool make_bucket_probe(const struct settings_registry *registry,
     return true;
 }
 
-/* Writes are asked for in a probe of their own, which only the node with the registry runs. */
+/* Writes are tested by a separate probe, which runs only on the node that runs the registry. */
 static void add_write_probe(struct derive *derive, const struct settings_registry *registry,
                             const struct registry_facts *facts,
                             const struct probe_params *read_probe)
@@ -182,7 +185,7 @@ static const char *add_dir_probe(struct derive *derive, const struct settings_re
     return added->name;
 }
 
-/* With a probe of a bucket in the file the operator has chosen how it is watched. */
+/* If the file has an s3 probe, the operator has chosen how to monitor the bucket. */
 static bool has_configured_s3_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)

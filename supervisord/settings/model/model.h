@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_model - the values of a configuration, and the questions to the host that complete them.
+ * model/model - the structs that hold a configuration, and the host callbacks used to complete it.
  */
 #ifndef SUPERVISORD_SETTINGS_MODEL_MODEL_H
 #define SUPERVISORD_SETTINGS_MODEL_MODEL_H
@@ -18,69 +18,66 @@
 #include "supervisord/settings/model/gc.h"
 #include "vrrp/params.h"
 
-/*
- * a node as the configuration has it, and where its addresses are, seen from here.
- */
+/* A configured node, and the networks that its addresses are in as seen from this host. */
 
 #define SETTINGS_NAME_BYTES     32
 #define SETTINGS_NODE_ADDRESSES 8
 
-/* An address of a node, as this host sees it. */
+/* One address of a node, with the local network that it is attached to. */
 struct settings_attachment {
     struct address address;
-    char interface[IFNAMSIZ]; /* which has it here; "": it is another node's, or not there yet */
-    char network[IFNAMSIZ];   /* whose network it is in; "": none of ours */
+    /* Local interface that has the address; "" if it belongs to another node or is not up yet. */
+    char interface[IFNAMSIZ];
+    char network[IFNAMSIZ]; /* Local interface whose network contains the address, or "". */
 };
 
 struct settings_node {
     char name[SETTINGS_NAME_BYTES];
     struct address address;
     size_t address_count;
-    struct address addresses[SETTINGS_NODE_ADDRESSES]; /* its own in other networks */
-    struct address link_local; /* where its adverts over IPv6 come from; family 0: not known */
-    int priority;              /* in force: as written, or by position */
-    char interface[IFNAMSIZ];  /* "": the one whose prefix holds the virtual address */
+    struct address addresses[SETTINGS_NODE_ADDRESSES]; /* The node's addresses in other networks. */
+    struct address link_local; /* Source address of the node's IPv6 adverts; family 0 if unknown. */
+    int priority; /* Effective priority: configured, or derived from the position in the list. */
+    /* "" selects the interface whose prefix contains the virtual address. */
+    char interface[IFNAMSIZ];
     bool witness;
-    int weight; /* at shared ports */
+    int weight; /* Share of new connections at shared ports. */
     size_t attachment_count;
-    struct settings_attachment
-        attachments[SETTINGS_NODE_ADDRESSES + 2]; /* of all these, link_local first */
+    /* One entry for each address above, link_local first. */
+    struct settings_attachment attachments[SETTINGS_NODE_ADDRESSES + 2];
 };
 
-/* The priority of a node for one virtual router, instead of its own. */
+/* Overrides a node's priority for one virtual router. */
 struct settings_priority {
     char node[SETTINGS_NAME_BYTES];
     int priority;
 };
 
-/*
- * ports that every node serves; a part of settings.h.
- */
+/* Load-balanced ports, which every node serves; part of settings.h. */
 
-#define SETTINGS_SHARES_MAX 8 /* each family of a virtual router counts */
+#define SETTINGS_SHARES_MAX 8 /* Each address family of a virtual router counts separately. */
 
-/* As it is written with a virtual router. */
+/* A shared port as configured on a virtual router. */
 struct settings_port {
     int port;
     char probe[PROBE_NAME_BYTES];
 };
 
-/* One of those, or the port of a registry, in one family. */
+/* A configured shared port or a registry's port, for one address family. */
 struct settings_share {
     char router[SETTINGS_NAME_BYTES];
     uint8_t family;
     uint16_t port;
-    char registry[SETTINGS_NAME_BYTES]; /* "": the probe says whether this node serves */
+    /* The registry that serves the port. If "", `probe` shows whether this node serves it. */
+    char registry[SETTINGS_NAME_BYTES];
     char probe[PROBE_NAME_BYTES];
 };
 
-/*
- * which storage peers are watched, and what it takes to cut one off.
- */
+/* Circuit breaker settings: which storage peers are watched, and when one is cut off. */
 
 #define SETTINGS_BREAKER_PEERS      64
 #define SETTINGS_BREAKER_PEER_BYTES 64
-/* Instead of addresses: the nodes, at the port of the registries' regionendpoint. */
+/* Keyword for `peers` that selects the nodes, at the port of the registries' regionendpoint. */
 #define SETTINGS_BREAKER_STORAGE "storage"
 
 struct settings_breaker_peer {
@@ -90,33 +87,30 @@ struct settings_breaker_peer {
 
 struct settings_breaker {
     size_t peer_count;
-    char peers[SETTINGS_BREAKER_PEERS][SETTINGS_BREAKER_PEER_BYTES]; /* as written */
+    char peers[SETTINGS_BREAKER_PEERS][SETTINGS_BREAKER_PEER_BYTES]; /* As configured. */
     int64_t connect_timeout_ns;
     int64_t answer_timeout_ns;
     int64_t silence_ns;
     int max_open;
-    int drives_per_node, drives_per_set; /* 0: not known */
-    size_t watch_count;                  /* derived: never this host's own addresses */
+    int drives_per_node, drives_per_set; /* 0 if unknown. */
+    /* Derived list of watched peers. It never includes this host's own addresses. */
+    size_t watch_count;
     struct settings_breaker_peer watch[SETTINGS_BREAKER_PEERS];
 };
 
-/*
- * the operator's programs for all virtual routers, and the user that runs them.
- */
+/* The operator's hook programs for all virtual routers, and the user that runs them. */
 
-#define SETTINGS_HOOKS_BYTES 1024 /* paths, one after the other */
-#define SETTINGS_HOOKS_MAX   4    /* of one list; a router has its own and these */
+#define SETTINGS_HOOKS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
+#define SETTINGS_HOOKS_MAX   4    /* Per list. A router runs its own hooks and the global ones. */
 
 struct settings_hooks {
     uint16_t on_transition_bytes;
     char on_transition[SETTINGS_HOOKS_BYTES];
-    char user[32]; /* the launcher takes it from the local policy only */
+    char user[32]; /* The launcher takes the user only from the local policy. */
     int64_t timeout_ns;
 };
 
-/*
- * the group policy of the configuration; a part of settings.h.
- */
+/* The `policy` group of the configuration; part of settings.h. */
 
 enum settings_on_down {
     SETTINGS_ON_DOWN_KEEP,
@@ -127,13 +121,13 @@ struct settings_policy {
     int64_t startup_hold_ns;
     int64_t forget_ns;
     int64_t orphan_grace_ns;
-    unsigned on_store_readonly; /* enum role_on_store */
-    unsigned on_store_down;     /* enum settings_on_down */
+    unsigned on_store_readonly; /* An enum role_on_store. */
+    unsigned on_store_down;     /* An enum settings_on_down. */
     int64_t readonly_hold_ns;
-    unsigned on_isolated; /* enum role_on_isolated */
+    unsigned on_isolated; /* An enum role_on_isolated. */
     int64_t handover_hold_ns;
     int64_t share_drain_ns;
-    struct address gateway; /* family 0: none */
+    struct address gateway; /* Family 0 if none is configured. */
 };
 
 /* Virtual routers, registries, and the settings as a whole. */
@@ -142,37 +136,49 @@ struct settings_policy {
 #define SETTINGS_NODES_MAX          32
 #define SETTINGS_ROUTERS_MAX        255
 #define SETTINGS_REQUIRES_MAX       8
-#define SETTINGS_GROUP_REQUIRES_MAX 64   /* of all virtual routers of a group */
-#define SETTINGS_PROBES_MAX         1024 /* configured ones; derived ones come on top */
-#define SETTINGS_SHARED_PROBES_MAX  24   /* probes of scope "shared" of which other nodes hear */
-#define SETTINGS_REGISTRIES_MAX     16
-#define SETTINGS_NO_NODE            (-1)
+#define SETTINGS_GROUP_REQUIRES_MAX 64   /* Total over all virtual routers of a group. */
+#define SETTINGS_PROBES_MAX         1024 /* Limit for configured probes; derived ones are extra. */
+/* Probes of scope "shared" whose results are sent to other nodes. */
+#define SETTINGS_SHARED_PROBES_MAX 24
+#define SETTINGS_REGISTRIES_MAX    16
+#define SETTINGS_NO_NODE           (-1)
 
 struct settings_cluster {
     char name[SETTINGS_NAME_BYTES];
-    char key_file[SETTINGS_PATH_BYTES];     /* key_files: the first one is for sending */
-    char old_key_file[SETTINGS_PATH_BYTES]; /* "": none; right behind the first one */
+    /* First entry of key_files; this key is used for sending. */
+    char key_file[SETTINGS_PATH_BYTES];
+    /* Second entry of key_files, or "". Must directly follow key_file. */
+    char old_key_file[SETTINGS_PATH_BYTES];
     size_t key_file_count;
     int port;
     int64_t heartbeat_ns;
 };
 
-/* As it is written, with the addresses of both families; router_family.h makes elections of it. */
+/*
+ * A virtual router as configured, with addresses of both families. model/router_family.h splits it
+ * into elections.
+ */
 struct settings_router {
-    struct vrrp_params params; /* of this node; on a witness it is never a candidate */
-    char legacy_password[VRRP_PARAMS_PASSWORD + 1]; /* as written; "": none, or it is in the file */
+    struct vrrp_params params; /* Parameters for this node. A witness is never a candidate. */
+    /* As configured; "" if there is none or it is in the file. */
+    char legacy_password[VRRP_PARAMS_PASSWORD + 1];
     char legacy_password_file[SETTINGS_PATH_BYTES];
-    bool interface_guessed; /* its interface: no network of this host holds its addresses */
-    bool
-        interface_missing; /* and another one has the VRID there: it can run nowhere until one comes */
+    /* The interface is a guess, because no network of this host contains the addresses. */
+    bool interface_guessed;
+    /*
+     * The guessed interface already has a router with this VRID, so this one cannot run until its
+     * network appears.
+     */
+    bool interface_missing;
     size_t priority_count;
     struct settings_priority *priorities;
     size_t port_count;
-    struct settings_port *ports; /* that are shared out, besides those of registries */
+    struct settings_port *ports; /* Shared ports, in addition to those of registries. */
     size_t require_count;
-    char requires[SETTINGS_REQUIRES_MAX][PROBE_NAME_BYTES]; /* names of probes */
+    char requires[SETTINGS_REQUIRES_MAX][PROBE_NAME_BYTES]; /* Names of the required probes. */
     uint16_t on_transition_bytes;
-    char on_transition[SETTINGS_HOOKS_BYTES]; /* paths of programs, one after the other */
+    /* Hook programs, as consecutive NUL-terminated paths. */
+    char on_transition[SETTINGS_HOOKS_BYTES];
 };
 
 enum settings_publish {
@@ -182,39 +188,51 @@ enum settings_publish {
 
 struct settings_registry {
     struct registry_params params;
-    char user[SETTINGS_NAME_BYTES]; /* for the local policy; never taken from a goal */
+    /* Used for the local policy. The launcher never takes it from a goal. */
+    char user[SETTINGS_NAME_BYTES];
     char follows[VRRP_PARAMS_NAME_BYTES];
     unsigned mode;
     bool share;
     uint16_t environment_bytes;
-    char environment[REGISTRY_LIST_BYTES]; /* as written; the params' has what is derived, too */
-    char ready[PROBE_NAME_BYTES];          /* the probe that says it serves; "" only without one */
-    char vip_probe[PROBE_NAME_BYTES];      /* the probe that asks as clients do; "": none */
-    char credentials[PROBE_NAME_BYTES];    /* with which its derived read probe reads; "": none */
+    /* As configured. params.environment also has the derived variables. */
+    char environment[REGISTRY_LIST_BYTES];
+    /* Name of the probe that shows whether the registry serves; "" if there is none. */
+    char ready[PROBE_NAME_BYTES];
+    /* Name of the probe that uses the virtual address as clients do, or "". */
+    char vip_probe[PROBE_NAME_BYTES];
+    char credentials[PROBE_NAME_BYTES]; /* Secret file for the derived read probe, or "". */
     int64_t start_timeout_ns;
     unsigned publish;
     int64_t bundle_wait_ns;
     struct settings_gc gc;
     uint16_t local_files_bytes;
-    char local_files[REGISTRY_LIST_BYTES]; /* of this node alone: not in the bundle */
+    /* Files that are specific to this node and not part of the bundle. */
+    char local_files[REGISTRY_LIST_BYTES];
     uint16_t on_transition_bytes;
-    char on_transition[SETTINGS_HOOKS_BYTES]; /* as a virtual router's */
-    bool facts_known;    /* its own configuration has been read; else what comes of it is missing */
-    bool is_cache;       /* it starts only while the registry that it asks answers */
-    bool drains;         /* told to end, it ends what it has begun: its http.draintimeout is set */
-    bool secret_derived; /* its configuration has none; the cluster key's is in the environment */
-    bool no_cache;       /* its in-memory cache is disabled, because its port is shared */
-    bool redirects_off;  /* by the environment: no client could follow them */
+    char on_transition[SETTINGS_HOOKS_BYTES]; /* Hook programs, as in struct settings_router. */
+    /*
+     * The registry's own configuration has been read. Until then, the values derived from it are
+     * missing.
+     */
+    bool facts_known;
+    /* A pull-through cache, which starts only while its upstream registry responds. */
+    bool is_cache;
+    bool drains; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
+    /* No http.secret is configured, so the environment has one derived from the cluster key. */
+    bool secret_derived;
+    bool no_cache; /* its in-memory cache is disabled, because its port is shared */
+    /* Redirects are disabled through the environment, because no client could follow them. */
+    bool redirects_off;
 };
 
-/* The kernel's timers tick each 4 ms; a shorter guard could end between two adverts. */
+/* Kernel timers tick every 4 ms, so a shorter guard could expire between two adverts. */
 #define SETTINGS_GUARD_MIN_NS (50 * NS_PER_MS)
-/* guard >= 3 * advert_interval: two adverts may be lost. */
+/* The guard is at least 3 advert intervals, so that two adverts may be lost. */
 #define SETTINGS_GUARD_INTERVALS 3
 
 struct settings_guard {
     bool enabled;
-    int64_t timeout_ns; /* 0: by the advert interval of each virtual router */
+    int64_t timeout_ns; /* 0 derives the timeout from each virtual router's advert interval. */
 };
 
 struct settings_control {
@@ -222,8 +240,8 @@ struct settings_control {
 };
 
 struct settings_metrics {
-    int port;        /* 0: off */
-    unsigned compat; /* 0: "none", 1: "keepalived" */
+    int port;        /* 0 disables the listener. */
+    unsigned compat; /* 0 is "none", 1 is "keepalived". */
 };
 
 struct settings {
@@ -234,81 +252,86 @@ struct settings {
     struct settings_hooks hooks;
     struct settings_control control;
     struct settings_metrics metrics;
-    int self; /* index of this node, SETTINGS_NO_NODE while none of the addresses is local */
-    bool awaits_address; /* of this node, or to know which one it is */
+    int self; /* Index of this node, or SETTINGS_NO_NODE while no node address is local. */
+    /* One of this node's addresses is still missing, or this node is not identified yet. */
+    bool awaits_address;
     size_t node_count;
     struct settings_node *nodes;
     size_t router_count;
     struct settings_router *routers;
     size_t probe_count;
-    struct probe_params *probes; /* configured and derived */
+    struct probe_params *probes; /* Configured probes, followed by derived ones. */
     size_t registry_count;
     struct settings_registry *registries;
     size_t share_count;
     struct settings_share shares[SETTINGS_SHARES_MAX];
-    uint32_t host_hash;      /* of the networks of this host then; 0: unknown */
-    uint32_t text_hash;      /* of the file as it is written, without comments; never 0 */
-    struct origins *origins; /* where each value comes from, for the dump */
+    uint32_t host_hash;      /* Hash of this host's networks at load time; 0 if unknown. */
+    uint32_t text_hash;      /* Hash of the configuration text without comments; never 0. */
+    struct origins *origins; /* Where each value comes from, for the dump. */
     struct arena *arena;
 };
 
-/* Facts from a registry's own configuration; see registry_yaml.h. */
+/* Facts from a registry's own configuration; see distribution/registry_yaml.h. */
 struct registry_facts;
 
 /*
- * Where facts about this host come from: tests answer for the kernel and the disk. Functions
- * return 0 or a negative errno.
+ * Callbacks that query this host. Tests replace them to fake the kernel and the disk. Unless noted
+ * otherwise, they return 0 or a negative errno.
  */
 struct settings_host {
     void *owner;
-    /* Is `address` one of this host's, and on which interface? */
+    /* Finds the interface that has `address`. */
     int (*find_address)(void *owner, const struct address *address, char interface[IFNAMSIZ]);
-    /* Which interface has an on-link prefix that holds `address`? */
+    /* Finds the interface with an on-link prefix that contains `address`. */
     int (*find_prefix)(void *owner, const struct address *address, char interface[IFNAMSIZ]);
-    /* The name that the kernel shows of an interface, which may be given by another one. NULL: not looked for. */
+    /* Resolves an interface name, possibly an alternative one, to its primary name. Optional. */
     int (*find_interface)(void *owner, const char *name, char ret_name[IFNAMSIZ]);
     /*
-     * Addresses of these virtual routers are no network of this host from now on. Returns a number
-     * that is another one when its networks are; 0: not known. NULL: there are none of ours.
+     * Excludes the addresses of these virtual routers from network lookups. Returns a hash of the
+     * host's networks, or 0 if unknown. May be NULL if the host has no virtual addresses.
      */
     uint32_t (*exclude_vips)(void *owner, const struct settings *settings);
     /* The facts from a registry's configuration and environment; -EAGAIN: not known yet. */
     int (*find_facts)(void *owner, const struct registry_params *params,
                       const struct registry_facts **ret_facts);
-    /* Why find_facts() failed otherwise, in words; NULL: only its number is known. */
+    /* Returns the message for another find_facts() error. NULL if only the errno is known. */
     const char *(*facts_error)(void *owner, const char *path);
     /*
-     * The cluster key, for the derived http.secret; -ENOENT if there is none, -EACCES if it is not
-     * for us, -EPERM if others than its owner may read it, -EINVAL if it is no key.
+     * Reads the cluster key, from which http.secret is derived. Returns -ENOENT if there is none,
+     * -EACCES if this user may not read it, -EPERM if it is readable by others, or -EINVAL if it is
+     * malformed.
      */
     int (*read_key)(void *owner, const char *path, uint8_t key[32]);
-    /* The password in a file, 1 to 8 characters, or a sentence in `err`. NULL: not looked for. */
+    /* Reads a password of 1 to 8 characters from a file, or sets `err`. Optional. */
     int (*read_password)(void *owner, const char *path, char password[VRRP_PARAMS_PASSWORD + 1],
                          struct err *err);
     /*
-     * Whether there is a secret file for a probe's `credentials`; the sentence in `err` if not:
-     * -EPERM if others may read it, -EINVAL if it is none. NULL: not looked for.
+     * Checks the secret file for a probe's `credentials`. On failure sets `err` and returns, for
+     * example, -EPERM if others may read it or -EINVAL if it is malformed. Optional.
      */
     int (*find_credential)(void *owner, const char *name, struct err *err);
-    /* Whether a file of a probe can be read; the sentence in `err` if not. NULL: not looked for. */
+    /* Checks that a file used by a probe is readable, or sets `err`. Optional. */
     int (*find_file)(void *owner, const char *path, struct err *err);
     /*
-     * Whether `user` can read a file of the registry's: 0, or -ENOENT, -EACCES, -EISDIR, or -ENOSYS
-     * if nobody can tell. `ret_left_s` is how long a certificate is valid, else INT64_MAX. NULL: not
-     * looked for.
+     * Checks that `user` can read a file of the registry. Returns 0, -ENOENT, -EACCES, -EISDIR, or
+     * -ENOSYS if the check is not possible. `ret_remaining_s` is a certificate's remaining
+     * validity, or INT64_MAX. Optional.
      */
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
                               int64_t *ret_remaining_s);
-    /* Whether there is such a user, and one that is not root (-EPERM); an executable. */
+    /*
+     * find_user checks that the user exists and is not root (-EPERM); find_binary that the path is
+     * an executable.
+     */
     int (*find_user)(void *owner, const char *name);
     int (*find_binary)(void *owner, const char *path);
-    /* Whether `user` may run that program, by the modes of the path. NULL: not looked for. */
+    /* Returns true if the modes along the path let `user` execute the program. Optional. */
     bool (*may_run)(void *owner, const char *user, const char *path);
-    /* Which version of the registry a program is: 2, 3, or 0: not known. NULL: not looked for. */
+    /* Returns the registry version of a binary: 2, 3, or 0 if unknown. Optional. */
     int (*find_release)(void *owner, const char *path);
-    /* Whether such a program was built with a storage driver. NULL: not looked for. */
+    /* Returns true if a registry binary includes the storage driver. Optional. */
     bool (*has_driver)(void *owner, const char *path, const char *driver);
-    /* The number in /proc/sys/`name`, or a negative errno. */
+    /* Returns the number in /proc/sys/`name`, or a negative errno. */
     int (*find_sysctl)(void *owner, const char *name);
 };
 

@@ -8,7 +8,7 @@
 #include "base/net/url.h"
 #include "probes/params.h"
 
-/* A new holder answers within milliseconds; one that does not is asked again at once. */
+/* A new Active node responds within milliseconds, so retry quickly if it does not. */
 #define INTERVAL_NS (100 * NS_PER_MS)
 #define TIMEOUT_NS  NS_PER_S
 
@@ -32,7 +32,8 @@ bool probe_retarget_to(const struct probe_params *source, const struct address *
     if (strcmp(url.scheme, "https") == 0 && params.server_name[0] == '\0' && !url.is_ipv6 &&
         strspn(url.host, "0123456789.") != strlen(url.host))
         snprintf(params.server_name, sizeof(params.server_name), "%s", url.host);
-    memset(params.debug_url, 0, sizeof(params.debug_url)); /* of this node's process, if at all */
+    /* The debug URL refers to this node's own process. */
+    memset(params.debug_url, 0, sizeof(params.debug_url));
     memset(params.depends, 0, sizeof(params.depends));
     params.interval_ns = INTERVAL_NS;
     params.timeout_ns = TIMEOUT_NS;

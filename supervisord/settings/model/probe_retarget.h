@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * probe_aim - a probe of this node's, to be asked at another address.
+ * model/probe_retarget - copies one of this node's probes and points it at another address.
  */
 #ifndef SUPERVISORD_SETTINGS_MODEL_PROBE_RETARGET_H
 #define SUPERVISORD_SETTINGS_MODEL_PROBE_RETARGET_H
@@ -9,8 +9,8 @@
 #include "probes/params.h"
 
 /*
- * `of` to be asked at `address`: the port, the scheme and what is wanted of the answer stay. False: its
- * url cannot be asked there.
+ * Copies `source` with its host replaced by `address`. The scheme, the port and the conditions on
+ * the response are kept. Returns false if the URL cannot be retargeted.
  */
 bool probe_retarget_to(const struct probe_params *source, const struct address *address,
                        struct probe_params *ret_params);

@@ -21,7 +21,7 @@ const int *router_family_priority(const struct settings_router *router,
     return &node->priority;
 }
 
-/* Multicast over IPv6 is sent from the link-local address: RFC 9568 section 5.1.2.1. */
+/* IPv6 multicast adverts are sent from the link-local address (RFC 9568 section 5.1.2.1). */
 static bool is_usable(const struct address *address, uint8_t family, uint8_t transport)
 {
     return address->family == family && (family == AF_INET || transport == VRRP_TRANSPORT_UNICAST ||
@@ -51,7 +51,10 @@ bool router_family_node_has_address(const struct settings_node *node, const stru
     return address->family != 0 && is_known;
 }
 
-/* Its address in `network`, or on the virtual router's interface; NULL: not known. */
+/*
+ * Returns the node's address in `network` or on the virtual router's interface, or NULL if it is
+ * unknown.
+ */
 static const struct settings_attachment *find_attachment(const struct settings_node *node,
                                                          const struct vrrp_params *params,
                                                          const char *network)
@@ -74,7 +77,10 @@ static const struct settings_attachment *find_own_attachment(const struct settin
                : find_attachment(&settings->nodes[settings->self], params, params->interface);
 }
 
-/* Set the node's own address and those of its peers there. Returns whether all are known. */
+/*
+ * Sets the source address and the peer addresses in `params`. Returns true if all of them are
+ * known.
+ */
 static bool find_peers(const struct settings *settings, struct vrrp_params *params)
 {
     const struct settings_attachment *own = find_own_attachment(settings, params);
@@ -94,7 +100,10 @@ static bool find_peers(const struct settings *settings, struct vrrp_params *para
     return all_known;
 }
 
-/* Add an address for each node whose sending address in this network is not known. */
+/*
+ * For each node whose address in this network is unknown, adds any usable address of that node as a
+ * peer.
+ */
 static void add_fallback_peers(const struct settings *settings, struct vrrp_params *params)
 {
     const struct settings_attachment *own = find_own_attachment(settings, params);
@@ -110,7 +119,10 @@ static void add_fallback_peers(const struct settings *settings, struct vrrp_para
     }
 }
 
-/* fe80::200:5eff:fe00:2XX, of the virtual MAC address 00-00-5E-00-02-XX: RFC 9568 section 7.4. */
+/*
+ * Returns fe80::200:5eff:fe00:2XX, formed from the virtual MAC address 00-00-5E-00-02-XX (RFC 9568
+ * section 7.4).
+ */
 static struct address virtual_link_local(uint8_t vrid)
 {
     return (struct address){

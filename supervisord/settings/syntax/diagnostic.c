@@ -9,9 +9,9 @@
 
 struct diagnostic {
     struct source_location location;
-    size_t file_rank;   /* files in the order in which they first came up */
-    size_t sequence;    /* to keep the order within a line */
-    size_t text_offset; /* where its line begins in `texts` */
+    size_t file_rank;   /* Files are sorted by their first appearance. */
+    size_t sequence;    /* Keeps the order of diagnostics on the same line stable. */
+    size_t text_offset; /* Offset of the message in `messages`. */
 };
 
 int diagnostic_init(struct diagnostics *diagnostics)
@@ -44,7 +44,10 @@ static size_t rank_of(const struct diagnostics *diagnostics, const char *file)
     return next;
 }
 
-/* A mistake counts even if there is no memory to keep its place: the settings must be refused. */
+/*
+ * A diagnostic is counted even if there is no memory to store it, because the settings must still
+ * be rejected.
+ */
 static void record_diagnostic(struct diagnostics *diagnostics, struct source_location location)
 {
     if (diagnostics->count < diagnostics->capacity) {
@@ -77,7 +80,7 @@ FILE *diagnostic_begin(struct diagnostics *diagnostics, struct source_location l
     grow_list(diagnostics);
     if (diagnostics->count >= diagnostics->capacity)
         (void)fseek(diagnostics->out, diagnostics->stored_bytes,
-                    SEEK_SET); /* of memory: cannot fail */
+                    SEEK_SET); /* Cannot fail on a memory stream. */
     record_diagnostic(diagnostics, location);
     fputs(location.file, diagnostics->out);
     if (location.line > 0)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mistake - what is wrong with a configuration: every one, in the order of the file.
+ * syntax/diagnostic - collects all errors or warnings about a configuration and prints them in file
+ * order.
  *
- * Collected while a configuration is read, in any order; written at the end, sorted by place. The
- * same list serves for warnings.
+ * Diagnostics are added in any order while a configuration is loaded, and are written at the end,
+ * sorted by location. Errors and warnings each use their own list.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_DIAGNOSTIC_H
 #define SUPERVISORD_SETTINGS_SYNTAX_DIAGNOSTIC_H
@@ -11,35 +12,39 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define DIAGNOSTIC_LINES_MAX 500 /* written; the rest is counted */
+#define DIAGNOSTIC_LINES_MAX 500 /* At most this many are printed; the rest are only counted. */
 
 struct source_location {
     const char *file;
-    unsigned line; /* 0: the file as a whole */
+    unsigned line; /* 0 refers to the whole file. */
 };
 
 struct diagnostics {
     struct diagnostic *list;
     size_t count;
     size_t capacity;
-    char *messages; /* one after the other, of open_memstream() */
+    char *messages; /* Consecutive NUL-terminated messages, in a buffer from open_memstream(). */
     size_t messages_bytes;
     FILE *out;
-    long stored_bytes; /* of the texts; what comes after those remembered is overwritten */
+    /*
+     * Length of the stored messages. Messages beyond the capacity are written after them and
+     * overwritten.
+     */
+    long stored_bytes;
 };
 
-int diagnostic_init(struct diagnostics *diagnostics); /* 0 or -ENOMEM */
+int diagnostic_init(struct diagnostics *diagnostics); /* Returns 0 or -ENOMEM. */
 void diagnostic_fini(struct diagnostics *diagnostics);
 
 /*
- * Begin one at `place`, `path` being the key's ("" if it concerns none); the caller writes the
- * sentence to the stream returned and calls mistake_end().
+ * Starts a diagnostic at `location` for the key `path` ("" for none). The caller writes the message
+ * to the returned stream and then calls diagnostic_end().
  */
 FILE *diagnostic_begin(struct diagnostics *diagnostics, struct source_location location,
                        const char *path);
 void diagnostic_end(struct diagnostics *diagnostics);
 
-/* All at once, a line each: file:line: path: sentence. */
+/* Writes all diagnostics, one per line, as "file:line: path: message". */
 void diagnostic_write(struct diagnostics *diagnostics, FILE *out);
 
 #endif

@@ -10,11 +10,12 @@
 #include "base/edit.h"
 #include "base/integer.h"
 
-/*
- * kinds of values that have a form of their own.
- */
+/* Parses and prints the value kinds that have their own syntax: patterns and ranges. */
 
-/* An extended regular expression without \1 to \9, for which time has no bound. */
+/*
+ * Accepts an extended regular expression without back-references (\1 to \9), whose matching time is
+ * unbounded.
+ */
 static bool key_value_is_pattern(const char *text)
 {
     regex_t pattern;
@@ -28,7 +29,10 @@ static bool key_value_is_pattern(const char *text)
     return true;
 }
 
-/* "200-299" or "401" within the key's range, as two uint16_t; false, and nothing stored, else. */
+/*
+ * Stores "200-299" or "401" as two uint16_t. Returns false, and stores nothing, if it is malformed
+ * or outside the key's limits.
+ */
 static bool key_value_store_range(const struct key *key, const char *text, void *field)
 {
     char *end;
@@ -57,7 +61,7 @@ static void key_value_write_range(const struct key *key, const void *field, FILE
 /* Reading and writing values by their rows. */
 
 #define PREFIX_BYTES 128
-/* One wrong letter in so many may be a typing error; with more it is another word. */
+/* Up to one wrong letter in this many counts as a typo. With more, it is a different word. */
 #define LETTERS_PER_TYPO 4
 
 const char *const key_bool_names[] = {"false", "true"};
@@ -80,7 +84,10 @@ static const struct key *find_nearest(const struct key *keys, const char *name)
     return nearest;
 }
 
-/* A key below `keys` that is less than `distance` away, and its path. */
+/*
+ * Searches below `keys` for a key with an edit distance below `distance`, and stores its path.
+ * Returns the best distance.
+ */
 static size_t find_elsewhere(const struct key *keys, const char *name, size_t distance,
                              const char *prefix, char path[PREFIX_BYTES])
 {
@@ -110,7 +117,10 @@ void key_write_nearest(const struct key *keys, const struct key *root, const cha
             *path ? path : nearest->name);
 }
 
-/* Letters, digits and what interfaces, users and units have beside them; never an option's dash. */
+/*
+ * Accepts letters, digits and the punctuation of interface, user and unit names. A leading dash
+ * would look like an option.
+ */
 static bool is_name(const char *text)
 {
     static const char allowed[] =
@@ -142,7 +152,10 @@ static bool is_text_allowed(const struct key *key, const char *text)
     return key->kind != KEY_KIND_PATH || text[0] == '/';
 }
 
-/* The value of `text`, to be compared with min and max; INT64_MIN if it is none of the kind. */
+/*
+ * Returns the numeric value of `text` for the range check, or INT64_MIN if it is not valid for the
+ * key's kind.
+ */
 static int64_t parse_numeric(const struct key *key, const char *text)
 {
     int64_t value = INT64_MIN;
@@ -150,7 +163,7 @@ static int64_t parse_numeric(const struct key *key, const char *text)
     if (key->kind == KEY_KIND_INT)
         return strtoll(text, NULL, 10);
     if (key->kind == KEY_KIND_DURATION) {
-        (void)duration_parse(text, &value); /* failed, it leaves the value alone */
+        (void)duration_parse(text, &value); /* On failure `value` is left unchanged. */
         return value;
     }
     for (int64_t i = key->min; i <= key->max; i++)
@@ -227,7 +240,7 @@ static void write_address(const struct key *key, const void *field, FILE *out)
     fprintf(out, "\"%s\"", address_format(&address, text));
 }
 
-/* Groups have no value of their own. */
+/* Conversion functions for each kind. Groups have no value of their own. */
 static const struct {
     bool (*store_value)(const struct key *key, const char *text, void *field);
     void (*write)(const struct key *key, const void *field, FILE *out);
@@ -255,7 +268,9 @@ bool key_store(const struct key *key, const char *text, void *base)
     return store_value(key, text, (char *)base + key->offset);
 }
 
-/* The counter of an array counts values, that of packed texts their bytes. */
+/*
+ * Reads a list's counter: the number of elements of an array, or the bytes used by packed strings.
+ */
 static size_t load_counter(const struct key *key, const void *base)
 {
     return (size_t)integer_load((const char *)base + key->count_offset, key->count_bytes);
@@ -295,7 +310,7 @@ size_t key_count(const struct key *key, const void *base)
     return count;
 }
 
-/* The field of GROUPS points to its structs; other lists hold their elements themselves. */
+/* The field of a GROUPS key is a pointer to the elements; other lists are stored inline. */
 static const char *list_of(const struct key *key, const void *base)
 {
     const char *field = (const char *)base + key->offset;

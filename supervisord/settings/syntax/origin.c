@@ -5,12 +5,12 @@
 
 #define INITIAL_SLOTS 256
 
-/* Open addressing over a power of two; never more than half full. */
+/* A hash table with open addressing. Its size is a power of two, and it is at most half full. */
 struct origins {
     struct arena *arena;
     size_t slot_count;
     size_t used;
-    struct origin *slots; /* field NULL: free */
+    struct origin *slots; /* A slot is free if its `field` is NULL. */
     bool incomplete;
 };
 
@@ -33,7 +33,7 @@ static size_t hash_of(const void *field, enum origin_kind kind)
     return (size_t)(mixed >> 32);
 }
 
-/* Where it is, or where it would be. */
+/* Returns the slot that has this key, or the free slot where it would be inserted. */
 static struct origin *find_slot(const struct origins *origins, const void *field,
                                 enum origin_kind kind)
 {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * origin - where each value of the settings comes from: a line of a file, a default, a derivation.
+ * syntax/origin - records where each value in the settings comes from: a line in a file, a default,
+ * or a derivation.
  *
- * Found by the address of the value, for settings never move. Mistakes are placed with it, and
- * the dump shows it. Memory is the arena's.
+ * An origin is looked up by the address of the value, which works because settings never move in
+ * memory. Origins give errors their location and appear in the dump. All memory belongs to the
+ * arena.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
 #define SUPERVISORD_SETTINGS_SYNTAX_ORIGIN_H
@@ -11,10 +13,13 @@
 #include "base/arena.h"
 #include "supervisord/settings/syntax/key.h"
 
-/* A list, its first element and that one's first field may lie at one address. */
+/*
+ * Part of the lookup key, because a list, its first element and that element's first field can have
+ * the same address.
+ */
 enum origin_kind {
-    ORIGIN_VALUE,   /* one value, or a list as a whole */
-    ORIGIN_ELEMENT, /* one value of a list */
+    ORIGIN_VALUE,   /* A single value, or a list as a whole. */
+    ORIGIN_ELEMENT, /* One element of a list. */
     ORIGIN_GROUP,
 };
 
@@ -29,27 +34,32 @@ struct origin {
     enum origin_kind kind;
     enum origin_source source;
     const struct key *key;
-    const char *path;    /* "virtual_routers[0].vrid" */
-    const char *file;    /* of FILE; of others the file of the nearest group */
-    unsigned line;       /* 0: none */
-    const char *because; /* of DERIVED: "of the position in nodes"; of others NULL */
+    const char *path; /* Key path, such as "virtual_routers[0].vrid". */
+    /* File that sets the value; for a default or derived value, that of the enclosing group. */
+    const char *file;
+    unsigned line; /* 0 if there is no line. */
+    /* For a derived value, its source, such as "the position in the list"; otherwise NULL. */
+    const char *because;
 };
 
 struct origins;
 
-struct origins *origin_new(struct arena *arena); /* NULL: no memory */
+struct origins *origin_new(struct arena *arena); /* Returns NULL if out of memory. */
 
-/* Remember; the texts are copied except `file`. Another one for the same field replaces it. */
+/*
+ * Records an origin, replacing any earlier one for the same field. All strings except `file` are
+ * copied.
+ */
 void origin_set(struct origins *origins, const struct origin *origin);
 
-/* NULL: it is not written, and nothing has set it. */
+/* Returns NULL if the value is neither in a file nor otherwise set. */
 const struct origin *origin_find(const struct origins *origins, const void *field,
                                  enum origin_kind kind);
 
-/* Whether the value is written in a file. */
+/* Returns true if the value is set explicitly in a file. */
 bool origin_is_explicit(const struct origins *origins, const void *field);
 
-/* That memory ran out on the way; what was found so far cannot be trusted to be all. */
+/* Returns true if an allocation failed, so that some origins may be missing. */
 bool origin_is_incomplete(const struct origins *origins);
 
 #endif

@@ -10,7 +10,7 @@
 
 #define PATH_BYTES   160
 #define NUMBER_BYTES 40
-#define SHOWN_MAX    80 /* characters of a wrong value */
+#define SHOWN_MAX    80 /* An invalid value is quoted up to this many characters. */
 
 static const int libconfig_types[KEY_KIND_COUNT] = {
     [KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,     [KEY_KIND_GROUPS] = CONFIG_TYPE_LIST,
@@ -22,16 +22,17 @@ static const int libconfig_types[KEY_KIND_COUNT] = {
     [KEY_KIND_PATTERN] = CONFIG_TYPE_STRING,
 };
 
-/* One group of the file on its way into one struct. */
+/* State for parsing one group of the file into one struct. */
 struct context {
     const struct settings_parse *parse;
     const struct settings_text *text;
     const struct key *root;
-    const config_setting_t *group;  /* NULL: left out */
-    const config_setting_t *anchor; /* the group, or what it is missing in */
+    const config_setting_t *group; /* NULL if the file omits the group. */
+    /* Location for messages: the group, or its parent if it is omitted. */
+    const config_setting_t *anchor;
     const struct key *keys;
     void *base;
-    const char *path; /* of the group, with its dot: "nodes[0]." */
+    const char *path; /* Key path of the group with a trailing dot, such as "nodes[0].". */
 };
 
 static struct source_location location_of(const struct context *context,
@@ -42,7 +43,10 @@ static struct source_location location_of(const struct context *context,
     return settings_text_location(context->text, line);
 }
 
-/* "regha.conf:3: nodes[0].priority: "; if the key is missing, the line is its group's. */
+/*
+ * Starts an error such as "regha.conf:3: nodes[0].priority: ". A missing key gets the line of its
+ * group.
+ */
 static FILE *begin_error(const struct context *context, const config_setting_t *setting,
                          const char *name)
 {
@@ -70,7 +74,10 @@ static void record_origin(const struct context *context, struct origin origin, c
     origin_set(context->parse->origins, &origin);
 }
 
-/* The key's own field of the group at hand; `setting` is where it is written, or is missing. */
+/*
+ * Records the origin of the key's field in the current group. `setting` is the value, or the group
+ * that omits it.
+ */
 static void record_value_origin(const struct context *context, const struct key *key,
                                 enum origin_source source, const config_setting_t *setting)
 {
@@ -86,7 +93,7 @@ static bool is_marked_number(const config_setting_t *setting)
            config_setting_get_string(setting)[0] == SETTINGS_SCAN_NUMBER_MARK;
 }
 
-/* The value as written, but for quotes; what holds several values is only named. */
+/* Returns the value as written, without quotes. A group or list yields "a group" or "a list". */
 static const char *text_of(const config_setting_t *setting, char number[NUMBER_BYTES])
 {
     switch (config_setting_type(setting)) {
@@ -108,7 +115,7 @@ static const char *text_of(const config_setting_t *setting, char number[NUMBER_B
     }
 }
 
-/* Cut, and without what would disturb a terminal. */
+/* Writes the value for an error message, truncated and with control characters replaced. */
 static void write_sanitized_value(const config_setting_t *setting, FILE *out)
 {
     const bool quoted =
@@ -134,7 +141,7 @@ static bool has_type_for_kind(const config_setting_t *setting, enum key_kind kin
     return type == libconfig_types[kind] && !is_marked_number(setting);
 }
 
-/* Show how to write what was most likely meant. */
+/* Suggests the correct syntax for what was probably intended. */
 static void write_hint(const struct key *key, const config_setting_t *setting, FILE *out)
 {
     const int type = config_setting_type(setting);
@@ -187,7 +194,10 @@ static int read_members(const struct context *context, const struct key *key,
     return read_group(&members);
 }
 
-/* Room for all its elements and what is derived; the pointer in `base` is set to it. */
+/*
+ * Allocates a list for `count` elements plus the derived ones, and stores its pointer in the key's
+ * field.
+ */
 static void *make_list(const struct context *context, const struct key *key, size_t count)
 {
     void *list =
@@ -197,7 +207,7 @@ static void *make_list(const struct context *context, const struct key *key, siz
     return list;
 }
 
-/* A list of groups is never NULL. */
+/* Allocates an empty list, because a list of groups is never NULL. */
 static int make_empty(const struct context *context, const struct key *key)
 {
     return key->kind != KEY_KIND_GROUPS || make_list(context, key, 0) ? 0 : -ENOMEM;
@@ -229,7 +239,7 @@ static int read_groups(const struct context *context, const struct key *key,
     return 0;
 }
 
-/* Put one more text at the end of a list; `element` is where it is written. */
+/* Appends `text` to a list. `element` gives its location in the file. */
 static void add_element(const struct context *context, const struct key *key,
                         const config_setting_t *element, const char *name, const char *text)
 {
@@ -251,7 +261,8 @@ static void add_element(const struct context *context, const struct key *key,
 }
 
 /*
- * { path = "/a"; local = true; } is a text of local_files, without local = true one of this list.
+ * Parses an element such as { path = "/a"; local = true; }. The path goes into local_files if
+ * `local` is true, otherwise into this list.
  */
 static int read_path_entry(const struct context *context, const struct key *key,
                            const config_setting_t *element, const char *name)
@@ -263,7 +274,7 @@ static int read_path_entry(const struct context *context, const struct key *key,
     if (!entry || read_members(context, &group, element, entry) < 0)
         return -ENOMEM;
     if (entry->path[0] == '\0')
-        return 0; /* a mistake that has been told */
+        return 0; /* The error has already been reported. */
     if (entry->local) {
         list = key_find(context->keys, key->local_list_name);
         record_value_origin(context, list, ORIGIN_FILE, element);
@@ -289,7 +300,7 @@ static int read_element(const struct context *context, const struct key *key,
     return 0;
 }
 
-/* A list of groups or of values; one that is too long is refused as a whole. */
+/* Parses a list of groups or values. A list that is too long is rejected as a whole. */
 static int read_list(const struct context *context, const struct key *key,
                      const config_setting_t *setting)
 {
@@ -339,7 +350,7 @@ static int read_setting(const struct context *context, const config_setting_t *s
     return 0;
 }
 
-/* A group that is left out still has the defaults of its members. */
+/* The members of an omitted group still get their defaults. */
 static int read_omitted_key(const struct context *context, const struct key *key)
 {
     if (key->kind == KEY_KIND_GROUP)
@@ -355,8 +366,9 @@ static int read_omitted_key(const struct context *context, const struct key *key
         end_error(context);
         return 0;
     }
+    /* Cannot fail: a test verifies all defaults. */
     if (key->arity != KEY_ARITY_ONE && *key->default_text)
-        (void)key_append(key, key->default_text, context->base); /* our own text, see the test */
+        (void)key_append(key, key->default_text, context->base);
     else if (key->arity == KEY_ARITY_ONE)
         (void)key_store(key, key->default_text, context->base);
     record_value_origin(context, key, ORIGIN_DEFAULT, context->anchor);
@@ -391,7 +403,7 @@ static int read_group(const struct context *context)
     return result;
 }
 
-/* The line at which libconfig stopped, without the blanks before it. */
+/* Writes the line at which libconfig stopped, without its indentation. */
 static void write_line(const struct settings_text *text, unsigned line, FILE *out)
 {
     const char *p = text->bytes;

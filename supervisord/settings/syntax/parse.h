@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_parse - the configuration's text into a struct, by its table of keys.
+ * syntax/parse - parses the configuration text into a struct, driven by a table of keys.
  *
- * Notes where each value is written, or that it is a default, and every value that its key does
- * not allow. The only user of libconfig.
+ * Records the origin of each value, whether a line or a default, and reports every value that its
+ * key does not allow. This is the only user of libconfig.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
 #define SUPERVISORD_SETTINGS_SYNTAX_PARSE_H
@@ -19,8 +19,8 @@ struct settings_parse {
 };
 
 /*
- * Fill the struct at `base`, which is zero, after `keys`. Returns 0 even with mistakes of meaning,
- * so that those across keys are found in the same run; -EINVAL after a syntax error, -ENOMEM.
+ * Fills the zeroed struct at `base` according to `keys`. Returns 0 even if values are invalid, so
+ * that errors across keys are found in the same run. Returns -EINVAL on a syntax error, or -ENOMEM.
  */
 int settings_parse_text(const struct settings_parse *parse, const struct settings_text *text,
                         const struct key *keys, void *base);

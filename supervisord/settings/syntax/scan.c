@@ -26,7 +26,7 @@ static char innermost_bracket(const struct settings_scan *scan)
     return scan->depth > 0 ? scan->brackets[scan->depth - 1] : '{';
 }
 
-/* Before a value, quoted or not, or an opening bracket. */
+/* Checks that a value, quoted or not, or an opening bracket is allowed here. */
 static enum settings_scan_result expect_value(struct settings_scan *scan,
                                               struct source_location location)
 {
@@ -42,7 +42,7 @@ static enum settings_scan_result expect_value(struct settings_scan *scan,
     return SETTINGS_SCAN_CONTINUE;
 }
 
-/* "51", "-1", "0x33", "51L"; how large it is does not matter. */
+/* Matches "51", "-1", "0x33" and "51L", regardless of magnitude. */
 static bool is_integer(const char *word)
 {
     const bool is_hex = word[0] == '0' && (word[1] == 'x' || word[1] == 'X');
@@ -53,7 +53,7 @@ static bool is_integer(const char *word)
     return count > 0 && digits[count + strspn(digits + count, "L")] == '\0';
 }
 
-/* libconfig would wrap it to another one. */
+/* Detects an integer that libconfig would silently wrap to 32 bits. */
 static bool is_too_big(const char *word)
 {
     const char *digits = word + (*word == '-' || *word == '+');
@@ -145,7 +145,7 @@ static enum settings_scan_result open_bracket(struct settings_scan *scan, char b
     return SETTINGS_SCAN_CONTINUE;
 }
 
-/* Before a separator or a closing bracket: is something begun that has no value yet? */
+/* Before a separator or closing bracket, checks that no setting is still waiting for its value. */
 static enum settings_scan_result expect_end(struct settings_scan *scan,
                                             struct source_location location)
 {
@@ -239,7 +239,10 @@ static bool is_word_char(char byte)
     return isalnum((unsigned char)byte) || (byte != '\0' && strchr("_*+-.@%", byte));
 }
 
-/* Blanks and all that is no word, no text and no comment; `out` gets it. */
+/*
+ * Handles whitespace and punctuation: everything but words, strings and comments. The caller copies
+ * the byte to the output.
+ */
 static enum settings_scan_result scan_punctuation(struct settings_scan *scan, char byte,
                                                   struct source_location location)
 {

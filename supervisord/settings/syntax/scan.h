@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_scan - reads configuration text ahead of the parser, to name syntax errors precisely.
+ * syntax/scan - a lexer that runs before libconfig to report syntax errors precisely.
  *
- * Fed byte by byte; passes text on without comments. Says precisely what libconfig only calls a
- * syntax error: a missing quote, comma or bracket, a comma too many, a word that needs quotes.
+ * It is fed byte by byte and passes the text on without comments. Where libconfig only reports
+ * "syntax error", it names the cause: a missing quote, comma or bracket, an extra comma, or a word
+ * that needs quotes.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
 #define SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
@@ -14,12 +15,12 @@
 
 #define SETTINGS_SCAN_WORD_BYTES  128
 #define SETTINGS_SCAN_NESTING_MAX 32
-/* In one group: libconfig compares each name with all before it there. */
+/* Limit per group, because libconfig compares each name with all earlier ones in the group. */
 #define SETTINGS_SCAN_NAMES_MAX 10000
 
 /*
- * In front of the digits of an integer that does not fit into 32 bits: such a number is passed on
- * as a text, so that the mistake can name it as it is written.
+ * Prefix for an integer that does not fit into 32 bits. Such a number is passed on as a string, so
+ * that the error message can quote it as written.
  */
 #define SETTINGS_SCAN_NUMBER_MARK '\x01'
 
@@ -27,21 +28,21 @@ enum settings_scan_state {
     SETTINGS_SCAN_BETWEEN_TOKENS,
     SETTINGS_SCAN_WORD,
     SETTINGS_SCAN_STRING,
-    SETTINGS_SCAN_ESCAPE, /* after a backslash in a text */
-    SETTINGS_SCAN_SLASH,  /* a comment's first byte, or a mistake */
+    SETTINGS_SCAN_ESCAPE, /* After a backslash in a string. */
+    SETTINGS_SCAN_SLASH,  /* After a slash, which must start a comment. */
     SETTINGS_SCAN_LINE_COMMENT,
     SETTINGS_SCAN_COMMENT,
-    SETTINGS_SCAN_COMMENT_STAR, /* its end's first byte, perhaps */
+    SETTINGS_SCAN_COMMENT_STAR, /* After a star in a comment, which may end it. */
     SETTINGS_SCAN_INCLUDE_BLANK,
     SETTINGS_SCAN_INCLUDE_NAME,
 };
 
-/* The last token: it decides which ones may follow. */
+/* Type of the last token, which determines what may follow. */
 enum settings_scan_token {
-    SETTINGS_SCAN_NOTHING, /* or the end of a setting */
+    SETTINGS_SCAN_NOTHING, /* Start of the input, or the end of a setting. */
     SETTINGS_SCAN_NAME,
     SETTINGS_SCAN_EQUALS,
-    SETTINGS_SCAN_VALUE, /* a word, or a closed list or group */
+    SETTINGS_SCAN_VALUE, /* An unquoted value, or a closed list or group. */
     SETTINGS_SCAN_QUOTED,
     SETTINGS_SCAN_COMMA,
     SETTINGS_SCAN_OPENED,
@@ -49,21 +50,21 @@ enum settings_scan_token {
 
 enum settings_scan_result {
     SETTINGS_SCAN_CONTINUE,
-    SETTINGS_SCAN_INCLUDE, /* the file named by `include` belongs here */
-    SETTINGS_SCAN_ERROR,   /* `wrong` at `wrong_place` */
+    SETTINGS_SCAN_INCLUDE, /* The caller must now feed the file named in `include`. */
+    SETTINGS_SCAN_ERROR,   /* A syntax error; see `error` and `error_location`. */
 };
 
 struct settings_scan {
     enum settings_scan_state state;
     enum settings_scan_token last_token;
-    bool line_has_content; /* something other than blanks was on this line */
-    size_t
-        name_counts[SETTINGS_SCAN_NESTING_MAX + 1]; /* in each bracket that is open, and outside */
+    bool line_has_content; /* The current line already has non-blank characters. */
+    /* Number of settings at the top level and in each open bracket. */
+    size_t name_counts[SETTINGS_SCAN_NESTING_MAX + 1];
     size_t word_bytes;
     char word[SETTINGS_SCAN_WORD_BYTES];
-    char name[SETTINGS_SCAN_WORD_BYTES]; /* the last name before an equals sign */
+    char name[SETTINGS_SCAN_WORD_BYTES]; /* The most recent setting name. */
     char include[SETTINGS_SCAN_WORD_BYTES];
-    struct source_location token_location; /* where the word, text or comment at hand begins */
+    struct source_location token_location; /* Start of the current word, string or comment. */
     size_t depth;
     char brackets[SETTINGS_SCAN_NESTING_MAX];
     struct source_location bracket_locations[SETTINGS_SCAN_NESTING_MAX];
@@ -72,12 +73,13 @@ struct settings_scan {
 };
 
 /*
- * The next byte, which is at `place`; what is to be parsed goes to `out`. All zero to begin with.
+ * Feeds the next byte, found at `location`. The text for the parser is written to `out`. `scan`
+ * must start zeroed.
  */
 enum settings_scan_result settings_scan_feed(struct settings_scan *scan, char byte,
                                              struct source_location location, FILE *out);
 
-/* After the last byte: is anything still open? */
+/* Call this after the last byte. Reports anything that is left unclosed. */
 enum settings_scan_result settings_scan_end(struct settings_scan *scan);
 
 #endif

@@ -11,7 +11,7 @@
 #include "base/fnv.h"
 #include "supervisord/settings/syntax/scan.h"
 
-/* From `first_line` of the whole text on it is this file's, beginning with its `file_line`. */
+/* From `first_line` on, the combined text comes from `file`, starting at its line `file_line`. */
 struct settings_text_part {
     unsigned first_line;
     const char *file;
@@ -23,9 +23,10 @@ struct expansion {
     struct diagnostics *errors;
     const char *main_path;
     FILE *out;
-    struct settings_scan scan; /* goes on across files, as the parser would */
-    unsigned lines;            /* of the whole text so far */
-    size_t bytes;              /* read so far */
+    /* The scanner's state carries over between files, as the parser's would. */
+    struct settings_scan scan;
+    unsigned lines; /* Lines of combined text so far. */
+    size_t bytes;   /* Bytes read so far. */
     unsigned includes;
     struct settings_text_part *parts;
     size_t part_count;
@@ -50,7 +51,9 @@ static void begin_part(struct expansion *expansion, const char *file, unsigned f
 static int expand_file(struct expansion *expansion, const char *path, struct source_location from,
                        unsigned depth);
 
-/* The path as it is to be opened; NULL: too long, or no memory. */
+/*
+ * Returns the path at which to open an included file, or NULL if it is too long or memory runs out.
+ */
 static const char *resolve_include(const struct expansion *expansion, const char *name)
 {
     const char *slash = strrchr(expansion->main_path, '/');
@@ -88,7 +91,9 @@ static int expand_include(struct expansion *expansion, struct source_location lo
     return 0;
 }
 
-/* Feed the file to the scanner byte by byte; it says what to do with what it has seen. */
+/*
+ * Feeds the file to the scanner byte by byte, and handles the includes and errors that it reports.
+ */
 static int expand_bytes(struct expansion *expansion, const struct file *file, const char *path,
                         unsigned depth)
 {
@@ -101,7 +106,7 @@ static int expand_bytes(struct expansion *expansion, const struct file *file, co
         const char byte = file->bytes[i];
         if (byte == '\0' && i < file->length_bytes)
             return report_error(expansion, location, "holds a NUL byte, must be text");
-        /* A file's end is a line's end, so that no word goes on in the next file. */
+        /* Treat the end of a file as a newline, so that no token continues into the next file. */
         const char input_byte = byte == '\0' ? '\n' : byte;
         const enum settings_scan_result result =
             settings_scan_feed(&expansion->scan, input_byte, location, expansion->out);
@@ -185,7 +190,7 @@ uint32_t settings_text_hash(const struct settings_text *text)
     uint32_t hash = FNV32_INIT;
 
     for (const char *p = text->bytes; *p != '\0'; p++)
-        if ((uint8_t)*p > ' ') /* no blank, no end of a line */
+        if ((uint8_t)*p > ' ') /* Skip whitespace and line breaks. */
             hash = fnv32_add(hash, p, 1);
     return hash != 0 ? hash : 1;
 }

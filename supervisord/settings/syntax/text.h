@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * settings_text - the configuration as one text, with its includes in it, fit for the parser.
+ * syntax/text - reads the configuration and its includes into one string that is safe to parse.
  *
- * libconfig 1.5 of Debian 12 ends the process when an @include names a folder, waits for ever on a
- * FIFO, joins two texts where a comma is missing and wraps integers of more than 32 bits; so it
- * never opens a file here, and what it would misread is found first. Comments are left out; lines
- * are kept, so that each can be traced to its file.
+ * libconfig 1.5 (Debian 12) exits the process if an @include names a directory, blocks forever on a
+ * FIFO, concatenates two strings if a comma is missing, and wraps integers of more than 32 bits. It
+ * is therefore never allowed to open a file, and input that it would misread is caught first.
+ * Comments are removed, but line breaks are kept so that each line can be traced to its file.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_TEXT_H
 #define SUPERVISORD_SETTINGS_SYNTAX_TEXT_H
@@ -16,27 +16,27 @@
 #include "supervisord/settings/syntax/diagnostic.h"
 #include "supervisord/settings/syntax/scan.h"
 
-#define SETTINGS_TEXT_BYTES_MAX    (1024 * 1024) /* of all files together */
-#define SETTINGS_TEXT_DEPTH_MAX    8             /* of includes */
+#define SETTINGS_TEXT_BYTES_MAX    (1024 * 1024) /* Total size of all files. */
+#define SETTINGS_TEXT_DEPTH_MAX    8             /* Maximum nesting of includes. */
 #define SETTINGS_TEXT_INCLUDES_MAX 64
 
 struct settings_text {
-    char *bytes; /* ended by NUL */
+    char *bytes; /* NUL-terminated. */
     struct settings_text_part *parts;
     size_t part_count;
 };
 
 /*
- * Read `path` and what it includes. Returns 0, or -EINVAL and the first thing that is wrong in
- * `mistakes`: nothing after it can be trusted. An @include is relative to the folder of `path`.
+ * Reads `path` and its includes. Returns 0, or -EINVAL with only the first error in `errors`,
+ * because nothing after it can be trusted. An @include is relative to the directory of `path`.
  */
 int settings_text_read(const char *path, struct arena *arena, struct diagnostics *errors,
                        struct settings_text *ret_text);
 
-/* It changes with the text, but not with comments and blanks; never 0. */
+/* Returns a non-zero hash of the text that ignores comments and whitespace. */
 uint32_t settings_text_hash(const struct settings_text *text);
 
-/* Where `line` of the whole text is written. */
+/* Maps a line of the combined text to its original file and line. */
 struct source_location settings_text_location(const struct settings_text *text, unsigned line);
 
 #endif
