@@ -19,7 +19,7 @@ void setup_answers_complete(struct setup_answers *answers, const struct setup_an
         answers->node_count = other->node_count;
         memcpy(answers->nodes, other->nodes, sizeof(answers->nodes));
     }
-    /* A secret belongs to its access key: that of another one would only be refused. */
+    /* A secret key belongs to its access key. With another access key it would only be rejected. */
     if (answers->access_key[0] == '\0' || strcmp(answers->access_key, other->access_key) == 0)
         fill_if_empty(answers->secret_key, other->secret_key, sizeof(answers->secret_key));
     fill_if_empty(answers->access_key, other->access_key, sizeof(answers->access_key));
@@ -95,7 +95,7 @@ static void write_host(char host[64], const char *from, size_t prefix_bytes, uns
              tail);
 }
 
-/* One server, or a range of them: "10.0.0.{11...14}". */
+/* Expands a single host, or a range such as "10.0.0.{11...14}". */
 static size_t expand_hosts(const char *from, size_t length, char hosts[][64], size_t max_count)
 {
     const size_t prefix_bytes = strcspn(from, "{");

@@ -39,7 +39,10 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
                    machine->guessed.nodes[0].address);
 }
 
-/* One that regha.conf has already may be answered for by this node or another one. */
+/*
+ * Checks that the virtual address is unused. If regha.conf already has it, this or another node may
+ * be responding there.
+ */
 static int check_address_unused(const struct setup_machine *machine,
                                 const struct setup_answers *answers, const struct address *address,
                                 struct err *err)
@@ -86,7 +89,7 @@ int setup_check_address(const struct setup_machine *machine, struct setup_answer
     return check_address_unused(machine, answers, &address, err);
 }
 
-/* All that has a default, and is said by options alone. */
+/* Validates the values that have defaults and can be set only by options. */
 int setup_check_rest(const struct setup_machine *machine, struct setup_answers *answers,
                      struct err *err)
 {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_check - whether answers can be true on this machine; says why not. */
+/* check - validates the setup values against this machine. */
 #ifndef SUPERVISORD_SETUP_CHECK_H
 #define SUPERVISORD_SETUP_CHECK_H
 
 #include "supervisord/setup/machine.h"
 
-/* Each judges one answer, so that a person is asked again at once. 0, or negative with a sentence. */
+/*
+ * Each function validates one part, so that the user can be prompted again at once. They return 0,
+ * or a negative errno with `err` set.
+ */
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err);
 int setup_check_address(const struct setup_machine *machine, struct setup_answers *answers,
@@ -13,7 +16,7 @@ int setup_check_address(const struct setup_machine *machine, struct setup_answer
 int setup_check_rest(const struct setup_machine *machine, struct setup_answers *answers,
                      struct err *err);
 
-/* Which node this machine is; node_count if none. */
+/* Returns the index of the node that is this machine, or node_count if there is none. */
 size_t setup_check_self(const struct setup_machine *machine, const struct setup_answers *answers);
 
 #endif

@@ -14,8 +14,8 @@
 #define ARGS_MAX 8
 
 /*
- * The words of `line`, which has no quotes. Returns the exit status, or a negative errno. The output
- * on the descriptor `unheard` is not shown.
+ * Runs `line`, split at spaces without quoting, and discards the output on `silenced_fd`. Returns
+ * the exit status, or a negative errno.
  */
 static int run_command(const char *line, int silenced_fd)
 {
@@ -72,7 +72,7 @@ bool setup_command_query_unit(const char *query, const char *unit)
 
 bool setup_command_has_systemd(void)
 {
-    return access("/run/systemd/system", F_OK) == 0; /* sd_booted(3) */
+    return access("/run/systemd/system", F_OK) == 0; /* The same test as sd_booted(3). */
 }
 
 int setup_command_reghactl(const char *args, struct err *err)

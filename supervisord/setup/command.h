@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_command - programs that regha-setup runs, and waits for. */
+/* command - runs external programs for regha-setup and waits for them. */
 #ifndef SUPERVISORD_SETUP_COMMAND_H
 #define SUPERVISORD_SETUP_COMMAND_H
 
@@ -7,16 +7,18 @@
 
 #include "base/err.h"
 
-/* systemctl VERB docker-registry, for one; `verb` may be two words, "disable --now". */
+/* Runs "systemctl VERB UNIT". `verb` may include an option, as in "disable --now". */
 int setup_command_systemctl(const char *verb, const char *unit, struct err *err);
 
-/* The answer of systemctl is-active, is-enabled; false where there is no systemd. */
+/*
+ * Returns the result of a systemctl query such as is-active or is-enabled; false without systemd.
+ */
 bool setup_command_query_unit(const char *query, const char *unit);
 
-/* Whether systemd runs this machine. */
+/* Returns true if this machine was booted with systemd. */
 bool setup_command_has_systemd(void);
 
-/* reghactl WORDS. */
+/* Runs reghactl with the space-separated `args`. */
 int setup_command_reghactl(const char *args, struct err *err);
 
 #endif

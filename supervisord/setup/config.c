@@ -108,7 +108,7 @@ void setup_config_find(const char *yaml, const char *key, char *ret_value, size_
     }
 }
 
-/* host:port as clients write it. */
+/* Formats host:port as clients write it. */
 static void format_host_port(const struct setup_answers *answers, char host_port[80])
 {
     struct strbuf text = strbuf_from(host_port, 80);
@@ -144,7 +144,7 @@ static void add_insecure_instructions(const char *host_port, struct strbuf *text
         host_port, "\"]\n\n", NULL);
 }
 
-/* A CA that everybody knows needs nothing. */
+/* A certificate from a public CA needs no client setup. */
 static void add_ca_instructions(const char *host_port, struct strbuf *text)
 {
     strbuf_add_all(

@@ -12,7 +12,7 @@
 
 #define BACKUPS_MAX 1000
 
-/* A name beside the file, linked to what is there now: the former file is never away. */
+/* Makes the backup as a hard link next to the file, so that the file itself is never missing. */
 static int make_backup(const char *path, char ret_backup[PATH_MAX], struct err *err)
 {
     ret_backup[0] = '\0';

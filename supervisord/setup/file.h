@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_file - puts a configuration in its place, whole, and keeps a copy of what was there. */
+/* file - replaces a configuration file atomically and keeps a backup of the previous one. */
 #ifndef SUPERVISORD_SETUP_FILE_H
 #define SUPERVISORD_SETUP_FILE_H
 
@@ -16,8 +16,8 @@ struct setup_file {
 };
 
 /*
- * `ret_copy` is where the former file is now, "" if there was none. Returns 0, or a negative errno
- * with all as it was.
+ * `ret_backup` receives the path of the backup, or "" if there was no previous file. Returns 0, or
+ * a negative errno with the file unchanged.
  */
 int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], struct err *err);
 

@@ -14,7 +14,8 @@
 #include "supervisord/setup/config.h"
 #include "supervisord/setup/nodes.h"
 
-#define MINIO_FILE  "/etc/default/minio" /* of MinIO's packages, for its unit */
+/* The environment file of the systemd unit in MinIO's packages. */
+#define MINIO_FILE  "/etc/default/minio"
 #define MINIO_BYTES 65536
 
 static void copy_from_settings(const struct settings *settings, struct setup_answers *answers)
@@ -22,7 +23,7 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
     const struct vrrp_params *router = &settings->routers[0].params;
 
     if (settings->registry_count == 0)
-        return; /* it keeps no registry reachable yet */
+        return; /* Ignore a configuration that has no registry yet. */
     answers->node_count = settings->node_count;
     for (size_t i = 0; i < settings->node_count; i++) {
         struct setup_answers_node *node = &answers->nodes[i];
@@ -33,7 +34,10 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
     snprintf(answers->vrid, sizeof(answers->vrid), "%u", router->vrid);
 }
 
-/* Its mistakes are told by reghad -t; one with any counts as another file. */
+/*
+ * Errors are discarded, because `reghad -t` reports them. An invalid file counts as different from
+ * the wanted one.
+ */
 static void read_regha_config(struct setup_machine *machine)
 {
     const char *const given = machine->given->texts[SETUP_PART_REGHA];
@@ -121,7 +125,7 @@ static void read_registry_config(struct setup_machine *machine)
     setup_config_find(yaml, "key", answers->private_key, sizeof(answers->private_key));
 }
 
-/* A MinIO of several nodes names them all. */
+/* The configuration of a distributed MinIO lists all its nodes. */
 static void read_minio_config(struct setup_answers *answers)
 {
     char hosts[SETUP_ANSWERS_NODES_MAX][64], node_list[SETUP_ANSWERS_NODES_MAX * 64] = "",
@@ -142,10 +146,11 @@ static void read_minio_config(struct setup_answers *answers)
     struct strbuf text = strbuf_from(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
         strbuf_add_all(&text, hosts[i], " ", NULL);
-    (void)setup_nodes_parse(node_list, answers, &unused); /* names of hosts are no addresses */
+    /* Fails harmlessly if MinIO uses host names instead of addresses. */
+    (void)setup_nodes_parse(node_list, answers, &unused);
 }
 
-/* The first address of this machine that others can reach. */
+/* Uses this machine's first non-loopback IPv4 address, unless the nodes are already known. */
 static void guess_self(struct setup_answers *answers)
 {
     struct ifaddrs *list;

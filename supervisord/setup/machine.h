@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_here - what this machine has already: files of ours, of the registry, and of MinIO. */
+/*
+ * machine - what is already configured on this machine: the files of regha, the registry and MinIO.
+ */
 #ifndef SUPERVISORD_SETUP_MACHINE_H
 #define SUPERVISORD_SETUP_MACHINE_H
 
@@ -8,16 +10,20 @@
 #include "supervisord/setup/parts.h"
 
 struct setup_machine {
-    const struct setup_parts *given; /* files that options name */
+    const struct setup_parts *given; /* Files named by command-line options. */
     struct host *host;
-    struct settings_host host_ops;   /* to `host`; the registry's file is not looked at */
-    struct setup_answers configured; /* by regha.conf and the registry's file, as far as they go;
-                                        those of another node where they are given */
-    struct setup_answers guessed;    /* else: MinIO's nodes, and what is usual */
+    /* Callbacks into `host`. They do not read the registry's file. */
+    struct settings_host host_ops;
+    /*
+     * Values found in regha.conf and the registry's file, or in another node's files if those were
+     * given.
+     */
+    struct setup_answers configured;
+    struct setup_answers guessed;    /* Fallback values: MinIO's nodes and common defaults. */
     struct registry_params registry; /* from regha.conf; zero if there is none */
     bool has_storage_overrides;      /* its environment changes the storage settings of its file */
-    bool has_local_images;           /* the registry stores in a folder of this machine */
-    bool has_tls;                    /* the registry has certificates */
+    bool has_local_images;           /* The existing registry stores images in a local directory. */
+    bool has_tls;                    /* The existing registry has a TLS certificate. */
 };
 
 int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* regha-setup - what reghactl setup executes. reghactl(1). */
+/* regha-setup - the program behind `reghactl setup`; see reghactl(1). */
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
@@ -103,7 +103,7 @@ static int parse_nodes(const char *value, struct setup_answers *answers)
     return setup_nodes_parse(value, answers, &err) < 0 ? usage_error(err.text) : 0;
 }
 
-/* Those that name files. */
+/* Handles the options that name files. */
 static int handle_file_option(int option, struct setup_options *options)
 {
     switch (option) {
@@ -123,7 +123,7 @@ static int handle_file_option(int option, struct setup_options *options)
     }
 }
 
-/* Returns 0 to go on, -1 if all is said, or an exit status. */
+/* Returns 0 to continue, -1 to exit successfully (--help, --version), or an exit status. */
 static int handle_option(int option, struct setup_options *options)
 {
     struct setup_answers *answers = &options->answers;
@@ -200,7 +200,7 @@ int main(int argc, char **argv)
 
     if (status == 0 && secret && options.answers.secret_key[0] == '\0')
         status = store_secret(secret, &options.answers);
-    unsetenv(SECRET_VARIABLE); /* not for the programs that we run */
+    unsetenv(SECRET_VARIABLE); /* Keep the secret out of the environment of child processes. */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     if (geteuid() != 0)

@@ -44,7 +44,7 @@ bool setup_parts_has_content(enum setup_part part, const char *text)
            strcmp(file.bytes, text) == 0;
 }
 
-/* Each behind a line with its path and its length. */
+/* Each part is preceded by a line with its path and length. */
 static int write_parts(FILE *out, struct err *err)
 {
     fputs(JOIN_FILE_MAGIC, out);
@@ -64,7 +64,8 @@ static int write_parts(FILE *out, struct err *err)
 
 int setup_parts_pack(struct err *err)
 {
-    const char *const sudo_uid = getenv("SUDO_UID"); /* the person at the terminal fetches it */
+    /* The user who ran sudo will copy the file, so that user owns it. */
+    const char *const sudo_uid = getenv("SUDO_UID");
     char *text = NULL, backup_path[PATH_MAX];
     size_t text_bytes = 0;
     FILE *out = open_memstream(&text, &text_bytes);
@@ -74,7 +75,8 @@ int setup_parts_pack(struct err *err)
     int result = write_parts(out, err);
     if (fclose(out) != 0 && result == 0)
         result = err_set(err, ENOMEM, "no memory");
-    (void)unlink(SETUP_PARTS_JOIN_PATH); /* no copy of a former one */
+    /* Remove the previous file first, so that no backup of it is kept. */
+    (void)unlink(SETUP_PARTS_JOIN_PATH);
     const struct setup_file file = {.path = SETUP_PARTS_JOIN_PATH,
                                     .text = text,
                                     .mode = 0600,
@@ -88,7 +90,10 @@ int setup_parts_pack(struct err *err)
     return result;
 }
 
-/* NULL: the next one is another, or is not whole. */
+/*
+ * Returns the part's content and advances the cursor, or NULL if the next entry is another part or
+ * is incomplete.
+ */
 static const char *parse_part(char **cursor, const char *end, enum setup_part part)
 {
     const size_t path_length = strlen(setup_parts_path(part));

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * setup_parts - the files that make a machine a node, and one file that carries them to another.
+ * parts - the files ("parts") that make a machine a node, and the join file that carries them to
+ * another node.
  *
- * That one holds secrets: it is its owner's alone, and in a folder that does not outlive a boot.
+ * The join file contains secrets, so only its owner may read it, and it is in a directory that is
+ * cleared at boot.
  */
 #ifndef SUPERVISORD_SETUP_PARTS_H
 #define SUPERVISORD_SETUP_PARTS_H
@@ -14,7 +16,7 @@
 
 #define SETUP_PARTS_JOIN_PATH "/run/regha/join"
 
-/* In the order in which they are written. */
+/* Listed in the order in which they are written. */
 enum setup_part {
     SETUP_PART_CERTIFICATE,
     SETUP_PART_PRIVATE_KEY,
@@ -25,24 +27,24 @@ enum setup_part {
 };
 
 struct setup_parts {
-    const char *texts[SETUP_PART_COUNT]; /* NULL: not given */
-    bool is_join;                        /* of another node */
-    struct file files[2];                /* where the texts are */
+    const char *texts[SETUP_PART_COUNT]; /* Content of each part; NULL if it was not given. */
+    bool is_join;                        /* The parts come from another node's join file. */
+    struct file files[2];                /* Buffers that `texts` points into. */
 };
 
 const char *setup_parts_path(enum setup_part part);
 
-/* Whether this machine has such a file, and whether it has exactly this text. */
+/* Return true if the file exists on this machine, or has exactly this content, respectively. */
 bool setup_parts_exists(enum setup_part part);
 bool setup_parts_has_content(enum setup_part part, const char *text);
 
-/* Put those of this machine into SETUP_PARTS_CARRIER, for whom sudo was called by. */
+/* Packs this machine's parts into SETUP_PARTS_JOIN_PATH, owned by the user who ran sudo. */
 int setup_parts_pack(struct err *err);
 
-/* Read what another node has packed. */
+/* Reads a join file that another node has packed. */
 int setup_parts_unpack(const char *path, struct setup_parts *ret_parts, struct err *err);
 
-/* Read a certificate and its private key, both PEM. */
+/* Reads a certificate and its private key, both in PEM format. */
 int setup_parts_read_tls_pair(const char *certificate, const char *key,
                               struct setup_parts *ret_parts, struct err *err);
 

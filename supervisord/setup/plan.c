@@ -38,7 +38,7 @@ static bool conflicts_with_environment(const struct setup_machine *here,
     return here->has_storage_overrides && (writes_regha || writes_registry);
 }
 
-/* By the same code that will read them. */
+/* Validates the files with the same code that will read them. */
 static int validate_files(const struct setup_machine *machine, const struct setup_plan *plan,
                           struct err *err)
 {
@@ -67,7 +67,7 @@ static void plan_file(struct setup_plan *plan, enum setup_part part, const char 
         (struct setup_plan_part){.text = text, .write = !is_same, .replace = !is_same && exists};
 }
 
-/* A file that is given is written as it is; the rest follows from the answers. */
+/* A file that was given is written as is; the others are generated from the answers. */
 static void plan_files(const struct setup_machine *machine, const struct setup_answers *answers,
                        struct setup_plan *plan)
 {
@@ -76,7 +76,7 @@ static void plan_files(const struct setup_machine *machine, const struct setup_a
 
     setup_config_registry(answers, &registry);
     setup_config_regha(answers, &regha);
-    /* A file that says the same in other words, or more, is left as it is. */
+    /* An existing file with equivalent or additional settings is left alone. */
     plan_file(plan, SETUP_PART_REGISTRY, plan->registry_config,
               setup_answers_same_store(answers, &machine->configured));
     plan_file(plan, SETUP_PART_REGHA, plan->regha_config,
@@ -97,8 +97,9 @@ void setup_plan_choose_reghad(struct setup_plan *plan, bool is_active, bool is_j
     plan->reghad_action = NULL;
     if (!is_active)
         plan->reghad_action = setup_command_has_systemd() ? "enable --now" : NULL;
+    /* The key is read only at startup. A restart causes no failover. */
     else if (plan->make_key || plan->parts[SETUP_PART_CLUSTER_KEY].write)
-        plan->reghad_action = "restart"; /* the key comes with the start; no address moves */
+        plan->reghad_action = "restart";
     else if (registry_changes || plan->parts[SETUP_PART_REGHA].write)
         plan->reghad_action = "reload";
     plan->publish = is_active && registry_changes && !is_join;
@@ -179,7 +180,7 @@ size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine
            (plan->reghad_action != NULL) + plan->publish;
 }
 
-/* The registry's group reads its secrets; the cluster's key is reghad's. */
+/* The registry's group may read the registry's secrets. The cluster key belongs to reghad. */
 static struct setup_file file_of(enum setup_part part, const char *text)
 {
     struct setup_file file = {.path = setup_parts_path(part),

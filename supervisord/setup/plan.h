@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_plan - what has to be changed on this machine: listed first, then done. */
+/* plan - the changes to make on this machine. They are listed first and then applied. */
 #ifndef SUPERVISORD_SETUP_PLAN_H
 #define SUPERVISORD_SETUP_PLAN_H
 
@@ -11,30 +11,31 @@
 struct setup_plan {
     bool make_bucket, make_key;
     struct setup_plan_part {
-        const char *text;    /* NULL: regha has nothing to say about this file */
-        bool write, replace; /* replace: another one is there */
+        const char *text;    /* Content of the file; NULL if setup does not manage it. */
+        bool write, replace; /* `replace` means that a different file already exists. */
     } parts[SETUP_PART_COUNT];
-    bool disable_registry; /* its own service, which would hold the port */
-    const char
-        *reghad_action; /* "enable --now", "restart" or "reload"; NULL: it may go on as it is */
-    bool publish;       /* the nodes agree on another configuration of the registry */
-    bool push_image;    /* an image for its probe, when the registry answers */
+    /* Disable the registry's own systemd service, which would occupy the port. */
+    bool disable_registry;
+    /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
+    const char *reghad_action;
+    bool publish;    /* Publish the new registry configuration to all nodes. */
+    bool push_image; /* Push an image for the read probe once the registry responds. */
     char registry_config[SETUP_CONFIG_BYTES],
-        regha_config[SETUP_CONFIG_BYTES]; /* the files' texts */
+        regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */
 };
 
-/* Returns 0, or -EINVAL with the sentence of what reghad would refuse in the files. */
+/* Builds the plan. Returns 0, or -EINVAL with the error that reghad would report for the files. */
 int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
                     bool has_bucket, struct setup_plan *ret_plan, struct err *err);
 
-/* Choose how reghad and the other nodes hear of the files that are to be written. */
+/* Decides how reghad and the other nodes pick up the files that will be written. */
 void setup_plan_choose_reghad(struct setup_plan *plan, bool is_active, bool is_join);
 
-/* A line for each change. Returns how many there are. */
+/* Prints one line per change and returns the number of changes. */
 size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine *machine,
                        const struct setup_answers *answers, FILE *out);
 
-/* Each change is told once it is made; the first one that fails is the last. */
+/* Applies the changes, printing each one when it is done. Stops at the first failure. */
 int setup_plan_apply(const struct setup_plan *plan, const struct setup_answers *answers, FILE *out,
                      struct err *err);
 

@@ -12,7 +12,7 @@ bool setup_prompt_is_possible(void)
     return isatty(STDIN_FILENO);
 }
 
-/* Not by stdio, whose buffer would keep a secret. */
+/* Avoids stdio, whose buffer would keep a copy of a secret. */
 static bool read_line(char *line, size_t size_bytes)
 {
     size_t used = 0;
@@ -44,12 +44,13 @@ bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes)
 
 static void handle_interrupt(int signal_number)
 {
-    (void)signal_number; /* it ends the read, which is all that is wanted */
+    (void)signal_number; /* The handler exists only to interrupt read(). */
 }
 
 bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
 {
-    const struct sigaction action = {.sa_handler = handle_interrupt}; /* no SA_RESTART */
+    /* No SA_RESTART, so that SIGINT interrupts read(). */
+    const struct sigaction action = {.sa_handler = handle_interrupt};
     struct sigaction old_action;
     struct termios saved, no_echo;
 
@@ -58,7 +59,9 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     no_echo = saved;
     no_echo.c_lflag &= ~(tcflag_t)ECHO;
     sigaction(SIGINT, &action, &old_action);
-    /* Before the question: this drops what is typed too early. */
+    /*
+     * Turn echo off before printing the prompt, because this discards input that was typed earlier.
+     */
     const bool echo_disabled = tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo) == 0;
     printf("%s: ", prompt);
     fflush(stdout);

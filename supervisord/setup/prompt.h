@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_ask - questions on the terminal. Ctrl-C ends them, with the terminal as it was. */
+/* prompt - prompts for input on the terminal. Ctrl-C aborts and leaves the terminal as it was. */
 #ifndef SUPERVISORD_SETUP_PROMPT_H
 #define SUPERVISORD_SETUP_PROMPT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Whether there is somebody to ask. */
+/* Returns true if standard input is a terminal. */
 bool setup_prompt_is_possible(void);
 
 /*
- * Put `question`, with what is in `answer` as the default; an empty line takes it. False: the input
- * has ended, or the answer is too long.
+ * Prompts with the current content of `answer` as the default, which an empty line accepts. Returns
+ * false at the end of input or if the answer is too long.
  */
 bool setup_prompt_text(const char *prompt, char *answer, size_t size_bytes);
 
-/* The same without an echo and without a default. */
+/* Prompts for a secret, without echo and without a default. */
 bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes);
 
-/* "y" or "yes" is yes. */
+/* Returns true if the user enters "y" or "yes". */
 bool setup_prompt_confirm(const char *prompt);
 
 #endif

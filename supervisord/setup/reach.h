@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* setup_reach - whether somebody has an address, and listens there. Waits for half a second. */
+/*
+ * reach - tests with a TCP connect whether an address is in use and a port is open. Blocks for up
+ * to 0.5 s.
+ */
 #ifndef SUPERVISORD_SETUP_REACH_H
 #define SUPERVISORD_SETUP_REACH_H
 
@@ -8,7 +11,7 @@
 #include "base/net/address.h"
 
 enum setup_reach {
-    SETUP_REACH_NO_RESPONSE, /* or a host that drops such packets */
+    SETUP_REACH_NO_RESPONSE, /* No host has the address, or the host drops the packets. */
     SETUP_REACH_REFUSED,
     SETUP_REACH_LISTENS,
 };

@@ -17,7 +17,7 @@
 #include "supervisord/setup/prompt.h"
 #include "supervisord/setup/store.h"
 
-/* gets the answers that options have not given, from this machine or a person. */
+/* Obtains the values that the options did not give, from this machine or by prompting. */
 
 #define QUESTION_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
 
@@ -130,9 +130,9 @@ static int resolve_cluster(const struct setup_machine *machine, struct setup_ans
 }
 
 /*
- * Complete and judge the answers, and see that MinIO takes the keys. `may_ask`: a person is there,
- * and is asked again after a wrong answer. Returns whether the bucket is there, 0 or 1, or a
- * negative errno with the cause.
+ * Completes and validates the answers, and checks that MinIO accepts the keys. If `is_interactive`,
+ * prompts for missing values and again after an invalid one. Returns 1 if the bucket exists, 0 if
+ * not, or a negative errno with `err` set.
  */
 static int setup_questions_resolve(const struct setup_machine *machine,
                                    struct setup_answers *answers, bool is_interactive,
@@ -141,7 +141,8 @@ static int setup_questions_resolve(const struct setup_machine *machine,
     struct setup_answers defaults = machine->guessed;
     int result;
 
-    defaults.node_count = 0; /* a guess about the cluster is asked for */
+    /* Guessed nodes are not taken as a silent default; the user should confirm them. */
+    defaults.node_count = 0;
     setup_answers_complete(answers, &machine->configured);
     setup_answers_complete(answers, &defaults);
     result = setup_check_rest(machine, answers, err);
@@ -164,7 +165,7 @@ static int setup_questions_resolve(const struct setup_machine *machine,
 
 #define INSTRUCTIONS_BYTES 32768
 
-/* "No" leaves the file, and the rest goes on. */
+/* Prompts before each file is replaced. "No" keeps that file, and the other changes still apply. */
 static void confirm_replacements(const struct setup_machine *machine, struct setup_plan *plan)
 {
     const bool is_active = setup_command_query_unit("is-active", "reghad.service");
@@ -209,7 +210,7 @@ static void push_image(const char *url)
              "small one\nof that name, or it logs an error for each probe.");
 }
 
-/* Until the registry answers under the address, where reghad runs. */
+/* If reghad is running, waits up to 30 s for the registry to respond at the virtual address. */
 static void wait_for_registry(const struct setup_answers *answers, bool tls, bool push)
 {
     const struct timespec pause = {.tv_nsec = 100000000};
@@ -251,7 +252,7 @@ static int print_next_steps(const struct setup_machine *machine,
     return r;
 }
 
-/* A joining node asks nothing: the other one has its answers. */
+/* A joining node does not prompt, because the join file has all values. */
 static int run_setup(const struct setup_options *options, const struct setup_machine *machine,
                      struct err *err)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * setup - from installed programs to the first pull: asks, looks, lists what it would change, does it,
- * and says what clients and the other nodes need.
+ * setup - takes a node from installed packages to a working registry. It prompts for settings,
+ * inspects the machine, lists and applies the changes, and prints instructions for clients and the
+ * other nodes.
  */
 #ifndef SUPERVISORD_SETUP_H
 #define SUPERVISORD_SETUP_H
@@ -10,14 +11,18 @@
 #include "supervisord/setup/answers.h"
 
 struct setup_options {
-    struct setup_answers answers; /* as far as options give them */
-    const char *join;             /* a file of another node, which answers all; else NULL */
-    const char *certificate, *private_key; /* files; NULL: as it is */
-    bool assume_yes;                       /* nobody is asked */
-    bool dry_run;                          /* nothing is changed */
+    struct setup_answers answers; /* The values given as command-line options. */
+    const char *join; /* Join file from another node, which supplies all values; otherwise NULL. */
+    /* Paths of the TLS files; NULL keeps the current setup. */
+    const char *certificate, *private_key;
+    bool assume_yes; /* Never prompt. */
+    bool dry_run;    /* Only list the changes. */
 };
 
-/* Returns 0, or a negative errno with the cause; then what was done before has been told. */
+/*
+ * Returns 0, or a negative errno with `err` set. Changes made before a failure have already been
+ * printed.
+ */
 int setup_run(struct setup_options *options, struct err *err);
 
 #endif

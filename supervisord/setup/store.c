@@ -14,7 +14,9 @@
 #define TEST_BODY         "regha setup\n"
 #define TEST_OBJECT       "regha/setup"
 
-/* The smallest image with a blob for probes that pull: no layers, an empty configuration. */
+/*
+ * The smallest image that has a blob for probes with `pull`: no layers, and an empty configuration.
+ */
 #define IMAGE_CONFIG  "{}"
 #define CONFIG_DIGEST "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 #define UPLOAD_PATH   "v2/regha/any/blobs/uploads/"
@@ -33,20 +35,23 @@
 
 struct request {
     const struct setup_answers *answers;
-    const char *method, *path, *body; /* body NULL: none */
+    const char *method, *path, *body; /* `body` is NULL if there is none. */
     const struct s3_request *s3;      /* NULL: unsigned. Otherwise `path` is only for messages */
-    const char *header;               /* of a registry's */
+    const char *header;               /* Extra header; set only for registry requests. */
 };
 
 struct reply {
     long status;
     size_t used_bytes;
     char body[4096];
-    char upload_path
-        [1024]; /* the path in Location, with the digest that ends the upload; "": none */
+    /*
+     * Path from the Location header, plus the digest that completes the upload; "" if there is
+     * none.
+     */
+    char upload_path[1024];
 };
 
-/* Only the path counts: its host is http.host, which may have no address yet. */
+/* Keeps only the path of Location, because its host is http.host, which may not resolve yet. */
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct reply *reply = owner;
@@ -159,7 +164,7 @@ static bool has_code(const struct reply *reply, const char *code)
     return tag && strncmp(tag + 6, code, strlen(code)) == 0 && tag[6 + strlen(code)] == '<';
 }
 
-/* Why a signed request was refused. */
+/* Sets `err` to the reason why a signed request was refused. */
 static int explain_refusal(const struct request *request, const struct reply *reply,
                            struct err *err)
 {
@@ -254,7 +259,7 @@ int setup_store_write(const struct setup_answers *answers, struct err *err)
     return r;
 }
 
-/* The status of the answer of the registry at `url`; 0: none came. */
+/* Returns the status code of the response from the registry at `url`, or 0 if there was none. */
 static long request_registry(const char *url, struct request request, struct reply *ret_reply)
 {
     struct setup_answers answers = {.node_count = 0};

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * setup_store - asks the MinIO of the answers, with their keys, and waits for it.
+ * store - blocking requests to the MinIO that the answers name, using their keys, and to the new
+ * registry.
  *
- * Returns 0 or a negative errno with a sentence that names the cause; never a secret in it.
+ * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.
+ * Messages never contain a secret.
  */
 #ifndef SUPERVISORD_SETUP_STORE_H
 #define SUPERVISORD_SETUP_STORE_H
@@ -10,23 +12,25 @@
 #include "base/err.h"
 #include "supervisord/setup/answers.h"
 
-/* Is there a MinIO? Needs no keys. */
+/* Checks that a MinIO responds at the endpoint. Needs no keys. */
 int setup_store_find(const struct setup_answers *answers, struct err *err);
 
-/* A signed read: 1 if the bucket is there, 0 if not. */
+/* Makes a signed read. Returns 1 if the bucket exists, 0 if not. */
 int setup_store_read(const struct setup_answers *answers, struct err *err);
 
 int setup_store_make_bucket(const struct setup_answers *answers, struct err *err);
 
-/* Write a small object and remove it. */
+/* Writes a small object and deletes it again. */
 int setup_store_write(const struct setup_answers *answers, struct err *err);
 
-/* Whether the registry at `url` answers an HTTP request at all; its certificate is not judged. */
+/*
+ * Returns true if the registry at `url` sends any HTTP response. Its certificate is not verified.
+ */
 bool setup_store_registry_responds(const char *url);
 
 /*
- * Push an empty image there that regha's probe can read: while there is none the registry logs an
- * error for each probe. Returns 1; 0: there is one already; or a negative errno: it was refused.
+ * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
+ * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
  */
 int setup_store_push(const char *url);
 
