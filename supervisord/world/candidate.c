@@ -3,7 +3,10 @@
 
 #include "supervisord/world/leader.h"
 
-/* The node's news on a registry; NULL: there are none, or it does not follow. */
+/*
+ * Returns the node's status of a registry; NULL if there is none or the registry is not in the
+ * group.
+ */
 static const struct peer_status_registry *find_registry_status(const struct world *world,
                                                                const struct world_router *leader,
                                                                size_t i,
@@ -16,7 +19,7 @@ static const struct peer_status_registry *find_registry_status(const struct worl
                : NULL;
 }
 
-/* One of those that would follow did not run there when it was to. */
+/* Whether a registry of the group has failed on the node. */
 static bool has_failed(const struct world *world, const struct world_router *leader,
                        const struct world_node *node)
 {

@@ -27,7 +27,10 @@ static size_t count_retained(const struct world *world)
     return world->event_count < WORLD_EVENTS ? (size_t)world->event_count : WORLD_EVENTS;
 }
 
-/* The oldest one of the sort, probes' or not, that has more than half of the places. */
+/*
+ * Returns the slot to evict: the oldest event of the class (probe or other) that fills more than
+ * half of the slots.
+ */
 static size_t find_slot_to_evict(const struct world *world)
 {
     size_t probes = 0, oldest[2] = {WORLD_EVENTS, WORLD_EVENTS};

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_event - what happened on this node; journal.h adds to it.
+ * event - the history of events on this node; journal.h adds to it.
  *
- * The newest are kept, in their order. Probes may change by the hundred: half of the places are for all
- * other events, so that the history still tells why an address moved.
+ * The newest events are kept in order. Because probes can produce hundreds of events, half of the
+ * slots are reserved for other kinds, so that the history still shows why an address moved.
  */
 #ifndef SUPERVISORD_WORLD_EVENT_H
 #define SUPERVISORD_WORLD_EVENT_H
@@ -13,41 +13,41 @@
 
 struct world;
 
-#define WORLD_EVENTS 512 /* kept in memory */
+#define WORLD_EVENTS 512 /* Number of events kept in memory. */
 
 enum world_event_kind {
-    WORLD_EVENT_ROUTER,   /* a change of state */
-    WORLD_EVENT_ADDRESS,  /* restored, conflict, cannot be set */
-    WORLD_EVENT_PROBE,    /* health changed */
-    WORLD_EVENT_REGISTRY, /* started, ready, died, refused */
-    WORLD_EVENT_PROCESS,  /* of ours: lost, back */
+    WORLD_EVENT_ROUTER,   /* A router changed its state. */
+    WORLD_EVENT_ADDRESS,  /* An address was restored, is in conflict, or cannot be set. */
+    WORLD_EVENT_PROBE,    /* A probe's health changed. */
+    WORLD_EVENT_REGISTRY, /* A registry started, became ready, died or was refused. */
+    WORLD_EVENT_PROCESS,  /* A regha process disconnected or came back. */
     WORLD_EVENT_RELOAD,
-    WORLD_EVENT_DECISION, /* of the role, with its inputs */
-    WORLD_EVENT_NODE,     /* another one is heard, or silent */
-    WORLD_EVENT_OPERATOR, /* people said something of this node */
-    WORLD_EVENT_BREAKER,  /* a storage peer was cut off, or let go */
-    WORLD_EVENT_BUNDLE,   /* published, refused, not confirmed */
-    WORLD_EVENT_SHARE,    /* a node takes part in a shared port, or no longer */
-    WORLD_EVENT_GC,       /* garbage was found, deleted, or left */
+    WORLD_EVENT_DECISION, /* A role decision, with its inputs. */
+    WORLD_EVENT_NODE,     /* Another node became reachable or unreachable. */
+    WORLD_EVENT_OPERATOR, /* An operator changed an override on this node. */
+    WORLD_EVENT_BREAKER,  /* A storage peer's circuit breaker opened or closed. */
+    WORLD_EVENT_BUNDLE,   /* A bundle was published, refused or not confirmed. */
+    WORLD_EVENT_SHARE,    /* A node joined or left a shared port. */
+    WORLD_EVENT_GC,       /* Garbage was found, deleted or kept. */
     WORLD_EVENT_KINDS,
 };
 
 struct world_event {
-    uint64_t number; /* 1, 2, ... */
-    int64_t wall_ns; /* CLOCK_REALTIME, to show people */
+    uint64_t number; /* Sequence number, starting at 1. */
+    int64_t wall_ns; /* CLOCK_REALTIME, for display. */
     struct monotime occurred_at;
     enum world_event_kind kind;
-    char object[SETTINGS_NAME_BYTES]; /* name of router, probe, registry, process */
+    char object[SETTINGS_NAME_BYTES]; /* Name of the router, probe, registry or process. */
     char from[48], to[48];
-    char text[280]; /* cause and evidence in words */
+    char text[280]; /* Description of the cause and evidence. */
 };
 
 const char *world_event_kind_name(enum world_event_kind kind);
 
-/* Take one in, with the next number. Returns it. */
+/* Stores a copy of the event with the next sequence number, and returns the copy. */
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
-/* The newest event that is kept and whose number is at most `number`; NULL: there is none. */
+/* Returns the newest retained event whose number is at most `number`, or NULL. */
 const struct world_event *world_event_at(const struct world *world, uint64_t number);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "base/wall_clock.h"
 
-/* How the log tells such an event: the sentence, and the field that names its object. */
+/* Log format per event kind: the message, and the name of the field that holds the object. */
 static const struct log_format {
     const char *message, *field;
 } log_formats[WORLD_EVENT_KINDS] = {
@@ -26,7 +26,9 @@ static const struct log_format {
     [WORLD_EVENT_SHARE] = {"shared port", "peer"},
 };
 
-/* A value of several words is quoted, or its field would end at the first one. */
+/*
+ * Returns a quotation mark if the value contains spaces, which would otherwise end the log field.
+ */
 static const char *quote_of(const char *value)
 {
     return strchr(value, ' ') ? "\"" : "";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * journal - what happened, kept for `show events` and told to the log, once each.
+ * journal - records each event once, both for `show events` and in the log.
  */
 #ifndef SUPERVISORD_WORLD_JOURNAL_H
 #define SUPERVISORD_WORLD_JOURNAL_H
@@ -9,7 +9,7 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
 
-/* One thing that happened; texts may be "" where they say nothing. */
+/* Describes one event. Strings that do not apply may be empty. */
 struct journal_entry {
     enum world_event_kind kind;
     enum log_level level;
@@ -18,7 +18,10 @@ struct journal_entry {
     const char *to;
 };
 
-/* It happened `at`, now or a while ago: keep it and log it. `format` is the cause in words. */
+/*
+ * Stores and logs an event that occurred at time `when`, which may be in the past. `format`
+ * describes the cause.
+ */
 __attribute__((format(printf, 4, 5))) void journal_add(struct world *world, struct monotime when,
                                                        const struct journal_entry *entry,
                                                        const char *format, ...);

@@ -1,37 +1,40 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_lead - virtual routers that move as one, and the one that speaks for all of them.
+ * leader - virtual routers that fail over together, and the leader that represents them.
  *
- * The settings have one entry for a virtual router of both families. The world has one object for
- * each family, with the same name and VRID, and regha-vrrp gets a goal for each. So all that
- * belongs to one family is found by name and family.
+ * A dual-stack virtual router has one entry in the settings, but one object per address family in
+ * the world, with the same name and VRID, and one goal each for regha-vrrp. Per-family state is
+ * therefore looked up by name and family.
  *
- * Both families have one election in regha-vrrp, and so have the virtual routers of one group. So
- * they have one judgement, one hand-over and one successor here, too: those of the first one, which
- * leads them. That is IPv4 of two families, and the first virtual router of a group. It is judged
- * by the probes that any of them requires and the registries that follow any of them. The others
- * get its verdict. Nodes with one configuration have the same leads.
+ * Both families share one election in regha-vrrp, and so do the virtual routers of a group. They
+ * also share one verdict, one handover and one successor here, all stored in the leader: the IPv4
+ * object of a dual-stack router, or the first virtual router of a group. The leader is evaluated
+ * with the required probes and the registries of all members, and the other members copy its
+ * verdict. Nodes with the same configuration have the same leaders.
  */
 #ifndef SUPERVISORD_WORLD_LEADER_H
 #define SUPERVISORD_WORLD_LEADER_H
 
 #include "supervisord/world/world.h"
 
-/* Set `lead` of each virtual router, and what each registry follows. */
+/* Sets `leader` in each virtual router and `follows` in each registry. */
 void world_leader_assign(struct world *world);
 
-/* Whether `registry` follows `lead` or one that it leads. Nothing follows one that is led. */
+/*
+ * Whether `registry` follows `leader` or one of its members. Always false if `leader` is not a
+ * leader.
+ */
 bool world_leader_has_registry(const struct world_router *leader,
                                const struct world_registry *registry);
 
 /*
- * Whether a better node is to depose the one that holds them: one election does where all that it is
- * for do, after the longest delay.
+ * Whether a higher-priority node preempts the Active node of this group. That requires preemption
+ * on all members; `ret_delay_ns` is the longest of their delays.
  */
 bool world_leader_preempts(const struct world *world, const struct world_router *leader,
                            int64_t *ret_delay_ns);
 
-/* The number by which nodes tell each other of a virtual router: one for both families. */
+/* Returns the number that identifies a virtual router between nodes; the same for both families. */
 uint8_t world_leader_number(const struct world_router *router);
 
 #endif

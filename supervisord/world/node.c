@@ -5,7 +5,7 @@
 
 #include "supervisord/settings/model/router_family.h"
 
-/* News come each second; if they are older, the reghad there is away. */
+/* A status arrives every second. If the last one is older than this, the node's reghad is down. */
 #define FRESH_NS (10 * NS_PER_S)
 
 static struct monotime find_active_since(const struct world_node *node, uint8_t vrid,
@@ -17,7 +17,10 @@ static struct monotime find_active_since(const struct world_node *node, uint8_t 
     return (struct monotime){0};
 }
 
-/* Frames name no interface, so several virtual routers with one VRID cannot be told apart. */
+/*
+ * Whether the VRID is unique on the node. Heartbeats name no interface, so routers with the same
+ * VRID are indistinguishable.
+ */
 static bool has_unique_vrid(const struct vrrp_peer_state *state,
                             const struct vrrp_peer_router *router)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_node - another node, as its frames tell of it.
+ * node - the state of another node, as reported in its heartbeats.
  */
 #ifndef SUPERVISORD_WORLD_NODE_H
 #define SUPERVISORD_WORLD_NODE_H
@@ -11,54 +11,59 @@
 #include "supervisord/settings/settings.h"
 #include "vrrp/message.h"
 
-/* A virtual router that a node says it is Active for. */
+/* A virtual router for which a node reports that it is Active. */
 struct world_node_active {
     uint8_t vrid, family;
-    struct monotime since; /* of the first frame that said so */
+    struct monotime since; /* Arrival of the first heartbeat that reported this. */
 };
 
-/* A node, as its own news describe it; for `self` reghad fills it in. */
+/* A node as described by its own status reports. For the local node, reghad fills it in. */
 struct world_node {
     struct settings_node settings;
     bool self;
     bool reachable;
-    bool is_overdue;           /* a frame or advert of it is overdue */
-    bool leaving;              /* it said so: its silence is none */
-    struct monotime since;     /* of the last change of reachable; 0: never */
-    struct monotime last_seen; /* 0: never */
+    bool is_overdue;           /* A heartbeat or advert from the node is overdue. */
+    bool leaving;              /* The node announced its shutdown, so its silence is expected. */
+    struct monotime since;     /* When `reachable` last changed; 0 means never. */
+    struct monotime last_seen; /* When the node was last seen; 0 means never. */
     char version[32];
-    uint8_t role;                          /* enum vrrp_state of the first router */
-    char digest[PEER_STATUS_DIGEST_BYTES]; /* of its first registry */
+    uint8_t role;                          /* The enum vrrp_state of its first router. */
+    char digest[PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of its first registry. */
     uint8_t registry_state;
-    struct peer_status status; /* all of it */
-    struct monotime status_at; /* when its serial was first seen; 0: never */
-    int64_t clock_ahead_ns;    /* of ours, then */
-    struct monotime
-        contradicts_since[PEER_STATUS_PROBES]; /* each probe of news: that ours fails alone */
-    uint64_t rejected[VRRP_FRAME_DROPS];       /* its frames that did not count; self: strangers' */
-    struct monotime wrong_key_at; /* when a frame of it that has another key came last; 0: never */
-    struct address
-        unlisted_sender; /* self: has our key, and is no node; the last one that was heard */
-    struct monotime unlisted_sender_at; /* 0: never */
+    struct peer_status status; /* The node's complete last status. */
+    struct monotime status_at; /* When the serial of that status was first seen; 0 means never. */
+    int64_t clock_ahead_ns;    /* How far the node's clock was ahead of ours at that time. */
+    /* Per probe in `status`: since when it succeeds on this peer while ours fails. */
+    struct monotime contradicts_since[PEER_STATUS_PROBES];
+    /* Rejected frames from this node; for the local node, those from unknown senders. */
+    uint64_t rejected[VRRP_FRAME_DROPS];
+    /* When the last frame with a different key arrived from this node; 0 means never. */
+    struct monotime wrong_key_at;
+    /* Local node only: the last sender that has our key but is not in the node list. */
+    struct address unlisted_sender;
+    struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
     size_t active_count;
-    struct world_node_active active[VRRP_PEER_ROUTERS]; /* by its frames */
+    /* The routers it is Active for, according to its heartbeats. */
+    struct world_node_active active[VRRP_PEER_ROUTERS];
 };
 
-/* Take from regha-vrrp which frames of the node it rejected, and for what the node is Active. */
+/* Applies regha-vrrp's report: the node's rejected frames and the routers it is Active for. */
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now);
 
-/* Whether its news are of now. */
+/* Whether the node is reachable and its status is recent. */
 bool world_node_is_fresh(const struct world_node *node, struct monotime now);
 
 /*
- * Since when it has said that it is Active for this one; 0: it does not, is not heard, or has
- * several of that VRID.
+ * Returns since when the node has reported being Active for this router. Returns 0 if it does not,
+ * is unreachable, or has several routers with that VRID.
  */
 struct monotime world_node_active_since(const struct world_node *node,
                                         const struct vrrp_params *params);
 
-/* Whether that is an address of it, by the configuration or by its own word. */
+/*
+ * Whether `source` is an address of the node, according to the configuration or the node's status.
+ */
 bool world_node_sends_from(const struct world_node *node, const struct address *source);
 
 #endif

@@ -25,7 +25,7 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe)
     }
     const struct world_registry *target = world_clients_registry_of_probe(world, probe);
     if (target && (!target->follows || target->follows->status.state == VRRP_ACTIVE))
-        return false; /* its own answer would tell nothing of the way to it */
+        return false; /* A local reply would prove nothing about the network path. */
     return (is_independent || runs) && !operator_probe(&world->operator, probe);
 }
 
@@ -89,7 +89,7 @@ bool world_ready_is_lost(const struct world *world, const struct world_registry 
     const struct probe_state *ready = world_ready_probe(world, registry);
     const bool serves = world_ready_is_alive(registry) && !(ready && ready->health == PROBE_DOWN);
 
-    /* Nothing is known of a registry that the launcher has never reported. */
+    /* Nothing is known about a registry that the launcher has never reported. */
     return registry->should_run && registry->status.name[0] != '\0' && !serves &&
            !launcher->connected && monotime_since(launcher->changed, now) >= LAUNCHER_RESTART_NS;
 }

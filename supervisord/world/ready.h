@@ -1,48 +1,51 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_ready - whether a registry of this node serves, as its ready probe says, and who is asked.
+ * ready - whether a local registry serves according to its ready probe, and which probes should
+ * run.
  *
- * Without one, or while people have it disabled, running is all that is known.
+ * If a registry has no ready probe, or an operator has disabled it, a running registry counts as
+ * serving.
  */
 #ifndef SUPERVISORD_WORLD_READY_H
 #define SUPERVISORD_WORLD_READY_H
 
 #include "supervisord/world/world.h"
 
-/* It was started, and is not told to end. */
+/* Whether the registry is starting or running, and not being stopped. */
 bool world_ready_is_alive(const struct world_registry *registry);
 
 /*
- * Whether a probe is to be asked: a registry's own only where it runs, that of
- * its clients only where its address is not, and none that is disabled. */
+ * Whether a probe should run. A ready probe runs only where its registry runs, a client probe only
+ * on nodes that are not Active, and a disabled probe never.
+ */
 bool world_ready_should_run_probe(const struct world *world, const char *probe);
 
 /*
- * Whether a probe that would write as a registry does may: where that registry is to run. Writes are
- * for its sake, and cost more than reads.
+ * Whether a probe may write with a registry's credentials, which it may only where that registry
+ * should run. Writes cost more than reads and matter only to that registry.
  */
 bool world_ready_may_write(const struct world *world, const struct probe_params *params);
 
-/* As probe_health_name(), or "disabled". */
+/* Like probe_health_name(), but returns "disabled" for a disabled probe. */
 const char *world_ready_health(const struct world *world, const struct probe_state *probe);
 
-/* The probe that says so; NULL: none does. */
+/* Returns the registry's ready probe, or NULL if it has none or it is disabled. */
 const struct probe_state *world_ready_probe(const struct world *world,
                                             const struct world_registry *registry);
 
 /*
- * The probe that reads the registry's bucket with the keys that it runs with, where the ready probe
- * is not known to read from there; else NULL.
+ * Returns the probe that reads the registry's bucket with the registry's credentials, unless the
+ * ready probe is known to read the bucket itself. Otherwise returns NULL.
  */
 const struct probe_state *world_ready_bucket_probe(const struct world *world,
                                                    const struct world_registry *registry);
 
-/* It has answered its ready probe since it was started. */
+/* Whether the registry has passed its ready probe since it started. */
 bool world_ready_serves(const struct world *world, const struct world_registry *registry);
 
 /*
- * Whether one that is to run here does not, and nobody can start it: regha-launcher has been away for
- * longer than a restart takes.
+ * Whether a registry that should run here is down and cannot be started, because regha-launcher has
+ * been gone for longer than a restart takes.
  */
 bool world_ready_is_lost(const struct world *world, const struct world_registry *registry,
                          struct monotime now);

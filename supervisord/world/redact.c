@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 
-/* A password may be an argument by itself, as in -psecret. */
+/* All probe arguments are hidden, because a password may stand alone, as in -psecret. */
 #define ARGUMENTS_PREFIX "arguments = "
 
 static bool is_name_char(char byte)
@@ -23,7 +23,9 @@ static size_t name_length(const char *text)
     return length;
 }
 
-/* Only where one of these begins is a part compared: a dump has millions of letters. */
+/*
+ * Fast check for the first letter of a secret keyword, because a dump has millions of characters.
+ */
 static bool may_start_keyword(char byte)
 {
     const char upper = (char)toupper((unsigned char)byte);
@@ -51,7 +53,10 @@ bool redact_is_secret(const char *name, size_t length_bytes)
     return false;
 }
 
-/* From behind a name to its value; 0: it has none. Of an option the value is the next word. */
+/*
+ * Returns the distance from the end of a name to its value; 0 if it has none. An option's value is
+ * the next token.
+ */
 static size_t value_offset(const char *name_end, bool is_option)
 {
     const char *cursor = name_end + (*name_end == '"');
@@ -62,7 +67,7 @@ static size_t value_offset(const char *name_end, bool is_option)
     return is_option ? strspn(name_end, " ") : 0;
 }
 
-/* From the start of a URL's authority to the host; 0: it names no user. */
+/* Returns the length of the user part of a URL's authority; 0 if there is none. */
 static size_t user_bytes(const char *authority)
 {
     const size_t length = strcspn(authority, "/ \"\n");
@@ -71,7 +76,10 @@ static size_t user_bytes(const char *authority)
     return at_sign ? (size_t)(at_sign - authority) : 0;
 }
 
-/* The text at `at` is shown up to `ret_shown`, and hidden from there to the returned length. */
+/*
+ * Returns the length of the next token at `text`. The first `ret_shown` bytes are shown and the
+ * rest is hidden.
+ */
 static size_t scan_token(const char *text, size_t *ret_shown)
 {
     const size_t name = name_length(text);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * redact - text without what may be a secret, for those who show more than they need.
+ * redact - removes possible secrets from text before it is shown.
  *
- * By names and places, for nobody knows a secret by its looks. It hides too much rather than too
- * little.
+ * Secrets are recognized by name and position, because their values look like any other. When in
+ * doubt, too much is hidden rather than too little.
  */
 #ifndef SUPERVISORD_REDACT_H
 #define SUPERVISORD_REDACT_H
@@ -14,12 +14,13 @@
 
 #define REDACT_HIDDEN "(not shown)"
 
-/* Whether what has this name may be a secret. */
+/* Whether a value with this name may be a secret. */
 bool redact_is_secret(const char *name, size_t length_bytes);
 
 /*
- * Hides values behind such names ("SECRET=x", "password: x", "--password x"), the user in a URL, and
- * what the program of a probe is given. Each up to the next quotation mark or the end of the line.
+ * Writes `text`, hiding the values of secret names ("SECRET=x", "password: x", "--password x"), the
+ * user part of URLs, and the arguments of probe programs. A hidden value extends to the next
+ * quotation mark or the end of the line.
  */
 void redact_write(const char *text, FILE *out);
 

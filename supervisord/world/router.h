@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_router - all that is known of a virtual router of one family.
+ * router - the state of a virtual router in one address family.
  */
 #ifndef SUPERVISORD_WORLD_ROUTER_H
 #define SUPERVISORD_WORLD_ROUTER_H
@@ -15,22 +15,21 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
-/*
- * the other host that has a virtual address of ours, as far as is known.
- */
+/* What is known about another host that uses one of our virtual addresses. */
 
-/* The conflict over one address; rival.count 0: no other host was met. */
+/* The conflict over one address. host.count is 0 if no other host was seen. */
 struct world_conflict {
-    struct vrrp_address_conflict host; /* the last one */
-    int64_t previous_ns;               /* when it was met the time before; 0: it was not */
-    struct monotime logged_at;         /* when the journal heard of it last */
+    struct vrrp_address_conflict host; /* The conflicting host seen last. */
+    int64_t previous_ns;               /* Time of the previous sighting; 0 if there was none. */
+    struct monotime logged_at;         /* When the conflict was last recorded in the journal. */
 };
 
 /* The virtual router. */
 
-#define WORLD_CONFLICTS (KERNEL_ADDRESSES + 1) /* the source of adverts, too */
+/* One extra for the source address of the adverts. */
+#define WORLD_CONFLICTS (KERNEL_ADDRESSES + 1)
 
-/* The last goal to the launcher for the hooks of a virtual router or registry. */
+/* The hook state of a virtual router or registry, and the last hook goal sent to the launcher. */
 struct world_hooks {
     struct hook_state state;
     bool is_goal_sent;
@@ -38,52 +37,67 @@ struct world_hooks {
 };
 
 struct world_router {
-    struct settings_router settings; /* of one family: one of both is two, with one name */
-    uint8_t alias; /* instead of a VRID that another one has, too, in another network; 0: none */
-    struct world_router
-        *leader;      /* of those that move as one (world_lead.h) the first; maybe itself */
-    bool is_reported; /* regha-vrrp has reported it */
+    /* For one family. A dual-stack router is two objects with the same name. */
+    struct settings_router settings;
+    /*
+     * Replaces the VRID between nodes if a router in another network has the same one; 0 if unused.
+     */
+    uint8_t alias;
+    /* Leader of the routers that fail over together (world_leader.h); may be this router. */
+    struct world_router *leader;
+    bool is_reported; /* regha-vrrp has reported this router. */
     struct vrrp_status status;
     struct vrrp_counters counters;
-    struct monotime
-        mismatch_at; /* an advert of a router with other settings was refused; 0: never */
+    /* When an advert with mismatching parameters was last dropped; 0 means never. */
+    struct monotime mismatch_at;
     uint64_t transitions[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
-    struct kernel_link link; /* its interface, by regha-net; no name: not reported yet */
+    /* The interface as reported by regha-net; its name is empty until then. */
+    struct kernel_link link;
     bool kernel_known;
     struct kernel_status kernel;
-    struct world_conflict conflicts[WORLD_CONFLICTS]; /* in any order */
-    bool eligible;                                    /* the role's judgement */
-    enum role_cause cause;                            /* of it */
-    char ineligible_reason[128];                      /* why not, in words; "" if eligible */
-    struct registry_hook_status hook; /* what came of its hooks; no name: nothing yet */
-    struct handover handover;         /* from here, the last one */
-    struct probe_set *test_reads;     /* through its address, while it is handed over; NULL: none */
-    struct histogram failover_times;  /* from the last advert of the former Active to ready here */
+    struct world_conflict conflicts[WORLD_CONFLICTS]; /* Unordered. */
+    bool eligible;               /* The role verdict allows this node to be Active. */
+    enum role_cause cause;       /* Cause of that verdict. */
+    char ineligible_reason[128]; /* Why the node is not eligible; empty if it is. */
+    /* Results of the router's hooks; the name is empty until there is one. */
+    struct registry_hook_status hook;
+    struct handover handover; /* The last handover from this node. */
+    /* Test reads through the virtual address during a handover; otherwise NULL. */
+    struct probe_set *test_reads;
+    /* Time from the previous Active node's last advert until ready here. */
+    struct histogram failover_times;
 
-    /* The policy's memory. */
+    /* State that the policy keeps between evaluations. */
     struct role_memory memory;
     struct role_verdict verdict;
-    struct monotime verdict_changed_at; /* when the verdict became another one; 0: never */
-    struct monotime pinned_until; /* an operator forced it here: health does not take it away */
-    struct monotime preferred_node_since; /* a node that is to have it could take it; 0: none */
-    bool drain_handover_started;     /* a hand-over was begun because the node is to be empty */
-    bool is_decided;                 /* regha-vrrp knows whether it resumes: its state counts */
-    struct monotime left_active_at;  /* 0: it is Active, or never was */
-    int64_t last_transition_ns;      /* the newest one counted */
-    int64_t previous_active_seen_ns; /* last advert of the Active before us; 0: no failover runs */
-    uint8_t last_reason;             /* enum vrrp_reason, of the newest transition */
+    struct monotime verdict_changed_at; /* When the verdict last changed; 0 means never. */
+    /*
+     * An operator forced the router onto this node; until this time, bad health does not move it.
+     */
+    struct monotime pinned_until;
+    /* Since when a preferred node has been able to take over; 0 if none is. */
+    struct monotime preferred_node_since;
+    bool drain_handover_started; /* A handover was started because the node is being drained. */
+    bool is_decided; /* regha-vrrp has decided whether to resume, so its state is valid. */
+    /* When the router left the Active state; 0 if it is Active or never was. */
+    struct monotime left_active_at;
+    int64_t last_transition_ns; /* Time of the newest transition that was counted. */
+    /* Last advert from the previous Active node; 0 if no failover is in progress. */
+    int64_t previous_active_seen_ns;
+    uint8_t last_reason; /* The enum vrrp_reason of the newest transition. */
 
     struct world_hooks hooks;
     bool is_goal_sent;
-    struct vrrp_goal last_goal; /* what regha-vrrp was told last */
+    struct vrrp_goal last_goal; /* The last goal sent to regha-vrrp. */
 };
 
 /*
- * The reason why its interface keeps it out of the election, as half a sentence; NULL: none is known.
+ * Returns a phrase on why the interface keeps the router out of the election, or NULL if no such
+ * reason is known.
  */
 const char *world_router_interface_issue(const struct world_router *router, char text[128]);
 
-/* Why it may not become Active here; "" if it may. */
+/* Returns why the router may not become Active on this node; empty if it may. */
 const char *world_router_ineligible_reason(const struct world_router *router, char text[128]);
 
 #endif

@@ -11,13 +11,13 @@
 #define LINE_BYTES       256
 #define LINES_MAX        1000000
 
-/* Where distributions keep them; one of a host. */
+/* Where distributions store the ruleset. A host has only one of these files. */
 static const char *const paths[] = {
-    "/etc/nftables.conf",           /* Debian, Ubuntu */
-    "/etc/sysconfig/nftables.conf", /* the RHEL family */
+    "/etc/nftables.conf",           /* Debian and Ubuntu. */
+    "/etc/sysconfig/nftables.conf", /* The RHEL family. */
 };
 
-/* "table netdev regha {", as nft lists it: regha and regha_breaker. */
+/* Matches lines such as "table netdev regha {" in nft's listing, for regha and regha_breaker. */
 static bool is_regha_table(const char *line)
 {
     char name[32];
@@ -39,7 +39,7 @@ bool saved_rules_has_tables(const char *path)
     return found;
 }
 
-/* In the child: which of the files has our tables, from 1 on; 0: none. */
+/* Runs in the child. Returns the 1-based index of the file with regha's tables, or 0. */
 static int scan_files(void *unused)
 {
     (void)unused;
@@ -78,5 +78,5 @@ void saved_rules_poll(struct saved_rules *saved, struct monotime now)
     if (work_is_busy(&saved->work) || !monotime_reached(saved->next_check, now))
         return;
     saved->next_check = monotime_add(now, POLL_INTERVAL_NS);
-    (void)work_begin(&saved->work, now); /* else the next time */
+    (void)work_begin(&saved->work, now); /* On failure, the next poll tries again. */
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * saved_rules - whether the packet filter's rules that the host loads at its start have tables of regha.
+ * saved_rules - detects regha's tables in the nftables ruleset that the host loads at boot.
  *
- * They get there by `nft list ruleset > /etc/nftables.conf`. Before Linux 6.16 a chain on an interface that is
- * not there yet makes nft refuse the whole file: the host starts without a packet filter.
+ * They get there through `nft list ruleset > /etc/nftables.conf`. Before Linux 6.16, a chain on an
+ * interface that does not exist yet makes nft reject the whole file, and the host boots without a
+ * packet filter.
  */
 #ifndef SUPERVISORD_WORLD_SAVED_RULES_H
 #define SUPERVISORD_WORLD_SAVED_RULES_H
@@ -11,9 +12,9 @@
 #include "base/os/work.h"
 
 struct saved_rules {
-    struct work work; /* reads them: a disk may be slow */
+    struct work work; /* Reads the files in a child process, because the disk may be slow. */
     struct monotime next_check;
-    const char *path; /* the file with our tables; NULL: none has them */
+    const char *path; /* The file that contains regha's tables; NULL if none does. */
 };
 
 bool saved_rules_has_tables(const char *path);
@@ -21,7 +22,7 @@ bool saved_rules_has_tables(const char *path);
 void saved_rules_init(struct saved_rules *saved, struct loop *loop);
 void saved_rules_fini(struct saved_rules *saved);
 
-/* Call it now and then: `path` is as old as some seconds. */
+/* Call periodically. Refreshes `path` every few seconds. */
 void saved_rules_poll(struct saved_rules *saved, struct monotime now);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_share - a port of a virtual router, in one family, that every node serves.
+ * share - the state of a shared (load-balanced) port of a virtual router, in one address family.
  */
 #ifndef SUPERVISORD_WORLD_SHARE_H
 #define SUPERVISORD_WORLD_SHARE_H
@@ -11,36 +11,38 @@
 
 struct world_registry;
 
-/* One node's part in it. */
+/* One node's participation in the shared port. */
 struct world_share_node {
-    uint32_t id; /* the hash of its name */
+    uint32_t id; /* Hash of the node's name. */
     const struct world_node *node;
-    struct peer_status_share report; /* last; of this node: what it tells */
-    struct monotime report_at;       /* 0: never */
+    /* The node's last report; for the local node, the report that we send. */
+    struct peer_status_share report;
+    struct monotime report_at; /* When that report arrived; 0 means never. */
     enum vrrp_ring_path path;
     enum share_state state;
-    struct monotime since;       /* of that state */
-    struct monotime rejoined_at; /* when it last came back into the ring; 0: never */
-    struct monotime lost_at;     /* when it last left the ring; 0: never */
-    uint32_t lost_connections;   /* that all nodes ended in the minute after that */
+    struct monotime since;       /* When `state` was entered. */
+    struct monotime rejoined_at; /* When the node last rejoined the ring; 0 means never. */
+    struct monotime lost_at;     /* When the node last left the ring; 0 means never. */
+    uint32_t lost_connections;   /* Connections that all nodes reset in the minute after that. */
 };
 
 struct world_share {
     struct settings_share settings;
     uint32_t id;
     struct world_router *router;
-    struct world_registry *registry; /* NULL: a probe says whether this node serves */
+    struct world_registry *registry; /* NULL if a probe decides whether this node serves. */
     struct monotime created_at;
-    struct monotime started_at;        /* the other nodes were heard, or waited for; 0: not yet */
-    struct kernel_share_status status; /* by regha-net */
-    uint32_t orphans_reset;            /* by regha-vrrp */
-    struct address active_address;     /* the Active router, when one was last known */
-    uint8_t failovers;                 /* changes of that while a node was missed */
+    /* When the other nodes were seen or the wait for them ended; 0 until then. */
+    struct monotime started_at;
+    struct kernel_share_status status; /* As reported by regha-net. */
+    uint32_t orphans_reset;            /* Orphaned connections that regha-vrrp has reset. */
+    struct address active_address;     /* Address of the last known Active router. */
+    uint8_t failovers; /* Number of times that address changed while a node was missing. */
     struct share_leave leave;
     struct share_syn_backoff syn_backoff;
-    bool is_finishing; /* this node leaves, and still has connections to finish */
+    bool is_finishing; /* This node is leaving but still has connections to finish. */
     size_t node_count;
-    struct world_share_node nodes[SETTINGS_NODES_MAX]; /* in the order of the settings */
+    struct world_share_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */
     struct kernel_share_goal sent;
 };
 

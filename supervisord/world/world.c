@@ -4,7 +4,10 @@
 #include <assert.h>
 #include <string.h>
 
-/* A host that keeps the address is met again after 10 s, and that counts once the guard is over. */
+/*
+ * A host that keeps the address is seen again after 10 s, which counts once the guard time has
+ * passed.
+ */
 #define CONFLICT_REPEAT_NS (15 * NS_PER_S)
 
 struct world_router *world_find_router(const struct world *world, const char *name,
@@ -122,7 +125,7 @@ static uint64_t count_mismatches(const struct vrrp_counters *counters)
 void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
                            struct monotime now)
 {
-    /* The first counters that reghad hears may be of any age. */
+    /* The first counters that reghad receives may be of any age. */
     if (router->counters.name[0] != '\0' &&
         count_mismatches(counters) > count_mismatches(&router->counters))
         router->mismatch_at = now;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world - all that reghad knows: one object per virtual router, registry and node.
+ * world - the complete state of reghad: one object per virtual router, registry and node.
  *
- * The core (core/steer.c) fills it; commands, metrics and pages only read it. Counters run from the
- * start of reghad; those of another process start again with it.
+ * The core (core/reconcile.c) writes it; commands, metrics and status pages only read it. Counters
+ * start at zero when reghad starts. Counters received from another process reset when that process
+ * restarts.
  */
 #ifndef SUPERVISORD_WORLD_WORLD_H
 #define SUPERVISORD_WORLD_WORLD_H
@@ -24,9 +25,7 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
-/*
- * the storage peers as this node has them, for those who show it.
- */
+/* This node's view of the storage peers and their circuit breakers, for display. */
 
 #define BREAKER_VIEW_LABEL_BYTES (ADDRESS_TEXT_BYTES + 8)
 #define BREAKER_VIEW_NODE_BYTES  32
@@ -34,108 +33,119 @@
 struct breaker_view_peer {
     struct address address;
     uint16_t port;
-    char label[BREAKER_VIEW_LABEL_BYTES]; /* "10.0.0.12:9000" */
-    char node[BREAKER_VIEW_NODE_BYTES];   /* "": it is on none */
+    char label[BREAKER_VIEW_LABEL_BYTES]; /* For example "10.0.0.12:9000". */
+    /* Name of the node that hosts the peer; empty if it is not on a node. */
+    char node[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
     enum breaker_host host;
-    bool is_refusing;      /* said no last: its process is away, and the store sees that itself */
-    struct monotime since; /* of the state; 0: from the start */
-    struct monotime unanswered_since; /* nobody has answered since; 0: somebody has */
-    struct monotime answered_at;      /* 0: never */
+    /* The last connection was refused: the process is down, which the storage detects by itself. */
+    bool is_refusing;
+    struct monotime since; /* When the current state was entered; 0 if unchanged since startup. */
+    /* Start of the first unanswered probe; 0 if the peer answers. */
+    struct monotime unanswered_since;
+    struct monotime answered_at; /* Time of the last reply; 0 means never. */
     uint64_t open_counts[BREAKER_REASONS];
-    bool is_seen;                           /* regha-net has reported it */
-    struct kernel_breaker_peer_status seen; /* by the kernel */
-    bool has_connected; /* a connection was seen once: a store closes idle ones */
+    bool is_seen;                           /* regha-net has reported this peer. */
+    struct kernel_breaker_peer_status seen; /* What the kernel has observed for this peer. */
+    bool has_connected; /* A connection was seen at least once; the storage closes idle ones. */
 };
 
 struct breaker_view {
-    bool is_off; /* nothing can be opened, why: */
+    bool is_off; /* Breakers are disabled; off_reason explains why. */
     char off_reason[96];
-    bool is_known;     /* regha-net has reported */
-    bool is_supported; /* the kernel can do it */
-    int error;         /* errno of regha-net's last change; 0: none */
-    unsigned limit;    /* peers that may be cut off or lost */
+    bool is_known;     /* regha-net has sent a report. */
+    bool is_supported; /* The kernel supports the breaker. */
+    int error;         /* errno from regha-net's last change; 0 on success. */
+    unsigned limit;    /* Maximum number of peers that may be cut off or lost. */
     size_t open_count;
-    bool in_doubt; /* a peer has just fallen silent or been cut: a failing read says little */
+    /* A peer has just fallen silent or been cut off, so a failed read is inconclusive. */
+    bool in_doubt;
     size_t peer_count;
     struct breaker_view_peer peers[BREAKER_PEERS];
 };
 
-/* Whether cutting the peer off would change anything here: connections to it are seen. */
+/*
+ * Whether cutting off the peer would have any effect here, that is, connections to it have been
+ * seen.
+ */
 bool world_breaker_has_effect(const struct breaker_view *view,
                               const struct breaker_view_peer *peer);
 
-/* what MinIO said when it was asked whether this node may leave. */
+/* MinIO's reply to the query whether this node may go down for maintenance. */
 
 enum maint_result_kind {
-    MAINT_RESULT_NONE,          /* nobody asked */
-    MAINT_RESULT_PENDING,       /* not answered yet */
-    MAINT_RESULT_NO_SERVER,     /* no probe of a MinIO: there is nobody to be asked */
-    MAINT_RESULT_ABSENT,        /* nothing listens on this node: none of its drives leave */
-    MAINT_RESULT_ALLOWED,       /* it may leave */
-    MAINT_RESULT_QUORUM_NEEDED, /* 412: without this node there would be no quorum */
-    MAINT_RESULT_UNKNOWN,       /* no answer in time, or none that says anything */
-    MAINT_RESULT_HEALING,       /* 412 as well: some drives are not whole yet */
+    MAINT_RESULT_NONE,      /* No query was made. */
+    MAINT_RESULT_PENDING,   /* No reply yet. */
+    MAINT_RESULT_NO_SERVER, /* There is no MinIO probe, and so no server to query. */
+    MAINT_RESULT_ABSENT,    /* MinIO does not listen on this node, so no drives would go offline. */
+    MAINT_RESULT_ALLOWED,   /* The node may go down. */
+    MAINT_RESULT_QUORUM_NEEDED, /* HTTP 412: the storage would lose quorum without this node. */
+    MAINT_RESULT_UNKNOWN,       /* No reply in time, or an inconclusive one. */
+    MAINT_RESULT_HEALING,       /* HTTP 412: some drives are still healing. */
 };
 
 struct maint_result {
     enum maint_result_kind kind;
-    char text[160]; /* who said what, in words */
+    char text[160]; /* Description of the server and its reply. */
 };
 
-/*
- * the bundle of a registry, for those who show it.
- */
+/* The state of a registry's bundle, for display. */
 
 #define WORLD_BUNDLE_KEPT 3
 
-/* The last attempt of this node to make a bundle current. */
+/* This node's last attempt to make a bundle current. */
 struct world_bundle_attempt {
-    uint64_t number; /* 0: none yet */
+    uint64_t number; /* Sequence number; 0 if there was no attempt yet. */
     bool is_running;
     bool succeeded;
     uint64_t generation;
     char message[160];
 };
 
-/* Answers to offers of other nodes are counted by enum bundle_order_answer, or as failed. */
+/*
+ * Replies to other nodes' offers are counted per enum bundle_order_vote, with one extra slot for
+ * failures.
+ */
 #define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_VOTES
 #define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_VOTES + 1)
 
-/* Where a bundle was found whose bytes have another digest. */
+/* Where a bundle came from whose content did not match its digest. */
 enum world_bundle_damage {
-    WORLD_BUNDLE_OFFERED, /* by another node */
-    WORLD_BUNDLE_FETCHED, /* from another node */
-    WORLD_BUNDLE_STORED,  /* on this node's disk */
+    WORLD_BUNDLE_OFFERED, /* Offered by another node. */
+    WORLD_BUNDLE_FETCHED, /* Fetched from another node. */
+    WORLD_BUNDLE_STORED,  /* Read from this node's disk. */
     WORLD_BUNDLE_DAMAGE_SOURCES,
 };
 
-/* One that was current. */
+/* A bundle that was current at some time. */
 struct world_bundle_history_entry {
     uint64_t generation;
     char digest[DIGEST_TEXT_BYTES];
-    int64_t wall_ns; /* when this node learnt it */
-    char node[32];   /* from whom */
+    int64_t wall_ns; /* When this node learned of the bundle. */
+    char node[32];   /* The node from which it learned of the bundle. */
 };
 
 struct world_bundle {
-    bool can_agree;    /* the nodes agree on bundles at all: there is a key, or one node only */
-    bool is_ready;     /* it is known what a start is to use */
-    bool is_confirmed; /* by a majority, now */
+    bool can_agree;    /* Agreement is possible: there is a cluster key, or only one node. */
+    bool is_ready;     /* The bundle to start with has been determined. */
+    bool is_confirmed; /* A majority currently confirms that bundle. */
     uint64_t generation;
-    char digest[DIGEST_TEXT_BYTES];        /* in force; "": this node's own files */
-    char files_digest[DIGEST_TEXT_BYTES];  /* of its own files; "" while unknown */
-    bool lacks_vote_record;                /* this node does not know what it acknowledged */
-    bool differs;                          /* these two, while one is in force */
-    char binary_digest[DIGEST_TEXT_BYTES]; /* of the registry's program here; "" while unknown */
-    size_t other_binaries;                 /* nodes that are heard and have another one */
-    char other_node[32];                   /* one of them */
-    uint64_t undecided;                    /* a generation that may be current; 0: none */
+    /* Digest of the active bundle; empty if this node's local files are used. */
+    char digest[DIGEST_TEXT_BYTES];
+    char files_digest[DIGEST_TEXT_BYTES]; /* Digest of the local files; empty while unknown. */
+    bool lacks_vote_record;               /* This node has no record of its votes. */
+    bool differs;                         /* A bundle is active and differs from the local files. */
+    /* Digest of the local registry binary; empty while unknown. */
+    char binary_digest[DIGEST_TEXT_BYTES];
+    size_t other_binaries; /* Number of reachable nodes with a different binary. */
+    char other_node[32];   /* Name of one such node. */
+    uint64_t undecided;    /* A generation that may be current; 0 if none. */
     size_t reachable, nodes;
-    size_t mismatched_nodes; /* nodes with another list of nodes: they are not heard */
-    bool is_unwritable;      /* its folder; `trouble` says why */
-    char issue[160];         /* with the disk, no agreement, or what a pause holds up; "": none */
-    struct bundle_order_trial trial; /* of the current generation */
+    size_t mismatched_nodes; /* Nodes with a different node list. They count as unreachable. */
+    bool is_unwritable;      /* The bundle directory is not writable; `issue` has the reason. */
+    /* Describes a disk error, a missing agreement or a paused action; empty if none. */
+    char issue[160];
+    struct bundle_order_trial trial; /* Trial of the current generation. */
     struct world_bundle_attempt attempt;
     uint64_t offers[WORLD_BUNDLE_OFFERS];
     uint64_t damaged[WORLD_BUNDLE_DAMAGE_SOURCES];
@@ -145,7 +155,7 @@ struct world_bundle {
 
 /* Registries, probes, processes and the world itself. */
 
-/* A label value each; see world_process_name(). */
+/* Each kind is a metric label value; see world_process_name(). */
 enum world_process_kind {
     WORLD_REGHAD,
     WORLD_VRRP,
@@ -155,78 +165,91 @@ enum world_process_kind {
 };
 
 struct world_process {
-    bool connected;             /* the channel to it is ready; reghad itself: always */
-    struct process_state state; /* the last one received */
-    uint64_t restarts;          /* how often it came back as another process */
-    struct monotime changed;    /* of connected */
+    bool connected; /* The channel to the process is ready; always true for reghad itself. */
+    struct process_state state; /* The last state received from the process. */
+    uint64_t restarts;          /* Number of times it reconnected as a new process. */
+    struct monotime changed;    /* When `connected` last changed. */
 };
 
 struct world_registry {
     struct settings_registry settings;
-    struct world_router *follows; /* of two families the first */
-    bool is_reported;             /* the launcher has reported it */
+    /* The router it follows; the first of the two for a dual-stack router. */
+    struct world_router *follows;
+    bool is_reported; /* The launcher has reported this registry. */
     struct registry_status status;
-    bool should_run;               /* the role's judgement */
-    bool readonly;                 /* the same: it is to refuse pushes */
-    char reason[128];              /* why it runs or does not, in words */
-    struct monotime differs_since; /* the digests; 0: they do not */
-    bool drifted; /* a peer's digest differs, or the running one differs from the files, for long */
-    char drift[128]; /* from whom, in words */
+    bool should_run;  /* The policy's decision that the registry should run. */
+    bool readonly;    /* The policy's decision that the registry should reject pushes. */
+    char reason[128]; /* Why the registry runs or does not. */
+    /* Since when the configuration digests differ; 0 if they match. */
+    struct monotime differs_since;
+    /*
+     * For a long time, a peer's digest has differed or the running configuration has not matched
+     * the files.
+     */
+    bool drifted;
+    char drift[128]; /* Description of the drift. */
     struct world_bundle bundle;
     struct world_gc gc;
-    struct agreement *agreement;      /* on its bundle, see supervisord/bundle */
-    struct registry_hook_status hook; /* as a virtual router's */
-    struct histogram time_to_ready;   /* from start to first successful probe */
-    bool facts_known;                 /* its own configuration has been read */
+    /* The cluster's agreement on this registry's bundle; see supervisord/bundle. */
+    struct agreement *agreement;
+    struct registry_hook_status hook; /* Results of the registry's hooks. */
+    struct histogram time_to_ready;   /* Time from start to the first successful probe. */
+    bool facts_known;                 /* The registry's own configuration has been read. */
     char facts_error[192];
 
-    /* The policy's memory. */
+    /* State that the policy keeps between evaluations. */
     struct role_recovery recovery;
     uint32_t restart_serial;
     int64_t cache_restart_pid; /* the process being replaced because settings.no_cache changed */
-    bool no_purging;           /* of its next start: another node purges uploads */
-    struct monotime purging_restart_at; /* when it was last restarted for that; 0: never */
-    struct monotime failed_at;          /* when it last failed here; 0: it did not */
-    int64_t mode_switch_pid;            /* told to end, to be read-only or no longer; 0: none */
-    bool is_adopted;                    /* whether it was read-only when it was found is known */
-    int64_t ready_pid;                  /* the process whose readiness was seen; 0: none */
+    bool no_purging; /* Start next time without upload purging, because another node purges. */
+    /* When the registry was last restarted to change purging; 0 means never. */
+    struct monotime purging_restart_at;
+    struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
+    /* The process being stopped to switch read-only mode on or off; 0 if none. */
+    int64_t mode_switch_pid;
+    bool is_adopted;   /* The read-only mode of a registry found running has been adopted. */
+    int64_t ready_pid; /* The process that was seen to be ready; 0 if none. */
 
     struct world_hooks hooks;
-    uint32_t read_serial; /* the launcher was asked to read its files; 0: not yet */
+    /* Serial of the request to the launcher to read the files; 0 if none was sent yet. */
+    uint32_t read_serial;
     bool is_sent;
-    struct registry_goal sent; /* what the launcher was told last */
-    bool needs_bundle; /* that goal's, as soon as the launcher's own capture is another one */
+    struct registry_goal sent; /* The last goal sent to the launcher. */
+    /* Send that goal's bundle as soon as the launcher's own capture differs from it. */
+    bool needs_bundle;
 };
 
-/* Exit codes of commands; the label `result` of regha_control_commands_total. */
+/* Exit statuses of commands; also the `result` label of regha_control_commands_total. */
 enum world_result {
     WORLD_DONE = 0,
-    WORLD_FAILED = 1, /* refused, or did not work */
+    WORLD_FAILED = 1, /* The command was refused or failed. */
     WORLD_USAGE = 2,
-    WORLD_NO_DAEMON = 3, /* only reghactl says this */
+    WORLD_NO_DAEMON = 3, /* Used only by reghactl. */
     WORLD_DENIED = 4,
     WORLD_TIMEOUT = 5,
     WORLD_PRECONDITION = 6,
     WORLD_RESULTS,
 };
 
-#define WORLD_COMMANDS_MAX 80 /* rows of commands/command.c, and one for what is none of them */
+/* Rows of the table in commands/table.c, plus one for unknown commands. */
+#define WORLD_COMMANDS_MAX 80
 
 struct world_reload {
     uint64_t attempts, failures;
     bool last_succeeded;
-    int64_t last_wall_ns; /* 0: never */
-    char *errors;         /* of the last one that failed; NULL: none */
+    int64_t last_wall_ns; /* Time of the last reload; 0 means never. */
+    char *errors;         /* Errors of the last failed reload; NULL if there are none. */
 };
 
 struct world {
     struct settings *settings;
     const char *settings_path;
     struct monotime started;
-    int64_t started_wall_ns, wall_ns; /* CLOCK_REALTIME; of the last tick, for ages */
+    /* CLOCK_REALTIME at startup and at the last tick, for computing ages. */
+    int64_t started_wall_ns, wall_ns;
     struct world_process processes[WORLD_PROCESSES];
     size_t router_count;
-    struct world_router **routers; /* one per family of each in the settings */
+    struct world_router **routers; /* One per address family of each configured virtual router. */
     size_t registry_count;
     struct world_registry **registries;
     size_t node_count;
@@ -239,49 +262,61 @@ struct world {
     uint64_t probe_changes;
     size_t stray_count;
     struct vrrp_strays strays[8];
-    uint64_t event_count;       /* ever */
-    struct world_event *events; /* those that are kept, see world_event.h */
+    uint64_t event_count;       /* Total number of events since startup. */
+    struct world_event *events; /* The retained events; see world/event.h. */
     struct world_reload reload;
-    uint64_t command_counts[2]; /* done, refused; written by control, as is the next one */
+    /* Commands executed and refused. The control socket updates this and command_results. */
+    uint64_t command_counts[2];
     uint64_t command_results[WORLD_COMMANDS_MAX][WORLD_RESULTS];
-    const char *command_names[WORLD_COMMANDS_MAX]; /* "show info"; NULL: there is none */
-    struct operator_state operator;                /* what people said of this node */
-    struct maint_result maint_result;              /* whether it may leave the storage's cluster */
-    bool operator_state_lost;                      /* what was said before could not be read */
-    bool operator_unsaved;                         /* not on the disk yet, or it cannot be */
-    bool operator_forced;                          /* the mode, even if nobody can take over */
-    bool waiting_for_address;                      /* none of the nodes' addresses is local yet */
-    const struct requests_counters *requests;      /* between the nodes; NULL: none are taken */
-    struct import_other_daemon other_daemon;       /* another VRRP daemon on this machine */
-    struct saved_rules saved_rules;                /* of the packet filter */
-    bool stopping, has_no_key;                     /* of the cluster, and there are other nodes */
+    /* For example "show info"; NULL for an unused slot. */
+    const char *command_names[WORLD_COMMANDS_MAX];
+    struct operator_state operator;   /* Operator overrides for this node. */
+    struct maint_result maint_result; /* Whether the storage cluster can spare this node. */
+    bool operator_state_lost;         /* The saved overrides could not be read. */
+    bool operator_unsaved;            /* The overrides are not saved yet, or cannot be saved. */
+    bool operator_forced;             /* Apply the operator mode even if no node can take over. */
+    bool waiting_for_address;         /* None of the configured node addresses is local yet. */
+    /* Counters of requests between nodes; NULL if requests are not accepted. */
+    const struct requests_counters *requests;
+    struct import_other_daemon other_daemon; /* Another VRRP daemon on this host. */
+    struct saved_rules saved_rules;          /* Check of the saved packet filter rules. */
+    bool stopping, has_no_key; /* has_no_key: there are other nodes but no cluster key. */
 };
 
-/* NULL: there is none. `family` AF_UNSPEC: of two families the first one. */
+/*
+ * These return NULL if there is no match. With `family` AF_UNSPEC, the first family of a dual-stack
+ * router is returned.
+ */
 struct world_router *world_find_router(const struct world *world, const char *name,
                                        sa_family_t family);
 struct world_registry *world_find_registry(const struct world *world, const char *name);
 struct world_node *world_find_node(const struct world *world, const char *name);
 
-/* NULL: nobody else has been met who has it. */
+/* Returns the conflicting host last seen with this address, or NULL. */
 const struct vrrp_address_conflict *world_find_conflicting_host(const struct world_router *router,
                                                                 const struct address *address);
 
-/* It is met again and again, up to now: not the last word of one that has given the address up. */
+/*
+ * Whether the address conflict keeps recurring, as opposed to a last packet from a host that has
+ * released the address.
+ */
 bool world_conflict_persists(const struct world_router *router, const struct address *address,
                              struct monotime now);
 
-const char *world_process_name(enum world_process_kind kind); /* "reghad", "regha-vrrp" ... */
-const char *world_result_name(enum world_result result);      /* "done", "denied" */
+/* For example "reghad" or "regha-vrrp". */
+const char *world_process_name(enum world_process_kind kind);
+const char *world_result_name(enum world_result result); /* For example "done" or "denied". */
 
-/* One word for the whole node: "active", "backup", "mixed", "initialize", for status lines. */
+/*
+ * Returns the role of the whole node for status lines: "active", "backup", "mixed" or "initialize".
+ */
 const char *world_role(const struct world *world);
 
-/* Take in the counters of regha-vrrp. */
+/* Stores the counters received from regha-vrrp. */
 void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
                            struct monotime now);
 
-/* Its configuration on this node cannot be read or understood. */
+/* Whether the registry's configuration on this node is unreadable or invalid. */
 bool world_has_bad_config(const struct world_registry *registry);
 
 #endif
