@@ -21,7 +21,7 @@ static bool is_free(const struct vrrp_discards_source *slot, struct monotime now
     return slot->drop == VRRP_ACCEPTED || monotime_reached(slot->limit.next, now);
 }
 
-/* The slot of this source and reason, or an empty one, or one whose limit has expired; or NULL. */
+/* Returns the slot for this source and reason, else an empty or expired slot, else NULL. */
 static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
                                               const struct address *source, enum vrrp_drop drop,
                                               struct monotime now)
@@ -40,7 +40,10 @@ static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
     return unused;
 }
 
-/* Another virtual router on the same segment is no fault: it is named once at the default level. */
+/*
+ * Another virtual router on the same segment is not a fault, so it is logged only once at the
+ * default level.
+ */
 static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
 {
     if (slot->drop != VRRP_DROP_VRID)
@@ -77,11 +80,13 @@ static void vrrp_discards_log(struct vrrp_discards *discards, const char *interf
 
 /* Dispatch of received adverts. */
 
-#define CACHE_LINE_BYTES 64 /* a hint: of another size it costs little */
+#define CACHE_LINE_BYTES 64 /* Only a prefetch hint; a different actual size costs little. */
 #define LOG_INTERVAL_NS  (60 * NS_PER_S)
 #define POLL_NS          (1 * NS_PER_MS)
-/* More than can wait in the socket: it is empty afterwards unless it is flooded, and a flood does
- * not keep the deadlines from running. */
+/*
+ * More than the socket can queue. The socket is therefore empty afterwards unless it is being
+ * flooded, and a flood cannot starve the timers.
+ */
 #define BATCHES_MAX (VRRP_SOCKET_QUEUED_MAX / VRRP_SOCKET_BATCH + 1)
 
 static void handle_poll(struct loop_timer *timer, struct monotime now);
@@ -184,7 +189,10 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
         drop = router ? vrrp_router_receive(router, datagram, &advert, now) : VRRP_DROP_VRID;
     }
     if (drop == VRRP_ACCEPTED) {
-        /* A frame may say that the sender took over while we stood still: no answer before. */
+        /*
+         * Read peer frames before replying: one may show that the sender took over while this node
+         * was stalled.
+         */
         if (shared->read_frames && vrrp_router_state(router) == VRRP_ACTIVE)
             shared->read_frames(shared->peers, now);
         if (shared->on_advert)
@@ -198,8 +206,10 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
     return drop;
 }
 
-/* The kernel's stamps are wall clock, which may step: a packet is no older than the last time
- * there was none. */
+/*
+ * Converts a kernel timestamp to monotonic time. The timestamp is wall-clock time, which may step,
+ * so the result is clamped to the last time the socket was empty.
+ */
 static struct monotime arrival_time(const struct vrrp_rx *rx, int64_t stamp_ns, int64_t wall_ns,
                                     struct monotime now)
 {
@@ -221,8 +231,8 @@ static void prefetch(const void *memory, size_t length_bytes)
 }
 
 /*
- * Hundreds of virtual routers do not fit the cache. The memory that a whole batch needs is
- * requested first, so that it arrives together instead of one line after the other.
+ * Hundreds of virtual routers do not fit in the CPU cache. Prefetching the memory for a whole batch
+ * lets the cache misses overlap.
  */
 static void prefetch_routers(const struct vrrp_rx *rx, const struct vrrp_datagram *datagrams,
                              int count)
@@ -265,8 +275,10 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
     return count;
 }
 
-/* Returns whether there was anything. A device that went away says so once by an error; its link
- * event closes the socket. */
+/*
+ * Returns whether any packet was read. A removed device is reported once as an error; its link
+ * event closes the socket.
+ */
 static bool read_all(struct vrrp_rx *rx, struct monotime now)
 {
     int count = receive_batch(rx, now);
@@ -279,7 +291,7 @@ static bool read_all(struct vrrp_rx *rx, struct monotime now)
     return got_packets;
 }
 
-/* A packet that comes alone is read at once, and so is the first of many. */
+/* An isolated packet, and the first of a burst, is read immediately. */
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct vrrp_rx *rx = io->owner;

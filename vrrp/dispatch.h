@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * dispatch - adverts of one interface, from the socket to the group of their virtual router.
+ * dispatch - receives the adverts of one interface and delivers them to their virtual router's
+ * group.
  *
- * vrrp/routers has one of these for each interface with a virtual router. It owns a receive socket
- * for each family, which all virtual routers of the interface share: with a socket for each, the
- * kernel would copy every advert to every one of them. A table finds the router of a VRID; the
- * routers belong to vrrp/routers.
+ * vrrp/routers keeps one dispatcher per interface that has a virtual router. The dispatcher owns
+ * one receive socket per address family, shared by all virtual routers of the interface, because
+ * with a socket per router the kernel would copy every advert to each of them. A table maps each
+ * VRID to its router; vrrp/routers owns the routers.
  *
- * The way of a packet:
+ * The path of a packet:
  *
  *     vrrp/filter    in the kernel: only our VRIDs, and a sample of others, wake the process
- *     vrrp/socket    a batch of datagrams without their IP headers
- *     vrrp/packet    peek: the checks that need no configuration, and the VRID
- *     vrrp/router    receive: the checks of the virtual router; its counters
- *     vrrp/peers     the node that sent the advert is alive
- *     vrrp/group     hear: the event for the election
- *     vrrp/election  the state machine (vrrp/fsm) answers with actions for all routers of the group
- *     vrrp/router    perform: adverts leave; regha-net moves and announces the addresses, and its
- *                    status comes back by vrrp/net_client
+ *     vrrp/socket    reads a batch of datagrams and strips their IP headers
+ *     vrrp/protocol/packet    runs the checks that need no configuration and extracts the VRID
+ *     vrrp/router    runs the virtual router's checks and updates its counters
+ *     vrrp/peers/peers     records that the sending node is alive
+ *     vrrp/group     turns the advert into an event for the election
+ *     vrrp/protocol/election  the state machine (vrrp/protocol/fsm) returns actions for the group's
+ *     routers
+ *     vrrp/router    sends adverts; regha-net moves and announces the addresses, and its
+ *                    status comes back through vrrp/net_client
  *
- * Dispatch is the lowest place that knows both routers and groups, so that these need not know it.
+ * This is the lowest module that depends on both routers and groups; neither of them depends on it.
  *
- * Under load the socket is polled: when packets follow each other within a millisecond, its
- * descriptor is not watched, and it is read once in each millisecond instead of once for each
- * packet. A group reads it before it believes a deadline (vrrp_dispatch_drain).
+ * Under load the socket is polled: when packets arrive less than a millisecond apart, the
+ * descriptor is no longer watched and is read once per millisecond instead of once per packet. A
+ * group drains the socket before it acts on an expired deadline (vrrp_dispatch_drain).
  *
  * Packets that are dropped before a virtual router is found are counted here, per interface.
  */
@@ -39,13 +41,13 @@
 
 struct vrrp_discards_source {
     struct address source;
-    enum vrrp_drop drop; /* VRRP_ACCEPTED: unused */
+    enum vrrp_drop drop; /* VRRP_ACCEPTED marks an unused slot. */
     struct log_limit limit;
 };
 
 struct vrrp_discards {
     struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
-    uint64_t unlogged; /* dropped without a line, because the table was full */
+    uint64_t unlogged; /* Packets dropped without a log line because the table was full. */
 };
 
 #define VRRP_DISPATCH_VRIDS    256
@@ -55,20 +57,23 @@ struct vrrp_discards {
 struct vrrp_rx {
     struct vrrp_dispatch *dispatch;
     uint8_t family;
-    unsigned ifindex;                                 /* the interface to which it is bound */
-    struct loop_io io;                                /* fd -1: closed */
-    struct vrrp_router *routers[VRRP_DISPATCH_VRIDS]; /* by VRID; borrowed */
+    unsigned ifindex;                                 /* Interface that the socket is bound to. */
+    struct loop_io io;                                /* fd is -1 while the socket is closed. */
+    struct vrrp_router *routers[VRRP_DISPATCH_VRIDS]; /* Indexed by VRID; not owned. */
     size_t router_count;
-    struct vrrp_filter_vrids vrids; /* that the kernel lets through; none while it is closed */
+    /* VRIDs that the kernel filter accepts; empty while the socket is closed. */
+    struct vrrp_filter_vrids vrids;
     struct log_limit failure_log;
-    struct loop_timer poll_timer; /* set: the socket is polled, and its descriptor is not watched */
-    struct monotime last_wakeup;  /* by its descriptor */
-    struct monotime last_drained; /* when it was last found empty */
+    /* While this timer is armed, the socket is polled instead of watched. */
+    struct loop_timer poll_timer;
+    struct monotime last_wakeup;  /* When the descriptor last became readable. */
+    struct monotime last_drained; /* When the socket was last found empty. */
 };
 
 struct vrrp_dispatch {
     struct vrrp_shared *shared;
-    struct vrrp_socket_batch *batch; /* shared by all: one socket is read at a time */
+    /* Shared by all dispatchers, because only one socket is read at a time. */
+    struct vrrp_socket_batch *batch;
     char interface[IFNAMSIZ];
     struct vrrp_rx rx[VRRP_DISPATCH_FAMILIES];
     struct vrrp_strays strays;
@@ -76,30 +81,35 @@ struct vrrp_dispatch {
     struct vrrp_dispatch *next;
 };
 
-/* Returns NULL without memory. */
+/* Returns NULL if out of memory. */
 struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_socket_batch *batch,
                                         const char *interface);
 void vrrp_dispatch_free(struct vrrp_dispatch *dispatch);
 
-/* From now on `router` gets the adverts of the family and VRID of `params`; NULL: none does. */
+/* Delivers adverts with the family and VRID of `params` to `router`; NULL removes the entry. */
 void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
                               struct vrrp_router *router);
 
-/* Whether the kernel lets adverts for the virtual router of `params` through. */
+/* Whether the kernel filter accepts adverts for the virtual router of `params`. */
 bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
                                const struct vrrp_params *params);
 
 bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch);
 
-/* Open, reopen or close the sockets as the link is now. Returns false if one should be open and is
- * not: try again. */
+/*
+ * Opens, reopens or closes the sockets to match the link. Returns false if a needed socket could
+ * not be opened; the caller retries.
+ */
 bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now);
 
-/* Read what arrived before `deadline`, whether or not the loop has come to it. */
+/* Reads the packets that arrived before `deadline`, without waiting for the event loop. */
 void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadline,
                          struct monotime now);
 
-/* One packet: judge, count, log, pass on. `bytes` NULL: its IP header cannot be read. */
+/*
+ * Validates, counts, logs and delivers one packet. `datagram->bytes` is NULL if its IP header is
+ * unreadable.
+ */
 enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
                                     const struct vrrp_datagram *datagram, struct monotime now);
 

@@ -7,9 +7,9 @@
 #define VRID_OFFSET         1
 #define ACCEPT_PACKET       UINT32_MAX
 #define IP_HEADER_OFFSET    0
-#define LEAF_INSTRUCTIONS   4 /* instructions for one range */
-#define BRANCH_INSTRUCTIONS 2 /* for the choice between two halves */
-/* Halves of halves of VRRP_FILTER_RANGES, and one more. */
+#define LEAF_INSTRUCTIONS   4 /* Instructions per range. */
+#define BRANCH_INSTRUCTIONS 2 /* Instructions per branch of the binary search. */
+/* Stack size, enough for a binary search over VRRP_FILTER_RANGES ranges. */
 #define SEARCH_DEPTH_MAX 16
 
 struct writer {
@@ -32,13 +32,13 @@ static void emit(struct writer *writer, struct sock_filter instruction)
     writer->program[writer->count++] = instruction;
 }
 
-/* Ranges [first, end) that are still to be written, and the jump that leads there. */
+/* Ranges [first, end) that are still to be emitted, and the jump that leads to them. */
 struct part {
     size_t first, end;
     unsigned short jump;
 };
 
-/* A number in the range passes, any other one goes on at `miss`. */
+/* Accepts a number in the range; any other number continues at instruction `miss`. */
 static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range, size_t miss)
 {
     emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
@@ -48,7 +48,10 @@ static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *ran
     emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
 }
 
-/* Look for A among the ranges; what follows in the program is for a number in none of them. */
+/*
+ * Emits a binary search for register A in the ranges. A number in no range falls through to the
+ * next instruction.
+ */
 static void emit_search(struct writer *writer, const struct vrrp_filter_range *ranges, size_t count)
 {
     const size_t miss =
@@ -60,7 +63,10 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
     while (depth > 0) {
         struct part part = parts[--depth];
 
-        /* Short jumps reach 255 instructions, so a long one leads to the upper half. */
+        /*
+         * Conditional jumps reach only 255 instructions, so an unconditional jump leads to the
+         * upper half.
+         */
         if (part.first > 0)
             writer->program[part.jump].k = (uint32_t)(writer->count - part.jump - 1);
         while (part.end - part.first > 1) {
@@ -76,7 +82,10 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
     }
 }
 
-/* A packet too short for a VRID passes, to be counted: reading behind its end would drop it. */
+/*
+ * A packet too short to have a VRID is accepted so that it can be counted; reading past its end
+ * would drop it.
+ */
 static void load_vrid(struct writer *writer, uint8_t family)
 {
     if (family == AF_INET6)
@@ -85,8 +94,10 @@ static void load_vrid(struct writer *writer, uint8_t family)
         emit(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
     emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
     emit(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
-    /* A header that is longer than the packet makes it huge, and the load then drops it; the
-     * kernel's IP has thrown that away before. */
+    /*
+     * If the header is longer than the packet, the difference wraps around and the load drops the
+     * packet. The kernel's IP layer has already discarded such packets.
+     */
     emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
     emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
     emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * filter - programs for the kernel (classic BPF) that say which packets wake a socket.
+ * filter - builds the classic BPF socket filters that select which packets wake the process.
  *
- * Pure. Each looks for a number at one place of the packet among ranges of wanted ones, by halves: a
- * dozen instructions run for thousands of addresses in a row.
- *   - Adverts, by their VRID alone, for those with other mistakes are to be counted. A sample of adverts
- *     with another VRID passes, so that other routers on the segment are noticed at all.
- *   - ARP packets and Neighbor Advertisements, by the address that they claim. Where the wanted
- *     addresses need too many ranges the nearest ones are joined; then some others pass, too, and
- *     the receiver has to compare.
+ * Pure. Each program loads one number from the packet and does a binary search in a list of ranges,
+ * so thousands of consecutive addresses cost about a dozen instructions.
+ * - Adverts are selected by VRID only, because adverts with other errors must be counted. A sample
+ *   of adverts with other VRIDs also passes, so that other routers on the segment are noticed.
+ * - ARP packets and Neighbor Advertisements are selected by the address that they claim. If the
+ *   addresses need too many ranges, the closest ranges are merged. Some other addresses then pass
+ *   as well, so the receiver must compare addresses itself.
  *
- * Source: RFC 9568 section 5.2; the kernel's Documentation/networking/filter.rst. A raw socket's
- * packet begins with the header of IPv4, and behind that of IPv6.
+ * Source: RFC 9568 section 5.2; the kernel's Documentation/networking/filter.rst. On a raw socket,
+ * an IPv4 packet starts with the IP header, and an IPv6 packet starts after it.
  */
 #ifndef VRRP_FILTER_H
 #define VRRP_FILTER_H
@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 #define VRRP_FILTER_RANGES 128
-/* Six to load the number, four for each range, two between two halves, and the end. */
+/* Six instructions to load the number, four per range, two per search branch, and the epilogue. */
 #define VRRP_FILTER_INSTRUCTIONS (6 + 6 * VRRP_FILTER_RANGES + 4)
 
 struct vrrp_filter_range {
@@ -33,7 +33,7 @@ struct vrrp_filter_range {
 #define VRRP_FILTER_WORD_BITS 32
 #define VRRP_FILTER_WORDS     (VRRP_FILTER_VRIDS / VRRP_FILTER_WORD_BITS)
 
-/* One in so many packets with another VRID passes, on average. */
+/* On average, one in this many packets with another VRID passes. */
 #define VRRP_FILTER_SAMPLE_RATE 16
 
 /* A set of VRIDs. */
@@ -44,18 +44,21 @@ struct vrrp_filter_vrids {
 void vrrp_filter_add(struct vrrp_filter_vrids *vrids, uint8_t vrid);
 bool vrrp_filter_has(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
 
-/* For adverts. Returns how many instructions it wrote, at most VRRP_FILTER_INSTRUCTIONS. */
+/* Builds the advert filter. Returns the instruction count, at most VRRP_FILTER_INSTRUCTIONS. */
 unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
                                  struct sock_filter program[VRRP_FILTER_INSTRUCTIONS]);
 
 /*
- * `numbers`, ascending, become at most VRRP_FILTER_RANGES ranges, in the same order; `ranges` has
- * room for as many as there are numbers. Returns how many.
+ * Merges the ascending `numbers` into at most VRRP_FILTER_RANGES ascending ranges and returns their
+ * count. `ranges` must have space for `count` entries.
  */
 size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
                                 struct vrrp_filter_range *ranges);
 
-/* For packets with 4 bytes at `offset` that are in one of the ranges. Returns its length. */
+/*
+ * Builds a filter that accepts packets whose 4 bytes at `offset` are in one of the ranges. Returns
+ * the instruction count.
+ */
 unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, size_t count,
                                         uint32_t offset,
                                         struct sock_filter program[VRRP_FILTER_INSTRUCTIONS]);

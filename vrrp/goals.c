@@ -5,16 +5,16 @@
 #include "vrrp/goal_check.h"
 
 #define TICK_NS (1 * NS_PER_S)
-/* As many as there can be VRIDs of both families. */
+/* One goal for each possible VRID of both families. */
 #define GOALS_MAX 512
 
-/* Send to one connection, or to all if `peer` is NULL. */
+/* Sends to one connection, or to all if `peer` is NULL. */
 static void send_state(struct vrrp_goals *goals, struct channel_peer *peer,
                        const struct wire_layout *layout, const void *value)
 {
     if (peer)
         (void)channel_send(peer, layout, value,
-                           -1); /* after a failure it is closed, and connects again */
+                           -1); /* On failure the connection is closed and the client reconnects. */
     else
         channel_broadcast(goals->channel, layout, value);
 }
@@ -112,7 +112,9 @@ static void handle_connected(void *owner, struct channel_peer *peer)
     send_peer_states(goals, peer);
 }
 
-/* The cluster's goal is one more object of the set: a whole set without it ends the peer frames. */
+/*
+ * The cluster goal is one more object in the set; a complete set without it stops the peer frames.
+ */
 static void apply_cluster_goal(struct vrrp_goals *goals, const struct vrrp_cluster_goal *cluster,
                                bool partial, struct monotime now)
 {
@@ -225,7 +227,7 @@ void vrrp_goals_report(struct vrrp_goals *goals)
         if (!router->status_dirty)
             continue;
         router->status_dirty = false;
-        /* The transitions first: reghad shows a state with its cause. */
+        /* Send the transitions first, because reghad shows each state with its cause. */
         send_transitions(goals, NULL, router, router->transition_reported);
         router->transition_reported = router->transition_count;
         send_status(goals, NULL, router);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* goals - the connection to reghad: takes goals, reports states. */
+/* goals - the connection to reghad: receives goals and reports states. */
 #ifndef VRRP_GOALS_H
 #define VRRP_GOALS_H
 
@@ -12,26 +12,29 @@ struct vrrp_goals {
     struct vrrp_peers *peers;
     struct vrrp_ring ring;
     struct channel_server *channel;
-    struct channel_peer *reghad; /* the last one that sent goals; NULL: it is gone */
-    struct loop_timer tick;      /* counters, each second */
-    bool stopping;               /* goals are no longer taken */
-    void (*applied)(void *owner, struct monotime now); /* a set of goals has been applied */
+    struct channel_peer *reghad; /* The last connection that sent goals; NULL if it has closed. */
+    struct loop_timer tick;      /* Reports the counters once a second. */
+    bool stopping;               /* New goals are ignored. */
+    /* Called after a set of goals has been applied. */
+    void (*applied)(void *owner, struct monotime now);
     void *owner;
 };
 
 struct vrrp_goals_access {
     const char *path;
-    uid_t user;  /* who may connect, besides root and the user of this process */
-    gid_t group; /* of the socket */
+    uid_t user;  /* May connect, in addition to root and this process's own user. */
+    gid_t group; /* Group that owns the socket. */
 };
 
-/* `routers`, `peers`, `applied` and `owner` are set by the caller before. Returns 0, or a negative
- * errno and `err`. */
+/*
+ * The caller sets `routers`, `peers`, `applied` and `owner` first. Returns 0, or a negative errno
+ * and `err`.
+ */
 int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *door,
                     struct err *err);
 void vrrp_goals_close(struct vrrp_goals *goals);
 
-/* Report what changed since the last time. */
+/* Reports what has changed since the last call. */
 void vrrp_goals_report(struct vrrp_goals *goals);
 
 #endif

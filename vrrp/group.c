@@ -3,10 +3,14 @@
 
 #include <stdlib.h>
 
-#define LATE_DIVISOR 10 /* an advert that is later than a tenth of the interval */
-/* A router that cannot run for so long holds the others up no more. */
+/* An advert counts as late if it is delayed by more than a tenth of the interval. */
+#define LATE_DIVISOR 10
+/* A router that cannot run for this long no longer blocks the rest of its group. */
 #define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
-/* The priority of a group that runs without a member: a node with all of them takes over. */
+/*
+ * Priority of a group that runs without one of its routers, so that a node with all of them takes
+ * over.
+ */
 #define PARTIAL_PRIORITY VRRP_PRIORITY_DEGRADED_MAX
 
 static struct vrrp_router *first_router(const struct vrrp_group *group)
@@ -19,7 +23,7 @@ static struct vrrp_router *next_router(const struct vrrp_router *router)
     return router->member.next ? router->member.next->owner : NULL;
 }
 
-/* The conditions of all routers as one. There is one at least. */
+/* Merges the conditions of all routers. The group must not be empty. */
 static struct vrrp_conditions merged_conditions(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = group->election.first->owner;
@@ -35,7 +39,7 @@ static struct vrrp_conditions merged_conditions(const struct vrrp_group *group)
     return all;
 }
 
-/* The election and its surroundings. */
+/* Running the election. */
 
 static void set_timer(struct vrrp_group *group)
 {
@@ -51,7 +55,7 @@ static void mark_status_dirty(const struct vrrp_group *group)
         vrrp_router_mark_status_dirty(router);
 }
 
-/* Whether reghad is to be sent another status. */
+/* Whether both states produce the same status for reghad. */
 static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 {
     return a->state == b->state && address_is_same(&a->active, &b->active) &&
@@ -59,7 +63,10 @@ static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
            vrrp_fsm_active_down_ns(a) == vrrp_fsm_active_down_ns(b);
 }
 
-/* The adverts of all routers leave before anything is logged: peers wait for them. */
+/*
+ * The adverts of all routers are sent before anything is logged, because peers are waiting for
+ * them.
+ */
 static void execute_actions(struct vrrp_group *group, unsigned actions,
                             const struct vrrp_fsm *before, struct monotime now)
 {
@@ -94,8 +101,10 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     const struct vrrp_event event = {.kind = VRRP_EVENT_TIMER};
     const struct vrrp_fsm *fsm = &group->election.fsm;
 
-    /* Silence counts only once the sockets are empty. An advert that is read now moves the
-     * deadline, and the event then does nothing. */
+    /*
+     * Drain the sockets before acting on the timeout. An advert read now moves the deadline, and
+     * the timer event then has no effect.
+     */
     if (fsm->state == VRRP_BACKUP && group->shared->drain)
         group->shared->drain(group->shared->rx, fsm->deadline, now);
     if (fsm->state == VRRP_ACTIVE &&
@@ -118,7 +127,10 @@ static void log_gap(struct vrrp_router *router, struct monotime now)
                     router->params.vrid, router->params.interface, (unsigned long long)suppressed);
 }
 
-/* An Active that is heard on one segment and not on another holds a part, or a segment is cut. */
+/*
+ * If the Active router is seen on one segment but not on another, it holds only part of the group
+ * or a segment is partitioned.
+ */
 static void check_gap(struct vrrp_group *group, struct monotime now)
 {
     if (!group->election.first->next || !monotime_reached(group->next_gap_check, now))
@@ -189,7 +201,7 @@ static void update_conditions(struct vrrp_group *group, struct monotime now)
     mark_status_dirty(group);
 }
 
-/* Addresses that are missing. */
+/* Missing addresses. */
 
 static bool has_any_address(const struct vrrp_group *group)
 {
@@ -214,7 +226,7 @@ void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now)
         update_conditions(group, now);
 }
 
-/* Routers come and go. */
+/* Adding and removing routers. */
 
 struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now)
 {
@@ -226,7 +238,7 @@ struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime no
     group->shared = shared;
     loop_timer_init(&group->timer, "virtual router", handle_timer, group);
     vrrp_fsm_init(&group->election.fsm, &defaults);
-    group->election.fsm.changed_at = now; /* it has been as it is since then */
+    group->election.fsm.changed_at = now; /* The initial state counts from the group's creation. */
     return group;
 }
 
@@ -272,8 +284,10 @@ void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struc
     }
 }
 
-/* While others of its group go on, the router sends no advert of priority 0: peers on which it
- * still belongs to the group would take that for a resignation of the whole group. */
+/*
+ * If the rest of its group keeps running, the router sends no advert with priority 0. Peers on
+ * which it still belongs to the group would treat that as a resignation of the whole group.
+ */
 static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
 {
     const enum vrrp_state state = vrrp_router_state(router);
@@ -282,7 +296,7 @@ static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, 
     vrrp_router_perform(router, VRRP_REMOVE_ADDRESSES | (resigns ? VRRP_SEND_RESIGNATION : 0), now);
     router->member.joined = false;
     vrrp_router_record_transition(router, state, reason, now);
-    router->resigned = resigns; /* peer frames say the same */
+    router->resigned = resigns; /* Peer frames also carry the resignation. */
 }
 
 void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
@@ -291,7 +305,7 @@ void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, stru
         leave_election(router, reason, now);
 }
 
-/* An election that runs in one group goes on in the other. */
+/* Continues the running election of `from` in `to`. */
 static void inherit_election(struct vrrp_group *to, const struct vrrp_group *from)
 {
     to->election.fsm = from->election.fsm;
@@ -315,7 +329,7 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, s
     vrrp_group_join(to, router, now);
     if (keeps_state)
         mark_joined(router, now);
-    /* Both are Active, and one is about to give it up: its addresses are gone already. */
+    /* Both groups are Active, but one is yielding and has already removed its addresses. */
     if (keeps_state && to->election.fsm.yielding != yielded)
         vrrp_router_perform(
             router, yielded ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
@@ -337,8 +351,10 @@ static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
     return any;
 }
 
-/* regha-net reports a link once it has a goal for it. Until then it is open whether the group
- * resumes: the first goal keeps the addresses. */
+/*
+ * regha-net reports a link only after it has a goal for it. Until then it is unknown whether the
+ * group can resume, so the first goal keeps the addresses.
+ */
 static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
     if (!group->goals_enabled)
@@ -358,7 +374,7 @@ static void end_resumption(struct vrrp_group *group)
     group->wants_resume = false;
 }
 
-/* Routers that were added to a running group do as it does. */
+/* Brings routers that were added to a running group into the group's state. */
 static void join_running(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
@@ -376,7 +392,9 @@ static void join_running(struct vrrp_group *group, struct monotime now)
     }
 }
 
-/* The least readiness of all routers, or of those that the others wait for. */
+/*
+ * Returns the lowest readiness of all routers, or, unless `all`, of those that can block the group.
+ */
 static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group, bool all)
 {
     enum vrrp_router_readiness lowest = VRRP_ROUTER_READY;
@@ -403,7 +421,7 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
                         : "an address of this family on the interface, or a socket");
 }
 
-/* Returns whether all of them wait. */
+/* Prepares each router's sockets. Returns whether all routers are still waiting to join. */
 static bool prepare_routers(struct vrrp_group *group, struct monotime now)
 {
     const bool is_alone = !group->election.first->next;
@@ -420,7 +438,10 @@ static bool prepare_routers(struct vrrp_group *group, struct monotime now)
     return all_wait;
 }
 
-/* Some have been ready for long, and others are not: what can be had is better than nothing. */
+/*
+ * If some routers have long been ready and others are not, runs without the latter: partial service
+ * is better than none.
+ */
 static void update_partial_mode(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
@@ -458,8 +479,10 @@ static void start_election(struct vrrp_group *group, struct monotime now)
     vrrp_group_handle(group, &event, now);
 }
 
-/* The group hands over, or has lost to another Active: tell the state machine once regha-net has
- * removed the addresses of all routers. */
+/*
+ * After a handover or a lost election, notifies the state machine once regha-net has removed the
+ * addresses of all routers.
+ */
 static void check_released(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_RELEASED};
@@ -475,10 +498,13 @@ static void check_released(struct vrrp_group *group, struct monotime now)
 
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
 {
-    /* Before regha-net is connected nothing is known; after it is gone, what it reported last. */
+    /*
+     * Nothing is known before regha-net first connects. After it disconnects, its last report is
+     * used.
+     */
     if (group->shared->stopping || (!group->goals_enabled && !group->shared->kernel_ready))
         return true;
-    /* Another regha-net may get the addresses that this one could not. */
+    /* A restarted regha-net may be able to add the addresses that this one could not. */
     if (!group->shared->kernel_ready)
         group->no_address.retry_ns = 0;
     update_conditions(group, now);
@@ -498,7 +524,10 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
         join_running(group, now);
     if (readiness != VRRP_ROUTER_UNKNOWN)
         end_resumption(group);
-    /* A link that is down reports when it is up; but others may have waited for it long enough. */
+    /*
+     * A link that comes up triggers an event by itself, but a stopped group with several routers
+     * needs a retry to start without that link.
+     */
     return min_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
            (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first->next);
 }

@@ -2,25 +2,26 @@
 /*
  * regha-vrrp: elects, for each virtual router, the node that holds its addresses.
  *
- * It knows no configuration file: reghad sends it goals (vrrp/goals). It parses packets from the
- * wire, so it may not change the network: regha-net adds and removes the addresses
- * (vrrp/net_client). It never waits, because adverts must leave on time.
+ * It reads no configuration file; reghad sends it goals (vrrp/goals). Because it parses packets
+ * from the network, it has no privilege to change the network: regha-net adds and removes the
+ * addresses (vrrp/net_client). It never blocks, because adverts must be sent on time.
  *
- * If one of these processes is killed, the others go on:
+ * If one of these processes is killed, the others keep running:
  *
- *     reghad      The state stays as it is. After orphan_grace (10 s by default) the node
- *                 advertises priority 1, so that one with a working reghad takes over. If there is
- *                 none, this node keeps the addresses (vrrp/routers).
- *     regha-vrrp  When no advert has left for `guard`, the kernel silences the addresses. regha-net
- *                 renews them for another 3 s, then lets their lifetime end: 9 s, without a guard
- *                 3 s. A regha-vrrp that is back within `guard` and three intervals of its last
- *                 advert goes on as Active, and advertises before all else. A later one gives the
- *                 addresses up and listens. The same happens to a regha-vrrp that stands still.
- *     regha-net   The addresses stay until their lifetime ends, and the next regha-net adopts them.
- *                 An Active without a regha-net resigns after 3 to 4 s, and its node does not take
- *                 over before regha-net is back (vrrp/group).
- *     all three   As for regha-vrrp: the node is silent after `guard`, so the one that takes over
- *                 is alone. If all are back in time, the address was never away.
+ *     reghad      The state does not change. After orphan_grace (10 s by default) the node
+ *                 advertises priority 1, so that a node with a working reghad takes over. If
+ *                 there is none, this node keeps the addresses (vrrp/routers).
+ *     regha-vrrp  When no advert has been sent for `guard`, the kernel blocks the addresses'
+ *                 traffic. regha-net renews them for another 3 s and then lets their
+ *                 lifetime expire (9 s; 3 s without a guard). If regha-vrrp is back within
+ *                 both `guard` and three intervals of its last advert, it resumes as Active
+ *                 and advertises first. Otherwise it releases the addresses and listens. The
+ *                 same applies to a regha-vrrp that stalls.
+ *     regha-net   The addresses stay until their lifetime expires; the next regha-net adopts
+ *                 them. An Active node without regha-net resigns after 3 to 4 s and does not
+ *                 take over again until regha-net is back (vrrp/group).
+ *     all three   As for regha-vrrp: the node is fenced after `guard`, so only the node that
+ *                 takes over answers. If all restart in time, the address is never lost.
  */
 #include <linux/capability.h>
 #include <signal.h>
@@ -40,8 +41,10 @@
 #define STATE_DIR       PROCESS_RUNTIME_DIR "/vrrp"
 #define STALL_NS        (1 * NS_PER_MS)
 #define STOP_TIMEOUT_NS (1 * NS_PER_S)
-/* More urgent than regha-net (-10): its work on thousands of addresses must not delay the adverts
- * by which this node keeps them. */
+/*
+ * Higher priority than regha-net (-10), whose work on thousands of addresses must not delay the
+ * adverts that keep them on this node.
+ */
 #define NICE (-15)
 
 struct program {
@@ -51,8 +54,8 @@ struct program {
     struct vrrp_peers peers;
     struct vrrp_goals goals;
     struct vrrp_net_client net;
-    struct loop_timer stop_timer; /* for regha-net to remove the addresses */
-    int64_t interval_ns;          /* vrrp_realtime_fit() was last called with it */
+    struct loop_timer stop_timer; /* Limits the wait for regha-net to remove the addresses. */
+    int64_t interval_ns;          /* Last value passed to vrrp_realtime_configure(). */
     bool stopping;
 };
 
@@ -74,8 +77,10 @@ static void write_status(struct program *program)
                    program->routers.shared.kernel_ready ? "" : ", without regha-net");
 }
 
-/* Adverts leave first, because peers wait for them; then peer frames, goals for regha-net, and
- * states for reghad. */
+/*
+ * Adverts are sent first, because peers are waiting for them; then peer frames, goals for regha-net
+ * and states for reghad.
+ */
 static void handle_pass_end(void *owner, struct monotime now)
 {
     struct program *program = owner;
@@ -131,7 +136,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     (void)loop_timer_set(program->loop, &program->stop_timer, monotime_add(now, STOP_TIMEOUT_NS));
 }
 
-/* Looked up before the privileges go; nothing is read from a file of the system afterwards. */
+/* Users are looked up before privileges are dropped; no system file is read afterwards. */
 static int lookup_peer_users(struct peer_users *peer_users, struct err *err)
 {
     gid_t group;
@@ -147,7 +152,8 @@ static int drop_privileges(struct err *err)
         .user = PROCESS_VRRP_USER,
         .capabilities = {CAP_NET_RAW},
         .capability_count = 1,
-        .optional = {CAP_SYS_NICE, CAP_IPC_LOCK}, /* in force while adverts are fast: realtime */
+        /* Effective only while the advert interval is short; see realtime.h. */
+        .optional = {CAP_SYS_NICE, CAP_IPC_LOCK},
         .optional_count = 2,
         .group = PROCESS_GROUP,
     };
@@ -187,7 +193,7 @@ static int start(struct program *program, struct err *err)
     r = loop_signals(program->loop, signals, handle_signal, program);
     if (r < 0)
         return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
-    vrrp_realtime_configure(INT64_MAX); /* until goals say otherwise */
+    vrrp_realtime_configure(INT64_MAX); /* No real-time scheduling until a goal needs it. */
     service_start(&program->service, program->loop);
     loop_set_pass_end(program->loop, handle_pass_end, program);
     loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);
@@ -215,7 +221,7 @@ static void finish(struct program *program)
 
 int main(int argc, char **argv)
 {
-    static struct program program; /* its buffers are too much for a stack */
+    static struct program program; /* Static because its buffers are too large for the stack. */
     enum log_level level;
     struct err err;
     int status = options_parse(argc, argv, PROGRAM, PURPOSE, &level);

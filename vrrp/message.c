@@ -20,7 +20,7 @@
     WIRE_UPTO(owner, name.family, AF_INET6), WIRE_UPTO(owner, name.prefix_bits, 128),              \
         WIRE_BYTES(owner, name.bytes)
 
-/* An array without a count is its members, one by one. */
+/* A fixed-size array is encoded as its individual elements. */
 #define FOUR_INTS(owner, array, first)                                                             \
     WIRE_INT(owner, array[first]), WIRE_INT(owner, array[first + 1]),                              \
         WIRE_INT(owner, array[first + 2]), WIRE_INT(owner, array[first + 3])

@@ -16,17 +16,17 @@
 #include "vrrp/params.h"
 
 /*
- * what regha-vrrp reports of a shared port; a part of message.h.
+ * The state that regha-vrrp reports for a shared port; part of message.h.
  *
- * After each set of kernel_share_goal, after each change of a path, and each second.
+ * It is sent after each set of kernel_share_goal, after each path change, and once a second.
  */
 
-/* The way to a node's rules and back, by test packets. */
+/* State of the round trip to a node's rules, as measured by test packets. */
 enum vrrp_ring_path {
     VRRP_RING_UNTESTED,
     VRRP_RING_REACHABLE,
-    VRRP_RING_LATE,   /* no answer for half a second */
-    VRRP_RING_BROKEN, /* none for five seconds */
+    VRRP_RING_LATE,   /* No reply for half a second. */
+    VRRP_RING_BROKEN, /* No reply for five seconds. */
 };
 
 struct vrrp_ring_node {
@@ -35,8 +35,8 @@ struct vrrp_ring_node {
 };
 
 struct vrrp_ring_state {
-    uint32_t id;    /* of the goal */
-    uint32_t ended; /* connections that no node had, since regha-vrrp began */
+    uint32_t id;    /* ID of the share goal. */
+    uint32_t ended; /* Orphaned connections terminated since regha-vrrp started. */
     uint8_t node_count;
     struct vrrp_ring_node nodes[KERNEL_SHARE_NODES];
 };
@@ -53,46 +53,47 @@ enum vrrp_state {
 
 /* Why a state changed; the label `reason` of regha_vrrp_transitions_total. */
 enum vrrp_reason {
-    VRRP_REASON_STARTUP,        /* first goal; Backup listens */
-    VRRP_REASON_RESUMED,        /* a restarted regha-vrrp goes on as Active */
-    VRRP_REASON_TIMEOUT,        /* Active_Down_Timer */
-    VRRP_REASON_PEER_RESIGNED,  /* priority 0 was heard */
-    VRRP_REASON_PEER_DEGRADED,  /* a degraded Active was heard */
-    VRRP_REASON_PREEMPTED,      /* a better router was heard */
-    VRRP_REASON_PREEMPT,        /* this node has the higher priority, and may preempt */
-    VRRP_REASON_NOT_CANDIDATE,  /* reghad withdrew the candidacy */
-    VRRP_REASON_INTERFACE_DOWN, /* no link or device, or no socket to send or receive on it */
-    VRRP_REASON_NO_KERNEL,      /* regha-net is not connected, or cannot add any address */
-    VRRP_REASON_STALLED,        /* the process stood still for longer than a peer waits */
-    VRRP_REASON_REMOVED,        /* no longer in the configuration */
+    VRRP_REASON_STARTUP,        /* First goal received; the router starts listening as Backup. */
+    VRRP_REASON_RESUMED,        /* A restarted regha-vrrp continues as Active. */
+    VRRP_REASON_TIMEOUT,        /* The Active_Down_Timer expired. */
+    VRRP_REASON_PEER_RESIGNED,  /* An advert with priority 0 was received. */
+    VRRP_REASON_PEER_DEGRADED,  /* The Active router advertised a degraded priority. */
+    VRRP_REASON_PREEMPTED,      /* A router of higher rank advertised. */
+    VRRP_REASON_PREEMPT,        /* This node has the higher priority and may preempt. */
+    VRRP_REASON_NOT_CANDIDATE,  /* reghad withdrew this node's candidacy. */
+    VRRP_REASON_INTERFACE_DOWN, /* No link or device, or no socket to send or receive on it. */
+    VRRP_REASON_NO_KERNEL,      /* regha-net is not connected, or cannot add any address. */
+    VRRP_REASON_STALLED,        /* The process stalled for longer than a peer waits. */
+    VRRP_REASON_REMOVED,        /* The router was removed from the configuration. */
     VRRP_REASON_SHUTDOWN,
-    VRRP_REASON_HANDED_OVER, /* the Active resigned, and this node is its successor */
+    VRRP_REASON_HANDED_OVER, /* The Active router resigned, and this node is its successor. */
     VRRP_REASONS,
 };
 
 /* Why a packet is discarded, RFC 9568 section 7.1; labels of regha_vrrp_packets_discarded_total. */
 enum vrrp_drop {
     VRRP_ACCEPTED,
-    VRRP_DROP_IP_HEADER,        /* no complete IPv4 header, or lengths that disagree */
-    VRRP_DROP_TTL,              /* not 255: it crossed a router */
-    VRRP_DROP_TRUNCATED,        /* shorter than the fixed part */
-    VRRP_DROP_VERSION,          /* neither 2 nor 3, or 2 over IPv6 */
-    VRRP_DROP_TYPE,             /* not ADVERTISEMENT */
-    VRRP_DROP_CARP,             /* it uses the protocol number of VRRP */
-    VRRP_DROP_VRID,             /* not configured on this interface */
-    VRRP_DROP_VERSION_MISMATCH, /* not the version of our virtual router */
-    VRRP_DROP_ADDRESS_COUNT,    /* none (erratum 8299) */
-    VRRP_DROP_LENGTH,           /* not exactly what the count says */
+    VRRP_DROP_IP_HEADER,        /* Incomplete IPv4 header, or inconsistent lengths. */
+    VRRP_DROP_TTL,              /* The TTL is not 255, so the packet crossed a router. */
+    VRRP_DROP_TRUNCATED,        /* Shorter than the fixed VRRP header. */
+    VRRP_DROP_VERSION,          /* Neither version 2 nor 3, or version 2 over IPv6. */
+    VRRP_DROP_TYPE,             /* The packet type is not ADVERTISEMENT. */
+    VRRP_DROP_CARP,             /* A CARP packet; CARP uses VRRP's protocol number. */
+    VRRP_DROP_VRID,             /* The VRID is not configured on this interface. */
+    VRRP_DROP_VERSION_MISMATCH, /* The version differs from our virtual router's. */
+    VRRP_DROP_ADDRESS_COUNT,    /* The address count is 0 (erratum 8299). */
+    VRRP_DROP_LENGTH,           /* The length does not match the address count. */
     VRRP_DROP_CHECKSUM,
-    VRRP_DROP_INTERVAL,       /* 0 (erratum 8301) */
-    VRRP_DROP_DESTINATION,    /* not for the VRRP group, nor from a known router for us */
-    VRRP_DROP_OWN_SOURCE,     /* our own address: looped, or used twice */
-    VRRP_DROP_FOREIGN_SOURCE, /* no node, not listed as foreign */
-    VRRP_DROP_SOURCE,     /* no router can have that address, or over IPv6 it is not link-local */
-    VRRP_DROP_LINK_LOCAL, /* the first IPv6 address is not (erratum 8300) */
-    VRRP_DROP_AUTHENTICATION,    /* version 2: of another type, or another password */
-    VRRP_DROP_INTERVAL_MISMATCH, /* version 2: not ours */
-    VRRP_DROP_ADDRESSES,         /* version 2: not ours, and not their owner's */
+    VRRP_DROP_INTERVAL,    /* The interval is 0 (erratum 8301). */
+    VRRP_DROP_DESTINATION, /* Neither sent to the VRRP group nor unicast to us by a known router. */
+    VRRP_DROP_OWN_SOURCE,  /* The source is our own address: a loop or a duplicate address. */
+    VRRP_DROP_FOREIGN_SOURCE, /* The source is neither a node nor a listed foreign router. */
+    VRRP_DROP_SOURCE, /* The source is not a valid router address, or not link-local over IPv6. */
+    VRRP_DROP_LINK_LOCAL,        /* The first IPv6 address is not link-local (erratum 8300). */
+    VRRP_DROP_AUTHENTICATION,    /* Version 2: wrong authentication type or password. */
+    VRRP_DROP_INTERVAL_MISMATCH, /* Version 2: the interval differs from ours. */
+    /* Version 2: the addresses differ from ours, and the sender is not their owner. */
+    VRRP_DROP_ADDRESSES,
     VRRP_DROP_REASONS,
 };
 
@@ -102,18 +103,20 @@ struct vrrp_status {
     uint8_t vrid;
     uint8_t family;
     uint8_t state;    /* enum vrrp_state */
-    uint8_t priority; /* advertised; VRRP_PRIORITY_ORPHANED while orphaned */
+    uint8_t priority; /* Advertised priority; VRRP_PRIORITY_ORPHANED while orphaned. */
     bool candidate;
     bool orphaned;
-    bool kernel_ready;     /* regha-net is there */
-    int64_t since_ns;      /* CLOCK_MONOTONIC of the last change */
-    struct address active; /* the Active router; family 0: none was heard */
+    bool kernel_ready;     /* regha-net is connected. */
+    int64_t since_ns;      /* CLOCK_MONOTONIC time of the last state change. */
+    struct address active; /* The Active router; family 0 if none was seen. */
     uint8_t active_priority;
-    int64_t advert_interval_ns; /* in force: ours, or learnt */
+    /* Effective interval: our own, or learned from the Active router. */
+    int64_t advert_interval_ns;
     int64_t down_interval_ns;
-    bool gap; /* no Active is heard, while another virtual router of the group has one */
-    struct address source; /* of our adverts; family 0: there is nothing to send from */
-    int64_t last_stall_ns; /* when this node last noticed that it had; 0: never */
+    /* No adverts arrive, although another virtual router of the group has an Active node. */
+    bool gap;
+    struct address source; /* Source address of our adverts; family 0 if there is none. */
+    int64_t last_stall_ns; /* When this node last detected that it had stalled; 0 means never. */
 };
 
 struct vrrp_transition {
@@ -124,7 +127,7 @@ struct vrrp_transition {
     uint8_t to;
     uint8_t reason;
     int64_t at_ns;          /* CLOCK_MONOTONIC */
-    int64_t last_advert_ns; /* when the former Active was last heard; 0: never */
+    int64_t last_advert_ns; /* Last advert from the previous Active router; 0 means never. */
 };
 
 struct vrrp_counters {
@@ -133,66 +136,74 @@ struct vrrp_counters {
     uint8_t family;
     uint64_t adverts_sent;
     uint64_t adverts_received;
-    uint64_t adverts_late; /* sent more than a tenth of the interval after their time */
+    uint64_t adverts_late; /* Sent more than a tenth of the interval late. */
     uint64_t resignations_sent;
     uint64_t resignations_received;
-    uint64_t resignations_ignored; /* of routers that are not the followed Active */
-    uint64_t asserted;             /* adverts sent at once because a lesser router advertised */
-    uint64_t checksums_rfc9568;    /* adverts whose checksum leaves the pseudo-header out */
-    uint64_t interval_mismatches;  /* adverts with another interval than ours, accepted */
-    uint64_t address_mismatches;   /* adverts for other addresses than ours, accepted */
+    uint64_t resignations_ignored; /* From routers other than the followed Active router. */
+    uint64_t asserted;             /* Adverts sent in immediate reply to a router of lower rank. */
+    uint64_t checksums_rfc9568;    /* Received adverts whose checksum omits the pseudo-header. */
+    uint64_t interval_mismatches;  /* Accepted adverts whose interval differs from ours. */
+    uint64_t address_mismatches;   /* Accepted adverts whose addresses differ from ours. */
     uint64_t send_errors;
-    uint64_t discarded[VRRP_DROP_REASONS]; /* only of packets with this VRID */
+    uint64_t discarded[VRRP_DROP_REASONS]; /* Counts only packets with this VRID. */
 };
 
-/* Packets that belong to no virtual router of ours, per interface. */
+/* Per-interface counters of packets that belong to none of our virtual routers. */
 struct vrrp_strays {
     char interface[IFNAMSIZ];
     uint64_t discarded[VRRP_DROP_REASONS];
 };
 
-/* Another host that has an address of ours: the last conflict with it. */
+/* The most recent conflict with another host that uses one of our addresses. */
 struct vrrp_address_conflict {
-    char name[VRRP_PARAMS_NAME_BYTES]; /* the virtual router's */
+    char name[VRRP_PARAMS_NAME_BYTES]; /* Name of the virtual router. */
     char interface[IFNAMSIZ];
     uint8_t family;
-    bool held; /* the address was held here; else by no node of ours */
+    bool held; /* This node held the address; otherwise none of our nodes did. */
     struct address address;
-    uint8_t mac[KERNEL_MAC_BYTES]; /* the other host's; all zero: unknown */
-    struct address source;         /* of its Neighbor Advertisement; family 0: it was ARP */
-    uint64_t count;                /* conflicts since regha-vrrp began */
+    uint8_t mac[KERNEL_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
+    struct address source;         /* Source of its Neighbor Advertisement; family 0 for ARP. */
+    uint64_t count;                /* Conflicts since regha-vrrp started. */
     int64_t at_ns;                 /* CLOCK_MONOTONIC */
 };
 
-/* Why a peer frame did not count. */
+/* Why a peer frame was rejected. */
 enum vrrp_frame_drop {
     VRRP_FRAME_ACCEPTED,
-    VRRP_FRAME_UNKNOWN_SENDER, /* from an address that is no node's */
-    VRRP_FRAME_LENGTH,         /* too short or too long for any frame */
-    VRRP_FRAME_AUTHENTICATION, /* of another key, or forged */
-    VRRP_FRAME_VERSION,        /* sealed rightly, of a version that is not understood */
-    VRRP_FRAME_MALFORMED,      /* sealed rightly, but it cannot be decoded */
-    VRRP_FRAME_RECEIVER,       /* for a former process of this node, or for an unknown one */
-    VRRP_FRAME_INCARNATION,    /* of a process that has not answered a challenge yet */
-    VRRP_FRAME_REPLAY,         /* as old as one that was accepted, or older */
+    VRRP_FRAME_UNKNOWN_SENDER, /* The source address belongs to no node. */
+    VRRP_FRAME_LENGTH,         /* Too short or too long to be a frame. */
+    VRRP_FRAME_AUTHENTICATION, /* Authentication failed: wrong key, or forged. */
+    VRRP_FRAME_VERSION,        /* Authentic, but of an unsupported version. */
+    VRRP_FRAME_MALFORMED,      /* Authentic, but cannot be decoded. */
+    VRRP_FRAME_RECEIVER,       /* Addressed to a previous or unknown incarnation of this node. */
+    VRRP_FRAME_INCARNATION,    /* The sending process has not answered a challenge yet. */
+    VRRP_FRAME_REPLAY,         /* Not newer than the last accepted frame. */
     VRRP_FRAME_DROPS,
 };
 
 struct vrrp_peer_state {
     char name[VRRP_PARAMS_NAME_BYTES];
-    uint8_t node;      /* index in the goal; our own: only `rejected` means something */
-    bool reachable;    /* fewer than three frames missed */
-    bool leaving;      /* it said so; its silence is none */
-    int64_t seen_ns;   /* CLOCK_MONOTONIC of its last frame that counted; 0: never */
-    int64_t since_ns;  /* of the last change of `reachable` */
-    int64_t missed_ns; /* when the first frame or advert was due that is missing; 0: none is */
-    bool silent;       /* not reachable, or its adverts ended with no frame since; see liveness.h */
-    uint64_t incarnation; /* of its regha-vrrp; 0: not known */
-    uint64_t received;    /* that counted */
+    /*
+     * Index in the cluster goal. This node's own entry has no liveness data, and its `rejected`
+     * counts frames from unknown senders.
+     */
+    uint8_t node;
+    bool reachable;    /* Fewer than three frames were missed. */
+    bool leaving;      /* The node announced its shutdown, so its silence is not a failure. */
+    int64_t seen_ns;   /* CLOCK_MONOTONIC time of its last accepted frame; 0 means never. */
+    int64_t since_ns;  /* When `reachable` last changed. */
+    int64_t missed_ns; /* When the first missing frame or advert was due; 0 if none is missing. */
+    /* Unreachable, or its adverts stopped and no frame arrived since; see protocol/liveness.h. */
+    bool silent;
+    uint64_t incarnation; /* Random ID of the node's regha-vrrp process; 0 if unknown. */
+    uint64_t received;    /* Number of accepted frames. */
     uint64_t rejected[VRRP_FRAME_DROPS];
-    struct address
-        unlisted_node;        /* our own: the last with our key that is no node; family 0: none */
-    int64_t unlisted_node_ns; /* CLOCK_MONOTONIC */
+    /*
+     * Own entry only: the last sender that has our key but is not a configured node; family 0 if
+     * none.
+     */
+    struct address unlisted_node;
+    int64_t unlisted_node_ns; /* CLOCK_MONOTONIC time of that sender's last frame. */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS];
     uint16_t blob_bytes;
@@ -220,9 +231,10 @@ extern const struct wire_layout vrrp_message_cluster;
 extern const struct wire_layout vrrp_message_peer;
 extern const struct wire_layout vrrp_message_address_conflict, vrrp_message_ring_state;
 
-const char *vrrp_message_state_name(enum vrrp_state state);    /* "initialize" "backup" "active" */
-const char *vrrp_message_reason_name(enum vrrp_reason reason); /* "peer-resigned" */
-const char *vrrp_message_drop_name(enum vrrp_drop drop);       /* "foreign-source" */
-const char *vrrp_message_frame_drop_name(enum vrrp_frame_drop drop); /* "replay" */
+/* Returns "initialize", "backup" or "active". */
+const char *vrrp_message_state_name(enum vrrp_state state);
+const char *vrrp_message_reason_name(enum vrrp_reason reason); /* For example "peer-resigned". */
+const char *vrrp_message_drop_name(enum vrrp_drop drop);       /* For example "foreign-source". */
+const char *vrrp_message_frame_drop_name(enum vrrp_frame_drop drop); /* For example "replay". */
 
 #endif

@@ -22,8 +22,9 @@ static void handle_state(void *owner, struct channel_message *state, struct mono
     if (r < 0)
         log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
                 "message=%s", state->layout->name);
-    routers->shared.flush_pending = true; /* what waits for it is done at the end of the pass */
-    /* The snapshot on connect is judged as a whole, when it is complete. */
+    /* Work that depends on this state is done at the end of the pass. */
+    routers->shared.flush_pending = true;
+    /* The snapshot sent on connect is evaluated as a whole, once it is complete. */
     if (routers->shared.kernel_ready && state->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
     else if (routers->shared.kernel_ready && state->layout == &kernel_message_status)
@@ -51,9 +52,9 @@ static void handle_lost(void *owner, struct monotime now)
 }
 
 /*
- * No sign of life is sent before reghad's goals are known: it would keep addresses that a former
- * regha-vrrp left. Nor is one sent right after this process stood still, when another node may have
- * taken over: first the timers that are due run, and goals follow from them.
+ * No keepalive is sent before reghad's goals are known, because it would keep addresses left by a
+ * previous regha-vrrp. Nor is one sent right after a stall, when another node may have taken over:
+ * the expired timers must run first and update the goals.
  */
 static void handle_keepalive(struct loop_timer *timer, struct monotime now)
 {
@@ -64,9 +65,9 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
     client->last_keepalive = now;
     if (!stalled && client->routers->goals_known && channel_client_is_ready(client->channel))
         (void)channel_client_commit(client->channel,
-                                    true); /* a broken connection sends all goals again */
+                                    true); /* After a failure, reconnecting resends all goals. */
     vrrp_conflicts_check(&client->conflicts, now);
-    /* -ENOMEM: goals that change are signs of life, too. */
+    /* -ENOMEM is ignored, because changed goals also count as keepalives. */
     (void)loop_timer_set(client->routers->shared.loop, timer,
                          monotime_add(now, stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
 }
@@ -111,7 +112,7 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     const bool send_all = routers->set_changed;
     size_t count = 0;
 
-    /* An empty set would remove the addresses that a former regha-vrrp left to be resumed. */
+    /* An empty set would remove the addresses that a previous regha-vrrp left for resumption. */
     if (!routers->goals_known || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
@@ -119,7 +120,7 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
             continue;
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
-            return; /* a broken connection sends all goals again */
+            return; /* After a failure, reconnecting resends all goals. */
         router->kernel_dirty = false;
         count++;
     }

@@ -43,7 +43,7 @@ static void put_header(struct vrrp_outbox *outbox, size_t slot)
     put_mark(outbox->controls[slot], packet->mark);
 }
 
-/* The packets from `first` to before `end` are of one socket. */
+/* Sends the packets [first, end), which all use the same socket. */
 static void send_run(struct vrrp_outbox *outbox, size_t first, size_t end)
 {
     while (first < end) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * outbox - packets that leave together at the end of a pass of the loop, in few system calls. What
- * the kernel does not take at once is dropped and reported: an advert that leaves late describes a
- * state that may have changed.
+ * outbox - queues packets and sends them in a few system calls at the end of an event loop pass.
+ *
+ * A packet that the kernel does not accept immediately is dropped and reported, because a late
+ * advert describes a state that may have changed.
  */
 #ifndef VRRP_OUTBOX_H
 #define VRRP_OUTBOX_H
@@ -14,10 +15,10 @@
 
 struct vrrp_outbox_packet {
     int fd;
-    uint32_t mark; /* SO_MARK of this one packet; 0: none */
+    uint32_t mark; /* SO_MARK for this packet only; 0 means none. */
     struct sockaddr_storage to;
     socklen_t to_bytes;
-    /* Called if it could not be sent; NULL: it does not matter. */
+    /* Called if the packet could not be sent; may be NULL. */
     void (*on_error)(void *owner, int error);
     void *owner;
     size_t length_bytes;
@@ -32,10 +33,15 @@ struct vrrp_outbox {
     _Alignas(struct cmsghdr) uint8_t controls[VRRP_OUTBOX_PACKETS][VRRP_OUTBOX_CONTROL_BYTES];
 };
 
-/* Room for another packet, to be filled; sends what is there if it is full. */
+/*
+ * Returns the next free packet for the caller to fill in. Flushes the outbox first if it is full.
+ */
 struct vrrp_outbox_packet *vrrp_outbox_next(struct vrrp_outbox *outbox);
 
-/* Send all: at the end of each pass, and before a socket is closed or an owner is freed. */
+/*
+ * Sends all queued packets. Call it at the end of each pass, and before closing a socket or freeing
+ * an owner.
+ */
 void vrrp_outbox_flush(struct vrrp_outbox *outbox);
 
 #endif

@@ -15,7 +15,10 @@
 #include "base/log.h"
 
 #define FIFO_PRIORITY 50
-/* A real-time process that never waits would stop its core: the kernel ends it, and it restarts. */
+/*
+ * RLIMIT_RTTIME. A real-time process that never blocks would monopolise its core, so the kernel
+ * kills it and it is restarted.
+ */
 #define RUNAWAY_US         500000
 #define REALTIME_CAPS_MASK (CAP_TO_MASK(CAP_SYS_NICE) | CAP_TO_MASK(CAP_IPC_LOCK))
 
@@ -23,9 +26,9 @@ static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0
               "both are in the first word");
 
 /*
- * Both capabilities are effective only while they are needed, as far as the process has them.
- * Returns the effective ones. CAP_IPC_LOCK stays while memory is locked: else later allocations
- * would fail.
+ * Makes both capabilities effective, if permitted, only while they are needed. Returns the
+ * effective set. CAP_IPC_LOCK is kept while memory is locked, because later allocations would fail
+ * without it.
  */
 static uint32_t use_capabilities(bool needed)
 {
@@ -49,7 +52,10 @@ static void lock_memory(bool is_capable)
 {
     struct rlimit limit;
 
-    /* With a limit, MCL_FUTURE would make a later allocation fail: worse than a page fault. */
+    /*
+     * Under a memlock limit, MCL_FUTURE would make a later allocation fail, which is worse than a
+     * page fault.
+     */
     if (!is_capable && (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || limit.rlim_cur != RLIM_INFINITY)) {
         log_warning("memory may not be locked: adverts may be late when it is short" LOG_ID(
                         "adverts may be late when memory is short: it is not locked"),
@@ -93,7 +99,7 @@ static void disable_realtime(void)
         log_warning("cannot return from SCHED_FIFO to the ordinary scheduler" LOG_ID(
                         "SCHED_FIFO cannot be given back"),
                     "error=\"%s\"", strerror(errno));
-    (void)munlockall(); /* does nothing where none is locked */
+    (void)munlockall(); /* Has no effect if no memory is locked. */
     (void)use_capabilities(false);
 }
 

@@ -54,8 +54,10 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
 
 /* Sending. */
 
-/* Whether the guard silences the addresses unless adverts pass it. It outlives a regha-net that
- * dies. */
+/*
+ * Whether the guard blocks the addresses unless it sees adverts. The guard stays installed if
+ * regha-net dies.
+ */
 static bool is_guarded(const struct vrrp_router *router)
 {
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
@@ -88,7 +90,8 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
             vrrp_packet_choose_checksum(&router->peer_quirks, (enum vrrp_checksum)params->checksum),
         .lacks_link_local = router->peer_quirks.lacks_link_local,
     };
-    const bool active = router->fsm->state == VRRP_ACTIVE; /* not after losing to a better router */
+    /* False for the adverts sent after losing an election. */
+    const bool active = router->fsm->state == VRRP_ACTIVE;
     const struct vrrp_sender_options options = {
         .pulse = active && params->transport == VRRP_TRANSPORT_UNICAST && is_guarded(router),
         .on_error = handle_send_error,
@@ -107,7 +110,10 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
         vrrp_state_file_record_advert(&router->state_file, now);
 }
 
-/* In the order of the bits, RFC 9568 section 6.4.2: peers first, then the kernel. */
+/*
+ * Actions run in bit order (RFC 9568 section 6.4.2): peers are notified before the kernel is
+ * changed.
+ */
 void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct monotime now)
 {
     if (!router->member.joined)
@@ -159,7 +165,7 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
 
 /* Receiving. */
 
-/* Count each difference from our own adverts, and log it once in a while. */
+/* Counts each difference from our own adverts and logs it, rate-limited. */
 static void log_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
                             struct monotime now)
 {
@@ -214,29 +220,32 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
     return VRRP_ACCEPTED;
 }
 
-/* Life. */
+/* Lifecycle. */
 
 /*
- * A guard counts marked adverts: without marks it would silence the addresses that it protects.
- * Before there is a socket it is not known whether marks work, and a guard that a restart finds
- * stays.
+ * The guard counts marked adverts, so without marks it would block the addresses that it protects.
+ * Whether marks work is unknown until a socket is open; until then, a guard found after a restart
+ * is kept.
  */
 static void set_guard(struct vrrp_router *router)
 {
     const bool can_mark = !router->sender.is_open || router->sender.can_mark;
 
+    /* Makes vrrp/conflict/conflicts pick up the new addresses. */
     if (vrrp_kernel_goal_write(&router->kernel_goal, &router->params,
                                can_mark ? router->params.guard_ns : 0))
-        router->conflicts.ownership.watched = false; /* vrrp/conflicts looks at other addresses */
+        router->conflicts.ownership.watched = false;
     mark_kernel_dirty(router);
 }
 
 /*
- * The source is the configured one, or else the interface's own; until that is known, the socket's.
+ * The source is the configured address, or else the interface's own. Until that is known, the
+ * socket's address is used.
  */
 static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
-    memcpy(&router->goal, goal, sizeof(*goal)); /* holes too: it is compared as bytes */
+    /* Copy the padding too, because goals are compared with memcmp(). */
+    memcpy(&router->goal, goal, sizeof(*goal));
     router->params = goal->params;
     if (router->sender.is_open || router->params.source.family == 0)
         router->params.source = router->sender.source;
@@ -293,8 +302,10 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
         apply_goal(router, goal);
 }
 
-/* Multicast of IPv6 comes from a link-local address, RFC 9568 section 5.1.2.1: the configured one,
- * because peers may accept no other, or else the interface's first. */
+/*
+ * IPv6 multicast must come from a link-local address (RFC 9568 section 5.1.2.1). The configured one
+ * is preferred, because peers may accept no other; otherwise the interface's first is used.
+ */
 static const struct address *choose_source(const struct vrrp_router *router,
                                            const struct kernel_link *link)
 {
@@ -309,9 +320,10 @@ static const struct address *choose_source(const struct vrrp_router *router,
 }
 
 /*
- * `place` is where to send from. Multicast adverts come from the virtual MAC address, RFC 9568
- * section 7.3, so that bridges learn where it is: for that regha-net makes a device. Unicast ones
- * do not: a Backup's ARP requests for its neighbours would draw the virtual MAC address to itself.
+ * Selects the interface to send from. Multicast adverts come from the virtual MAC address (RFC 9568
+ * section 7.3), on a device that regha-net creates, so that bridges learn its location. Unicast
+ * adverts do not, because a Backup's ARP requests for its neighbours would attract the virtual MAC
+ * address to the Backup.
  */
 static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *router,
                                                       const struct kernel_link *link,
@@ -324,7 +336,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
         .interface = link->interface, .ifindex = link->ifindex, .family = params->family};
     if (!params->virtual_mac || params->transport != VRRP_TRANSPORT_MULTICAST)
         return VRRP_ROUTER_READY;
-    /* A status without a device answers a former goal. */
+    /* A status without a separate device refers to a previous goal. */
     if (!status || strcmp(status->device, status->interface) == 0)
         return VRRP_ROUTER_UNKNOWN;
     iface->interface = status->device;
@@ -333,7 +345,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
     return iface->ifindex == 0 ? VRRP_ROUTER_NO_SOCKET : VRRP_ROUTER_READY;
 }
 
-/* The interface's first IPv4 address exists: regha-net has just reported it. */
+/* The interface's first IPv4 address needs no check, because regha-net has just reported it. */
 static bool has_source(const struct vrrp_router *router, const struct kernel_link *link,
                        const struct address *source, struct monotime now)
 {
@@ -351,7 +363,7 @@ static int fail_missing_source(struct vrrp_router *router, const struct address 
                    address_format_host(source, text));
 }
 
-/* Returns false if there can be no socket on the link as it is now. */
+/* Returns false if no socket can be opened on the link in its current state. */
 static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
                               const struct vrrp_socket_iface *iface, struct monotime now)
 {
@@ -381,12 +393,13 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
                     router->params.name, router->params.vrid);
     set_guard(router);
     vrrp_router_mark_status_dirty(
-        router); /* the other nodes accept adverts from the reported source */
+        router); /* The other nodes accept adverts from the reported source. */
     return true;
 }
 
 /*
- * A Backup that receives no adverts would take a live Active for dead. An Active goes on without.
+ * A Backup that cannot receive adverts would consider a live Active router dead. An Active router
+ * can continue without them.
  */
 static bool is_unable_to_receive(const struct vrrp_router *router)
 {
@@ -424,10 +437,10 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold)
 }
 
 /*
- * A restarted regha-vrrp goes on as Active only while no peer can have taken over: less than three
- * intervals after its last advert and, where a guard is in force, before that has silenced the
- * addresses. They must be there as well; a regha-net that was restarted, too, has no status of them
- * yet, but keeps what it found until it gets a goal.
+ * A restarted regha-vrrp resumes as Active only if no peer can have taken over: less than three
+ * intervals after its last advert and, with a guard, before the guard has blocked the addresses.
+ * The addresses must also still be present. If regha-net restarted too, it has no status for them
+ * yet, but keeps what it found until it receives a goal.
  */
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
 {

@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * router - one virtual router on this node: its goal, its sockets to send, its counters and
- * reports.
+ * router - one virtual router on this node: its goal, send sockets, counters and reports.
  *
- * It decides nothing. The state machine belongs to the election of its group (vrrp/group), which
- * may serve several virtual routers; a router has a `const` view of it, `fsm`, and carries out what
- * it says. Calls only come down:
+ * A router makes no decisions. The state machine belongs to its group's election (vrrp/group),
+ * which may serve several virtual routers. The router has a `const` view of it, `fsm`, and executes
+ * its actions. Calls come only from higher modules:
  *
- *     vrrp/dispatch  vrrp_router_receive()  turns a datagram into an advert that passed all checks;
- *                                           dispatch then gives it to the group
- *     vrrp/group     vrrp_router_perform()  an action of the state machine: adverts leave at once,
- *                                           regha-net gets the rest at the end of the pass
- *     vrrp/group     vrrp_router_prepare()  the link changed: open, keep or close the sockets
+ *     dispatch  vrrp_router_receive()  validates a datagram and returns the advert, which
+ *                                      dispatch then passes to the group
+ *     group     vrrp_router_perform()  executes actions: adverts are sent right away, the
+ *                                      rest goes to regha-net at the end of the pass
+ *     group     vrrp_router_prepare()  opens, keeps or closes sockets after a link change
  *
- * Notes leave at the end of the loop's pass, so that many changes become one message:
- * `kernel_dirty` to regha-net (vrrp/net_client), `status_dirty` and new transitions to reghad
- * (vrrp/goals).
+ * Updates are sent at the end of the event loop pass, so that many changes become one message:
+ * `kernel_dirty` triggers a goal for regha-net (vrrp/net_client), and `status_dirty` a status and
+ * new transitions for reghad (vrrp/goals).
  */
 #ifndef VRRP_ROUTER_H
 #define VRRP_ROUTER_H
@@ -30,42 +29,43 @@
 
 #define VRRP_ROUTER_TRANSITIONS 8
 
-/* Shared by all virtual routers of the process. The functions belong to files above this one. */
+/* State shared by all virtual routers of the process. Higher modules provide the callbacks. */
 struct vrrp_shared {
     struct loop *loop;
-    const char *state_dir; /* of the state files */
+    const char *state_dir; /* Directory of the state files. */
     struct vrrp_view view;
     struct vrrp_tx *tx;
-    bool kernel_ready; /* regha-net is connected and has sent all it knows */
-    bool orphaned;     /* no connection to reghad for orphan_grace */
-    bool
-        unsupervised; /* no connection to reghad, or not yet for orphan_grace after being orphaned */
-    bool resigned;    /* a router lost its link while Active: peers are told by a frame */
-    bool send_failed;   /* some advert, since the last second */
-    bool stopping;      /* nothing starts any more */
-    bool flush_pending; /* there is something to send at the end of the pass */
-    /* Read every advert that arrived before `deadline`. NULL: no adverts arrive. */
+    bool kernel_ready; /* regha-net is connected and has sent its initial state. */
+    bool orphaned;     /* reghad has been disconnected for orphan_grace. */
+    /* Reghad is disconnected, or the node was orphaned less than orphan_grace ago. */
+    bool unsupervised;
+    bool resigned;      /* An Active router lost its link; a peer frame must be sent. */
+    bool send_failed;   /* Sending an advert failed within the last second. */
+    bool stopping;      /* Shutting down; no router may start. */
+    bool flush_pending; /* Something must be sent at the end of the pass. */
+    /* Reads every advert that arrived before `deadline`. NULL if no adverts are received. */
     void (*drain)(void *rx, struct monotime deadline, struct monotime now);
-    /* Whether the virtual router of `params` would receive adverts. NULL: yes. */
+    /* Whether the virtual router of `params` can receive adverts. NULL means that it always can. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
     void *rx;
-    /* An advert was accepted. NULL: no peers are watched. */
+    /* Called for each accepted advert. NULL if peers are not tracked. */
     void (*on_advert)(void *peers, const struct vrrp_advert *advert, struct monotime now);
-    /* Read the peer frames that wait. NULL: as above. */
+    /* Reads the queued peer frames. NULL if peers are not tracked. */
     void (*read_frames)(void *peers, struct monotime now);
     void *peers;
-    struct monotime last_stall; /* when a standstill was last noticed; 0: never */
+    struct monotime last_stall; /* When a stall was last detected; 0 means never. */
 };
 
-/* In order: a group is as ready as the least ready of its routers. */
+/* Ordered by increasing readiness; a group is as ready as its least ready router. */
 enum vrrp_router_readiness {
-    VRRP_ROUTER_NO_SOCKET, /* there is a link, but no socket to send or to receive: try again */
-    VRRP_ROUTER_DOWN,      /* no link */
-    VRRP_ROUTER_UNKNOWN,   /* regha-net has not reported the link yet */
+    /* The link is up, but a send or receive socket is missing; retry later. */
+    VRRP_ROUTER_NO_SOCKET,
+    VRRP_ROUTER_DOWN,    /* The link is down or missing. */
+    VRRP_ROUTER_UNKNOWN, /* regha-net has not reported the link yet. */
     VRRP_ROUTER_READY,
 };
 
-/* Each of these is logged once in such a span, as long as it lasts. */
+/* Each persistent problem below is logged once per this interval. */
 #define VRRP_ROUTER_LOG_INTERVAL_NS (60 * NS_PER_S)
 struct vrrp_router_log_limits {
     struct log_limit interval, addresses, link_local, checksum, second_active, send, socket,
@@ -74,27 +74,29 @@ struct vrrp_router_log_limits {
 
 struct vrrp_router {
     struct vrrp_shared *shared;
-    struct vrrp_group *group;            /* opaque here; NULL: not yet in one */
-    const struct vrrp_fsm *fsm;          /* of that group's election */
-    struct vrrp_peer_quirks peer_quirks; /* of those it hears */
-    struct vrrp_election_member member;  /* of the group's election */
-    struct vrrp_params params;           /* in force: with the source that is used */
+    struct vrrp_group *group;   /* Opaque here; NULL until the router is added to a group. */
+    const struct vrrp_fsm *fsm; /* State machine of the group's election. */
+    struct vrrp_peer_quirks peer_quirks; /* Learned from received adverts. */
+    struct vrrp_election_member member;  /* This router's entry in the group's election. */
+    struct vrrp_params params; /* Effective parameters, with the source address actually used. */
     struct vrrp_sender sender;
     struct vrrp_state_file state_file;
     struct vrrp_counters counters;
     struct vrrp_router_log_limits log_limits;
-    struct vrrp_goal goal; /* as reghad sent it */
+    struct vrrp_goal goal; /* The goal as reghad sent it. */
     struct kernel_goal kernel_goal;
-    struct vrrp_conflict_watch conflicts; /* other hosts with its addresses: vrrp/conflicts */
-    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS]; /* number n is at n % size */
+    /* Other hosts that use its addresses; see vrrp/conflict/conflicts. */
+    struct vrrp_conflict_watch conflicts;
+    /* Ring buffer: transition n is at index n % size. */
+    struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS];
     uint64_t transition_count;
     uint64_t transition_reported;
-    bool goal_enabled; /* regha-net may be sent its goal */
-    bool
-        waiting_to_join; /* it was added to a running group, which does not wait for it until it has joined */
-    bool gap; /* no advert arrives for it, but one does for another member of its group */
+    bool goal_enabled; /* Its goal may be sent to regha-net. */
+    /* Added to a running group, which it does not block until it has joined. */
+    bool waiting_to_join;
+    bool gap; /* It receives no adverts, although another member of its group does. */
     enum vrrp_router_readiness readiness;
-    bool resigned; /* Active until its link went down, and not up again */
+    bool resigned; /* It was Active until its link went down, and has not restarted since. */
     bool kernel_dirty;
     bool status_dirty;
     struct vrrp_router *next;
@@ -103,50 +105,55 @@ struct vrrp_router {
 /* Whether two goals are for the same virtual router. */
 bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b);
 
-/* Returns NULL without memory. */
+/* Returns NULL if out of memory. */
 struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrrp_goal *goal);
 
-/* It has left its group. `forget`: it is no longer in the configuration. */
+/* Frees a router that has left its group. Set `forget` if it was removed from the configuration. */
 void vrrp_router_free(struct vrrp_router *router, bool forget);
 
-/* Another goal for the same virtual router; its group considers it. Nothing moves that need not. */
+/*
+ * Applies a new goal for the same virtual router with the least possible disruption. The caller
+ * then reconciles the group.
+ */
 void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *goal);
 
 /*
- * A packet with its VRID that passed vrrp_packet_peek(): check, count and log it. Returns
- * VRRP_ACCEPTED and the advert for its group, or why to drop it.
+ * Validates, counts and logs a packet with the router's VRID that passed vrrp_packet_peek().
+ * Returns VRRP_ACCEPTED and the advert for the group, or the drop reason.
  */
 enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp_datagram *datagram,
                                    struct vrrp_advert *ret_advert, struct monotime now);
 
-/* Whether no node of ours is known to be Active. */
+/* Whether none of our nodes is known to be Active. */
 bool vrrp_router_has_no_active(const struct vrrp_router *router);
 
-/* That of its group; INITIALIZE as long as it has not joined. */
+/* Returns the group's state, or VRRP_INITIALIZE until the router has joined. */
 enum vrrp_state vrrp_router_state(const struct vrrp_router *router);
 
 void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *ret_status);
 
-/* Its conditions for the election, from the goal and the process. */
+/* Returns the router's election conditions, derived from its goal and the process state. */
 struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router);
 
-/* Carry out a set of enum vrrp_action. Does nothing before it has joined. */
+/* Executes a mask of enum vrrp_action. Has no effect until the router has joined. */
 void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct monotime now);
 
-/* Record, log and report that its state was `from` and is another one now. */
+/* Records, logs and reports a transition from state `from` to the current state. */
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
                                    enum vrrp_reason reason, struct monotime now);
 void vrrp_router_mark_status_dirty(struct vrrp_router *router);
 
-/* Open the sockets to send, or fit them to the link as it is now. */
+/* Opens the send sockets, or updates them to match the link. */
 enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struct monotime now);
 
-/* From now on regha-net is sent its goal; `hold`: to keep the addresses for the time being. */
+/*
+ * Starts sending the router's goal to regha-net. If `hold`, the goal keeps the addresses for now.
+ */
 void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold);
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now);
 void vrrp_router_release_addresses(struct vrrp_router *router);
 
-/* Whether regha-net has removed the addresses since it was told to. */
+/* Whether regha-net has removed the addresses since their removal was requested. */
 bool vrrp_router_is_released(const struct vrrp_router *router);
 
 #endif

@@ -49,9 +49,9 @@ static int64_t grace_ns(const struct vrrp_routers *routers)
 }
 
 /*
- * reghad sends goals again. After an orphaned time the node does not take over from a degraded
- * Active for another orphan_grace: that one may have been orphaned by the same cause, and is
- * healthy again as soon as its own reghad is back.
+ * Called when reghad sends goals again. After being orphaned, the node does not preempt a degraded
+ * Active router for another orphan_grace, because that router may have been orphaned by the same
+ * cause and recovers as soon as its own reghad is back.
  */
 static void clear_orphaned(struct vrrp_routers *routers, struct monotime now)
 {
@@ -143,7 +143,10 @@ static void drop_empty_groups(struct vrrp_routers *routers)
     }
 }
 
-/* Whether the routers of two goals move as one: of one group, or the two families of one router. */
+/*
+ * Whether the routers of two goals fail over together: they name the same group, or are the two
+ * families of one router.
+ */
 static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 {
     const struct vrrp_params *one = &a->params, *other = &b->params;
@@ -153,7 +156,10 @@ static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
     return strcmp(one->name, other->name) == 0;
 }
 
-/* The group to which the goal binds its router; it may be new, and empty. NULL: no memory. */
+/*
+ * Returns the group for the goal's router, creating an empty one if needed, or NULL if out of
+ * memory.
+ */
 static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct vrrp_goal *goal,
                                     struct monotime now)
 {
@@ -171,13 +177,13 @@ static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct v
     return group;
 }
 
-/* Takes `*link` out of the list. */
+/* Unlinks and frees the router at `*link`. */
 static void remove_router(struct vrrp_routers *routers, struct vrrp_router **link, bool forget)
 {
     struct vrrp_router *router = *link;
     struct vrrp_dispatch *dispatch = find_dispatch(routers, router->params.interface);
 
-    assert(dispatch); /* it is made with its first router and freed with its last */
+    assert(dispatch); /* A dispatcher is created with its first router and freed with its last. */
     *link = router->next;
     vrrp_dispatch_set_router(dispatch, &router->params, NULL);
     if (vrrp_dispatch_is_empty(dispatch))
@@ -230,14 +236,17 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
     routers->set_changed = true;
 }
 
-/* A goal may name another group: the router moves there before its group considers the goal. */
+/* If the goal names another group, the router is moved before the group is reconciled. */
 static void change_router(struct vrrp_routers *routers, struct vrrp_router *router,
                           const struct vrrp_goal *goal, struct monotime now)
 {
     struct vrrp_group *group =
         is_same_group(&router->goal, goal) ? router->group : get_group(routers, goal, now);
 
-    /* regha-net knows goals by name: a whole set ends what it held under the former one. */
+    /*
+     * regha-net identifies goals by name, so only a complete set removes what it holds under the
+     * old name.
+     */
     routers->set_changed |= strcmp(router->goal.params.name, goal->params.name) != 0;
     vrrp_router_set_goal(router, goal);
     if (!group)
@@ -256,8 +265,10 @@ static bool is_in_goals(const struct vrrp_router *router, const struct vrrp_goal
     return false;
 }
 
-/* A group that loses all its routers resigns on each segment: foreign routers there do not know
- * that they form a group. */
+/*
+ * A group that loses all its routers resigns on every segment, because foreign routers are unaware
+ * of the grouping.
+ */
 static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                                 size_t count, struct monotime now)
 {
@@ -324,7 +335,9 @@ void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
 {
     bool done = true;
 
-    /* Receive sockets first: a router that begins to wait for adverts needs one. */
+    /*
+     * Receive sockets come first, because a router needs one before it starts waiting for adverts.
+     */
     for (struct vrrp_dispatch *dispatch = routers->dispatches; dispatch; dispatch = dispatch->next)
         done &= vrrp_dispatch_reconcile(dispatch, now);
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
@@ -338,8 +351,10 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         vrrp_group_check_addresses(group, now);
-    /* The source address may be gone: regha-net reports changes of the interface's first address
-     * only. */
+    /*
+     * The source address may have been removed; regha-net reports changes only for the interface's
+     * first address.
+     */
     if (routers->shared.send_failed)
         vrrp_routers_reconcile(routers, now);
     routers->shared.send_failed = false;
@@ -351,7 +366,7 @@ void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
     for (struct vrrp_router *router = routers->first; router; router = router->next)
         if (router->params.vrid == status->vrid && router->params.family == status->family &&
             strcmp(router->params.interface, status->interface) == 0)
-            (void)vrrp_group_reconcile(router->group, now); /* the retry timer is set already */
+            (void)vrrp_group_reconcile(router->group, now); /* The retry timer is already armed. */
 }
 
 void vrrp_routers_flush(struct vrrp_routers *routers)

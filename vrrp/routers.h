@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * routers - all virtual routers of the process, and the interfaces they are on.
+ * routers - all virtual routers of the process, and their interfaces.
  *
- * Sets of goals are applied as differences: what stays as it is keeps state and counters.
+ * A set of goals is applied as a difference: unchanged routers keep their state and counters.
  */
 #ifndef VRRP_ROUTERS_H
 #define VRRP_ROUTERS_H
@@ -14,50 +14,54 @@
 struct vrrp_routers {
     struct vrrp_shared shared;
     struct vrrp_router *first;
-    struct vrrp_group *groups; /* each router is in one of them */
+    struct vrrp_group *groups; /* Each router belongs to exactly one group. */
     struct vrrp_dispatch *dispatches;
     struct vrrp_socket_batch batch;
     struct vrrp_tx tx;
-    struct loop_timer retry_timer;    /* for sockets that could not be opened */
-    struct loop_timer orphan_timer;   /* until the priority is degraded, without a reghad */
-    struct loop_timer recovery_timer; /* until the node counts as healthy again, with a reghad */
-    bool goals_known;                 /* reghad has sent goals since the process started */
-    bool set_changed;                 /* regha-net must get the whole set */
+    struct loop_timer retry_timer;  /* Retries sockets that could not be opened. */
+    struct loop_timer orphan_timer; /* Degrades the priority after reghad has disconnected. */
+    /* Marks the node as healthy again after reghad has reconnected. */
+    struct loop_timer recovery_timer;
+    bool goals_known; /* reghad has sent goals since this process started. */
+    bool set_changed; /* The complete goal set must be sent to regha-net. */
 };
 
 void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir);
 void vrrp_routers_fini(struct vrrp_routers *routers);
 
-/* A set of goals: add, change and remove routers accordingly. `partial`: others are kept, too. */
+/* Adds, changes and removes routers to match `goals`. If `partial`, routers not listed are kept. */
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                             size_t count, bool partial, struct monotime now);
 
-/* The connection to reghad is lost: after orphan_grace advertise VRRP_PRIORITY_ORPHANED. */
+/*
+ * Handles the loss of the connection to reghad: VRRP_PRIORITY_ORPHANED is advertised after
+ * orphan_grace.
+ */
 void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotime now);
 
-/* A link or the connection to regha-net changed: fit sockets and elections to it. */
+/* Updates sockets and elections after a link or the connection to regha-net changed. */
 void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now);
 
-/* Once a second: check that routers which are Active have addresses. */
+/* Call once a second. Checks that Active routers have their addresses. */
 void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now);
 
-/* regha-net has reported another status of one virtual router: consider its group only. */
+/* Handles a new status from regha-net for one virtual router; only its group is reconciled. */
 void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
                                        const struct kernel_status *status, struct monotime now);
 
-/* Send the adverts that piled up in this pass. */
+/* Sends the adverts queued during this pass. */
 void vrrp_routers_flush(struct vrrp_routers *routers);
 
-/* Resign everywhere, for good. */
+/* Resigns on all routers, permanently. */
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now);
 
-/* Whether regha-net has removed all their addresses. */
+/* Whether regha-net has removed the addresses of all routers. */
 bool vrrp_routers_are_released(const struct vrrp_routers *routers);
 
 /* The shortest advert interval; INT64_MAX without virtual routers. */
 int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers);
 
-/* The most frequent adverts that this node sends as Active. */
+/* Returns the schedule of the Active router with the shortest advert interval on this node. */
 struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers);
 
 #endif

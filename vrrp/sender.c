@@ -8,7 +8,7 @@
 #include "vrrp/kernel/message.h"
 
 #define PULSE_BYTES 8
-/* One answer serves all virtual routers that are considered in the same pass. */
+/* One result serves all virtual routers that are reconciled in the same pass. */
 #define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
@@ -16,7 +16,7 @@ void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
     *sender = (struct vrrp_sender){.tx = tx};
 }
 
-/* Sockets, shared. */
+/* Shared sockets. */
 
 static void release_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
 {
@@ -39,7 +39,10 @@ static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_
            address_is_same(&a->destination, &b->destination);
 }
 
-/* One as `wanted`. Returns NULL and `err` if it cannot be opened. */
+/*
+ * Returns a reference to a socket matching `wanted`, opening one if needed; NULL and `err` on
+ * failure.
+ */
 static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_socket_iface *iface,
                                          const struct vrrp_tx_socket *wanted, struct err *err)
 {
@@ -71,7 +74,8 @@ void vrrp_sender_close(struct vrrp_sender *sender)
 {
     if (!sender->tx)
         return;
-    vrrp_outbox_flush(&sender->tx->outbox); /* its packets, while the sockets are open */
+    /* Send queued packets while their sockets are still open. */
+    vrrp_outbox_flush(&sender->tx->outbox);
     for (size_t i = 0; i < sender->socket_count; i++)
         release_socket(sender->tx, sender->sockets[i]);
     vrrp_sender_init(sender, sender->tx);
@@ -146,7 +150,7 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
     return 1;
 }
 
-/* Packets. */
+/* Building and queueing packets. */
 
 static uint32_t packet_mark(const struct vrrp_sender *sender, const struct vrrp_params *params,
                             uint8_t priority)
@@ -169,8 +173,10 @@ static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, s
     return packet;
 }
 
-/* Its VRRP version is 0: if it leaves while the guard's rules are replaced, every router discards
- * it. The guard's drop comes back as an error, which means nothing here. */
+/*
+ * The pulse has VRRP version 0, so every router discards one that escapes while the guard's rules
+ * are being replaced. The guard's drop is reported as a send error, which is ignored.
+ */
 static void queue_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
                         uint8_t priority)
 {
@@ -190,7 +196,9 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
                               const struct vrrp_sender_options *options)
 {
     const bool multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
-    /* A reload to unicast may send an advert before the sender has sockets for the peers. */
+    /*
+     * After a reload to unicast, an advert may be due before the sender has sockets for the peers.
+     */
     const bool to_group = multicast || sender->socket_count == 1;
 
     for (size_t i = to_group ? 0 : 1; i < sender->socket_count; i++) {

@@ -9,19 +9,21 @@
 #include "base/cleanup.h"
 #include "base/monotime.h"
 
-#define TRAFFIC_CLASS    0xc0 /* DSCP CS6, as that of routing protocols */
-#define PRIORITY_CONTROL 6    /* TC_PRIO_INTERACTIVE: queueing disciplines prefer it */
-/* The kernel doubles it and charges some 0.8 to 1.3 KB for a packet: so one can leave while another
- * one waits. */
+#define TRAFFIC_CLASS    0xc0 /* DSCP CS6, as used by routing protocols. */
+#define PRIORITY_CONTROL 6    /* TC_PRIO_INTERACTIVE, which queueing disciplines prefer. */
+/*
+ * The kernel doubles this value and charges about 0.8 to 1.3 KB per packet, so one packet can be
+ * sent while another is queued.
+ */
 #define SEND_BUFFER_BYTES  1024
-#define NO_KERNEL_CHECKSUM (-1) /* the kernel computes none */
+#define NO_KERNEL_CHECKSUM (-1) /* Disables checksumming by the kernel. */
 
 struct option {
     int level, name, value;
     const char *label;
 };
 
-/* Set the options that apply to this family; the list ends with an entry without `what`. */
+/* Sets the options that apply to this family. The list ends with an entry whose `label` is NULL. */
 static int set_options(int fd, uint8_t family, const struct option *options, struct err *err)
 {
     const int other_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
@@ -51,12 +53,14 @@ int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrid
     return attach_filter(fd, program, vrrp_filter_build(vrids, family, program), err);
 }
 
-/* It is bound to the interface only after it was made, and would receive packets of all interfaces
- * until then: so it begins with a filter that accepts none. */
+/*
+ * A new socket receives packets from all interfaces until it is bound, so it starts with a filter
+ * that drops everything.
+ */
 static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *err)
 {
     struct sock_filter drop_all[] = {BPF_STMT(BPF_RET | BPF_K, 0)};
-    /* The kernel would cut a longer name to another one, and take an empty one for "all". */
+    /* The kernel would truncate a longer name, and treat an empty one as "all interfaces". */
     const size_t length_bytes = strlen(iface->interface);
     if (length_bytes == 0 || length_bytes >= IFNAMSIZ)
         return err_set(err, EINVAL, "an interface name of %zu characters, must have 1 to %d",
@@ -74,7 +78,7 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
     return cleanup_take_fd(&fd);
 }
 
-/* Discard what arrived before the filter was in place, then accept adverts. */
+/* Discards packets that arrived before the filter was attached, then accepts adverts. */
 static int start_receiving(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
                            struct err *err)
 {
@@ -152,10 +156,10 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
         {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
         {IPPROTO_IPV6, IPV6_TCLASS, TRAFFIC_CLASS, "IPV6_TCLASS"},
         {SOL_SOCKET, SO_PRIORITY, PRIORITY_CONTROL,
-         "SO_PRIORITY"}, /* behind IP_TOS, which sets it */
+         "SO_PRIORITY"}, /* Must follow IP_TOS, which also sets the priority. */
         {0},
     };
-    /* A link-local address belongs to one interface, and bind() refuses it on another one. */
+    /* A link-local address belongs to one interface, and bind() rejects it on any other. */
     static const struct option freebind[] = {{IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"},
                                              {0}};
     struct sockaddr_storage from;
@@ -173,7 +177,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
         r = set_multicast_interface(fd, iface, err);
     if (r < 0)
         return r;
-    /* Refused while the address is tentative, RFC 4862 section 5.4. */
+    /* bind() fails while the address is tentative (RFC 4862 section 5.4). */
     if (bind(fd, (const struct sockaddr *)&from, from_bytes) < 0)
         return err_errno(err, "cannot send from %s", address_format_host(source, text));
     return cleanup_take_fd(&fd);
@@ -183,7 +187,7 @@ void vrrp_socket_limit_queue(int fd, unsigned users)
 {
     const int bytes = SEND_BUFFER_BYTES * (int)users;
 
-    /* More than the kernel allows becomes what it allows. */
+    /* The kernel clamps a value that is too large. */
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
@@ -198,7 +202,7 @@ bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct ad
     int fd = open_on_interface(iface, &err);
 
     if (fd < 0)
-        return true; /* not known: the next advert shows it */
+        return true; /* Unknown; the next advert will reveal a problem. */
     return bind(fd, (const struct sockaddr *)&from, from_bytes) == 0 &&
            connect(fd, (const struct sockaddr *)&to, to_bytes) == 0;
 }
@@ -225,7 +229,7 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
     return count < 0 ? -errno : count;
 }
 
-/* The control message `wanted` of packet `at`; its value is as long as `wanted->value` says. */
+/* Copies the control message `wanted` of packet `slot`. `wanted->value` is the size of its data. */
 static bool read_control(struct vrrp_socket_batch *batch, int slot, const struct option *wanted,
                          void *ret_value)
 {

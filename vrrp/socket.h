@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * socket - the raw sockets of VRRP over IPv4 and IPv6. They need CAP_NET_RAW, and never block.
+ * socket - the raw VRRP sockets for IPv4 and IPv6. They need CAP_NET_RAW and never block.
  *
- * There are two kinds, each bound to one interface. vrrp/dispatch owns those that receive, one for
- * all virtual routers of a family; vrrp/sender those that send, one for each pair of source and
- * destination.
+ * There are two kinds, each bound to one interface. vrrp/dispatch owns the receive sockets, one for
+ * all virtual routers of a family. vrrp/sender owns the send sockets, one for each pair of source
+ * and destination.
  *
- * A raw socket of IPv4 delivers the IP header with the packet, one of IPv6 never does: there the
- * hop limit and the destination come as control messages (RFC 3542). vrrp/packet computes the
- * checksums of both families, because the kernel would drop wrong ones of IPv6 without counting
- * them.
+ * A raw IPv4 socket delivers the IP header with the packet. An IPv6 socket does not; it delivers
+ * the hop limit and destination as control messages (RFC 3542). vrrp/protocol/packet computes the
+ * checksums for both families, because the kernel would drop IPv6 packets with bad checksums
+ * without counting them.
  *
  * Source: RFC 9568 sections 5.1.1 and 5.1.2; ip(7), ipv6(7), raw(7), socket(7).
  */
@@ -32,13 +32,15 @@
 #define VRRP_SOCKET_PACKET_BYTES  1536
 #define VRRP_SOCKET_CONTROL_BYTES 128
 
-/* The kernel doubles SO_RCVBUF, and charges this for a packet at least: so at most the quotient
- * waits in one socket. */
+/*
+ * The kernel doubles SO_RCVBUF and charges at least VRRP_SOCKET_CHARGED_BYTES per packet, which
+ * bounds the number of packets queued on a socket.
+ */
 #define VRRP_SOCKET_RECEIVE_BYTES (256 * 1024)
 #define VRRP_SOCKET_CHARGED_BYTES 512
 #define VRRP_SOCKET_QUEUED_MAX    (2 * VRRP_SOCKET_RECEIVE_BYTES / VRRP_SOCKET_CHARGED_BYTES)
 
-/* Buffers for recvmmsg(2); some 56 KB, made once. */
+/* Buffers for recvmmsg(2); about 56 KB, allocated once. */
 struct vrrp_socket_batch {
     struct mmsghdr headers[VRRP_SOCKET_BATCH];
     struct iovec vectors[VRRP_SOCKET_BATCH];
@@ -51,42 +53,55 @@ struct vrrp_socket_iface {
     const char *interface;
     unsigned ifindex;
     uint8_t family;
-    bool nonlocal_source; /* it sends from an address of another interface */
+    bool nonlocal_source; /* The source address belongs to another interface. */
 };
 
-/* A descriptor, which the caller closes, that receives multicast and unicast adverts for `vrids`;
- * or a negative errno and `err`. */
+/*
+ * Opens a socket that receives multicast and unicast adverts for `vrids`. Returns the descriptor,
+ * which the caller closes, or a negative errno and `err`.
+ */
 int vrrp_socket_open_receive(const struct vrrp_socket_iface *iface,
                              const struct vrrp_filter_vrids *vrids, struct err *err);
 
-/* Receive adverts for these from now on. Returns 0, or a negative errno and `err`. */
+/* Replaces the set of VRIDs that the socket receives. Returns 0, or a negative errno and `err`. */
 int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
                            struct err *err);
 
-/* A descriptor to send from `source`, which must be an address of this host that is not tentative
- * any more. It receives nothing. */
+/*
+ * Opens a send-only socket bound to `source`, which must be a non-tentative address of this host.
+ */
 int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
                           struct err *err);
 
-/* Let only a few packets wait for each of `users`; others are refused. Adverts that leave late,
- * after a link or a neighbour has come back, would report an Active that is none any more. */
+/*
+ * Limits the send queue to a few packets for each of `users`. Adverts sent late, after a link or
+ * neighbour comes back, would announce a router that is no longer Active.
+ */
 void vrrp_socket_limit_queue(int fd, unsigned users);
 
-/* Whether an IPv4 address is still one of this host. The kernel is asked for a route from it: where
- * ip_nonlocal_bind is set, bind() alone accepts any address. */
+/*
+ * Whether an IPv4 address still belongs to this host. It looks up a route from the address, because
+ * with ip_nonlocal_bind, bind() alone accepts any address.
+ */
 bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct address *source);
 
-/* Whether SO_MARK is allowed: with CAP_NET_RAW since Linux 5.17. */
+/* Whether SO_MARK is permitted; CAP_NET_RAW suffices since Linux 5.17. */
 bool vrrp_socket_can_mark(int fd);
 
-/* Read what is there, at most VRRP_SOCKET_BATCH packets. Returns how many, or a negative errno. */
+/* Reads up to VRRP_SOCKET_BATCH queued packets. Returns their count, or a negative errno. */
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
 
-/* Packet `at` without its IP header. Returns VRRP_ACCEPTED, or VRRP_DROP_IP_HEADER. */
+/*
+ * Extracts packet `slot` of the batch without its IP header. Returns VRRP_ACCEPTED or
+ * VRRP_DROP_IP_HEADER.
+ */
 enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, uint8_t family,
                                     struct vrrp_datagram *ret_datagram);
 
-/* When the kernel received packet `at`, in CLOCK_REALTIME; 0 if it does not say. */
+/*
+ * Returns the CLOCK_REALTIME time at which the kernel received packet `slot`, or 0 if it has no
+ * timestamp.
+ */
 int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot);
 
 #endif

@@ -11,21 +11,23 @@
 #define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_BYTES 40
 #define VRIDS         256
-#define MAGIC         UINT64_C(0x32616867652d7276) /* names the file and its layout */
+#define MAGIC         UINT64_C(0x32616867652d7276) /* Identifies the file and its layout. */
 
-/* Instead of the time of an advert. */
+/* Special values of last_advert_ns[]. */
 #define UNUSED     0
 #define NOT_ACTIVE (-1)
 #define WAITING    (-2)
 
-/* Bytes, not bools: another version may have written them. */
+/* Bytes rather than bools, because another version may have written any value. */
 struct stored_quirks {
     uint8_t rfc9568_streak;
     uint8_t lacks_link_local;
 };
 
-/* A later version adds fields at the end, and zeros mean that nothing is known: so an upgrade
- * resumes, and the mark stays. */
+/*
+ * Later versions append fields, and zero means unknown. The magic number therefore stays the same,
+ * and a router can resume across an upgrade.
+ */
 struct vrrp_state_file_page {
     uint64_t magic;
     char boot_id[BOOT_ID_BYTES];
@@ -72,7 +74,10 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
     int fd = open(file->path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return err_errno(err, "cannot open %s", file->path);
-    /* All of it: to write to a mapped page that the file system has no room for is SIGBUS. */
+    /*
+     * Allocate the whole file: writing to a mapped page that the file system has no space for
+     * raises SIGBUS.
+     */
     const int error = posix_fallocate(fd, 0, sizeof(*file->page));
     if (error != 0)
         return err_set(err, error, "cannot make room in %s: %s", file->path, strerror(error));
@@ -100,7 +105,7 @@ void vrrp_state_file_close(struct vrrp_state_file *file, bool forget)
         file->page->quirks[file->vrid] = (struct stored_quirks){0};
     }
     if (forget && is_unused(file->page))
-        (void)unlink(file->path); /* a file that stays expires by itself */
+        (void)unlink(file->path); /* A file that cannot be deleted goes stale by itself. */
     munmap(file->page, sizeof(*file->page));
     file->page = NULL;
 }

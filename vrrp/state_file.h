@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state_file - what a restarted regha-vrrp needs to go on as Active: when each virtual router last
- * advertised, and the quirks of its peers, which are silent while another node is Active.
+ * state_file - the state that a restarted regha-vrrp needs to resume as Active.
  *
- * The file is mapped and lies in the runtime folder, which is in memory: to note an advert is a
- * store, without a system call or a disk. It serves all virtual routers of an interface and family,
- * because a page for each of 255 would be a third of the process's memory. It carries the boot id,
- * for CLOCK_MONOTONIC begins anew with each boot.
+ * For each virtual router it stores the time of the last advert and the quirks of its peers, which
+ * cannot be relearned because Backups do not advertise.
+ *
+ * The file is memory-mapped and lives in the runtime directory (a tmpfs), so recording an advert is
+ * a plain memory write without a system call or disk I/O. One file serves all virtual routers of an
+ * interface and family, because a page for each of 255 routers would be a third of the process's
+ * memory. It contains the boot ID, because CLOCK_MONOTONIC restarts at each boot.
  */
 #ifndef VRRP_STATE_FILE_H
 #define VRRP_STATE_FILE_H
@@ -18,31 +20,33 @@
 struct vrrp_state_file_page;
 
 struct vrrp_state_file {
-    struct vrrp_state_file_page *page; /* NULL: there is no file, and nothing is ever fresh */
+    /* NULL if there is no file; the state is then never fresh. */
+    struct vrrp_state_file_page *page;
     uint8_t vrid;
     char path[128];
 };
 
-/* Returns 0, or a negative errno and `err`; `file` can be used all the same. */
+/* Returns 0, or a negative errno and `err`; `file` is safe to use either way. */
 int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err);
 
-/* `forget`: remove its state, and the file with the last one. */
+/* If `forget`, also erases the router's state, and deletes the file if no other router uses it. */
 void vrrp_state_file_close(struct vrrp_state_file *file, bool forget);
 
 void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now);
-void vrrp_state_file_record_inactive(struct vrrp_state_file *file); /* no longer Active */
+/* Records that the router is no longer Active. */
+void vrrp_state_file_record_inactive(struct vrrp_state_file *file);
 
-/* Its group does not wait for it; so until another state is noted. */
+/* Records that the router is waiting to join its group, until another state is recorded. */
 void vrrp_state_file_record_waiting(struct vrrp_state_file *file);
 bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file);
 
-/* All zero where nothing was noted. */
+/* The quirks read back as all zero until they are first recorded. */
 void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
                                    const struct vrrp_peer_quirks *quirks);
 struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file);
 
-/* Whether it was Active and advertised less than `within_ns` ago. */
+/* Whether the router was Active and advertised less than `within_ns` ago. */
 bool vrrp_state_file_is_fresh(const struct vrrp_state_file *file, int64_t within_ns,
                               struct monotime now);
 

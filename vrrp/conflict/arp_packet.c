@@ -10,7 +10,7 @@
 #define ARP_SENDER_ADDRESS 14
 #define ARP_TARGET_ADDRESS 24
 
-#define ND_BYTES      24 /* a solicitation or advertisement without options */
+#define ND_BYTES      24 /* A solicitation or advertisement without options. */
 #define ND_TARGET     8
 #define NA_TYPE       136
 #define HOP_LIMIT     255
@@ -19,12 +19,15 @@
 
 #define IPV6_BYTES       40
 #define IPV6_DESTINATION 24
-#define SOLICITED_BYTES  13 /* of the solicited-node group, before the end of the address */
+#define SOLICITED_BYTES  13 /* Length of the solicited-node multicast prefix. */
 
 bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
                                struct vrrp_address_claim *ret_claim)
 {
-    /* Ethernet, IPv4, their lengths; a request or a reply. */
+    /*
+     * Hardware type Ethernet, protocol IPv4, their address lengths, and the high byte of the
+     * operation.
+     */
     static const uint8_t fixed[] = {0, 1, 0x08, 0x00, 6, 4, 0};
     static const uint8_t zero_address[ADDRESS_IPV4_BYTES];
 
@@ -38,7 +41,7 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
     return true;
 }
 
-/* RFC 4861 section 4.6: each option says how long it is, and none is of length 0. */
+/* RFC 4861 section 4.6: each option carries its length, which must not be 0. */
 static bool find_target_mac(const uint8_t *options, size_t length_bytes,
                             uint8_t mac[KERNEL_MAC_BYTES])
 {
@@ -55,15 +58,16 @@ static bool find_target_mac(const uint8_t *options, size_t length_bytes,
     return true;
 }
 
-/* RFC 4861 section 7.1.2, except what the kernel has checked. */
+/* The checks of RFC 4861 section 7.1.2 that the kernel has not already done. */
 bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
                               int hop_limit, struct vrrp_address_claim *ret_claim)
 {
     struct vrrp_address_claim found = {.address = {AF_INET6, 128, {0}},
                                        .source = {AF_INET6, 128, {0}}};
 
+    /* The target is a multicast address. */
     if (length_bytes < ND_BYTES || message[0] != NA_TYPE || message[1] != 0 ||
-        hop_limit != HOP_LIMIT || message[ND_TARGET] == 0xff || /* a multicast address */
+        hop_limit != HOP_LIMIT || message[ND_TARGET] == 0xff ||
         !find_target_mac(message + ND_BYTES, length_bytes - ND_BYTES, found.mac))
         return false;
     memcpy(found.address.bytes, message + ND_TARGET, ADDRESS_IPV6_BYTES);
@@ -83,7 +87,7 @@ static size_t write_arp_probe(const struct address *address, const uint8_t mac[K
     return ARP_BYTES;
 }
 
-/* To the solicited-node group of the address: RFC 4291 section 2.7.1. */
+/* Addressed to the solicited-node multicast group of the address (RFC 4291 section 2.7.1). */
 static size_t write_solicitation(const struct address *address, uint8_t *packet)
 {
     static const uint8_t ipv6[] = {0x60, 0, 0, 0, 0, ND_BYTES, 58, HOP_LIMIT};
@@ -108,7 +112,7 @@ size_t vrrp_arp_packet_build_probe(const struct address *address,
         memset(to, 0xff, KERNEL_MAC_BYTES);
         return write_arp_probe(address, mac, packet);
     }
-    /* RFC 2464 section 7: 33-33 and the end of the group's address. */
+    /* RFC 2464 section 7: 33-33 followed by the last bytes of the group address. */
     memcpy(to, (const uint8_t[]){0x33, 0x33, 0xff}, 3);
     memcpy(to + 3, address->bytes + SOLICITED_BYTES, 3);
     return write_solicitation(address, packet);

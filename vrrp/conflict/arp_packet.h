@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * neighbour - which address another host says is its own, and the question who has an address.
+ * conflict/arp_packet - parses address claims in ARP and Neighbor Discovery packets, and builds
+ * probes.
  *
- * Pure. A host claims the address that it names as its own: the sender address of an ARP packet,
- * request or reply (RFC 5227 section 2.4), or the target of a Neighbor Advertisement (RFC 4861
- * section 7.2.5). An ARP probe, with the sender address 0.0.0.0, claims nothing.
+ * Pure. A host claims the address that it names as its own: the sender address of an ARP request or
+ * reply (RFC 5227 section 2.4), or the target of a Neighbor Advertisement (RFC 4861 section 7.2.5).
+ * An ARP probe, whose sender address is 0.0.0.0, claims nothing.
  */
 #ifndef VRRP_CONFLICT_ARP_PACKET_H
 #define VRRP_CONFLICT_ARP_PACKET_H
@@ -17,31 +18,32 @@
 #include "vrrp/kernel/message.h"
 
 struct vrrp_address_claim {
-    struct address address;        /* claimed */
-    uint8_t mac[KERNEL_MAC_BYTES]; /* all zero: an advertisement without that option */
-    struct address source;         /* of a Neighbor Advertisement; family 0: it was ARP */
-    uint32_t ifindex;              /* of the interface where the packet arrived */
+    struct address address; /* The claimed address. */
+    /* All zero for a Neighbor Advertisement without the link-layer address option. */
+    uint8_t mac[KERNEL_MAC_BYTES];
+    struct address source; /* Source of a Neighbor Advertisement; family 0 for ARP. */
+    uint32_t ifindex;      /* Interface on which the packet arrived. */
 };
 
-/* An ARP packet without its Ethernet header. Returns false if it claims nothing. */
+/* Parses an ARP packet without its Ethernet header. Returns false if it claims nothing. */
 bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
                                struct vrrp_address_claim *ret_claim);
 
 /*
- * A Neighbor Advertisement from its ICMPv6 header on, whose checksum the kernel has verified.
- * `source`: 16 bytes. Returns false if it claims nothing.
+ * Parses a Neighbor Advertisement, starting at its ICMPv6 header; the kernel has verified the
+ * checksum. `source` is 16 bytes long. Returns false if it claims nothing.
  */
 bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
                               int hop_limit, struct vrrp_address_claim *ret_claim);
 
-/* A Neighbor Solicitation in IPv6; an ARP packet has 28 bytes. */
+/* Size of a Neighbor Solicitation with its IPv6 header; an ARP packet has 28 bytes. */
 #define VRRP_ARP_PACKET_PROBE_BYTES 64
 
 /*
- * "Who has `address`?", without an address of the sender, so that no host changes its cache: an ARP
- * probe (RFC 5227 section 2.1.1), or the solicitation of duplicate address detection (RFC 4862
- * section 5.4.2), which is answered to all nodes. Writes the packet without Ethernet header and the
- * MAC address `to` which it goes; returns its length.
+ * Builds a probe for `address` that has no sender address, so that no host updates its cache: an
+ * ARP probe (RFC 5227 section 2.1.1), or a duplicate address detection solicitation (RFC 4862
+ * section 5.4.2), whose reply goes to all nodes. Writes the packet without an Ethernet header and
+ * its destination MAC address to `to`. Returns the packet length.
  */
 size_t vrrp_arp_packet_build_probe(const struct address *address,
                                    const uint8_t mac[KERNEL_MAC_BYTES],

@@ -12,7 +12,10 @@
 
 #define PACKET_BYTES  256
 #define CONTROL_BYTES 128
-/* Where the filter looks: the sender of an ARP packet, the end of an advertisement's target. */
+/*
+ * Offsets that the filter tests: the ARP sender address, and the last 4 bytes of an advertisement's
+ * target.
+ */
 #define ARP_OFFSET 14
 #define NA_OFFSET  20
 
@@ -34,7 +37,7 @@ static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
                                                .sll_protocol = htons(ETH_P_ARP)};
     const int on = 1;
 
-    /* Protocol 0: nothing comes before there is a filter. */
+    /* With protocol 0 no packet arrives before the filter is attached. */
     sockets->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (sockets->arp_fd < 0)
         return err_errno(err, "cannot open a packet socket for ARP");
@@ -45,7 +48,7 @@ static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
     return 0;
 }
 
-/* The kernel discards other kinds of ICMPv6, and wrong checksums. */
+/* The kernel discards other ICMPv6 types and packets with bad checksums. */
 static int open_na(struct vrrp_arp_socket *sockets, struct err *err)
 {
     struct icmp6_filter icmp_filter;
@@ -89,7 +92,7 @@ static int compare_u32(const void *a, const void *b)
     return one < other ? -1 : one > other;
 }
 
-/* The whole IPv4 address, and the last 4 bytes of an IPv6 one. */
+/* Returns the whole IPv4 address, or the last 4 bytes of an IPv6 address. */
 static uint32_t filter_key(const struct address *address)
 {
     uint32_t word;
@@ -129,7 +132,7 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
                : set_family_filter(sockets->na_fd, addresses, count, AF_INET6);
 }
 
-/* One packet, with all that the kernel says of it. */
+/* One received packet with its source address and control messages. */
 struct received {
     uint8_t bytes[PACKET_BYTES];
     _Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
@@ -141,7 +144,7 @@ struct received {
     size_t length_bytes;
 };
 
-/* Returns false if there is none. */
+/* Returns false if no packet is queued. */
 static bool receive_packet(int fd, struct received *received)
 {
     struct iovec iov = {received->bytes, sizeof(received->bytes)};
@@ -156,7 +159,7 @@ static bool receive_packet(int fd, struct received *received)
     };
     const ssize_t length = recvmsg(fd, &received->header, MSG_DONTWAIT);
     received->length_bytes = length > 0 ? (size_t)length : 0;
-    return length >= 0 || errno == ENETDOWN; /* an interface went down; said once */
+    return length >= 0 || errno == ENETDOWN; /* Reported once when an interface goes down. */
 }
 
 static bool read_arp(struct received *received, struct vrrp_address_claim *ret_claim)

@@ -4,8 +4,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Probes in one second: the socket has room for the answers to so many, and adverts are not
- * delayed. */
+/*
+ * Limit on probes per second: the socket can queue this many replies, and adverts are not delayed.
+ */
 #define PROBES_PER_CHECK_MAX    VRRP_ARP_SOCKET_BATCH
 #define FAILURE_LOG_INTERVAL_NS NS_PER_S
 #define LOG_INTERVAL_NS         (60 * NS_PER_S)
@@ -35,7 +36,7 @@ static void read_claims(const struct vrrp_conflicts *conflicts, struct claims *c
     qsort(claims->all, claims->count, sizeof(claims->all[0]), compare_claims);
 }
 
-/* The first claim of this address, or of one behind it. */
+/* Returns the index of the first claim whose address is not less than `address`. */
 static size_t find_claim(const struct claims *claims, const struct address *address)
 {
     size_t first = 0, end = claims->count;
@@ -51,8 +52,10 @@ static size_t find_claim(const struct claims *claims, const struct address *addr
     return first;
 }
 
-/* The virtual MAC address is that of the Active, whichever node it is: RFC 9568 section 7.3. So a
- * claim from there is no conflict. */
+/*
+ * The virtual MAC address belongs to whichever node is Active (RFC 9568 section 7.3), so a claim
+ * from it is not a conflict.
+ */
 static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp_params *params,
                        const uint8_t mac[KERNEL_MAC_BYTES])
 {
@@ -70,7 +73,7 @@ static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp
     return false;
 }
 
-/* Addresses that regha-net has not put in place yet, or cannot, are not held. */
+/* Addresses that regha-net has not added yet, or cannot add, do not count as held. */
 static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *router,
                                                     const struct address *address)
 {
@@ -87,7 +90,7 @@ static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *ro
     return ownership;
 }
 
-/* NULL: no memory; the next claim finds some. */
+/* Returns NULL if out of memory; the next claim tries again. */
 static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const struct address *address)
 {
     struct vrrp_conflict *conflict = router->conflicts.first;
@@ -109,7 +112,10 @@ static size_t virtual_count(const struct vrrp_router *router)
     return router->conflicts.ownership.watched ? router->params.address_count : 0;
 }
 
-/* The virtual addresses, and behind them the source: the kernel drops the IPv4 adverts of a clone. */
+/*
+ * The watched addresses are the virtual ones followed by the advert source. The source is watched
+ * because the kernel drops the IPv4 adverts of a clone of this host.
+ */
 static size_t watched_count(const struct vrrp_router *router)
 {
     return virtual_count(router) + (router->conflicts.source.family != 0);
@@ -167,7 +173,7 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
                 (unsigned long long)suppressed);
 }
 
-/* regha-net announces an address once more when its number in the goal has changed. */
+/* regha-net announces an address again when its counter in the goal changes. */
 static void defend(struct vrrp_router *router, const struct address *address)
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
@@ -179,7 +185,10 @@ static void defend(struct vrrp_router *router, const struct address *address)
 static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_router *router,
                        const struct address *address)
 {
-    /* Not from the virtual MAC address: a Backup that asks would draw its frames to itself. */
+    /*
+     * Do not probe from the virtual MAC address: switches would then forward its frames to this
+     * Backup.
+     */
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
 
@@ -210,7 +219,7 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
     }
 }
 
-/* With thousands of addresses, each second asks for only as many as `questions` allows. */
+/* With thousands of addresses, `probes_left` spreads the probes over several seconds. */
 static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                                 struct monotime now)
 {
@@ -222,7 +231,7 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
     router->conflicts.probed_at = now;
 }
 
-/* Returns whether they are held or watched otherwise than before. */
+/* Returns whether `watched` or `held` changed. */
 static bool update_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
@@ -236,7 +245,10 @@ static bool update_ownership(struct vrrp_router *router, struct monotime now)
     return true;
 }
 
-/* Returns whether it is another one. That of an address owner is virtual, and may be held elsewhere. */
+/*
+ * Returns whether the watched source address changed. An address owner's source is not watched,
+ * because it is a virtual address that another node may hold.
+ */
 static bool update_source(struct vrrp_router *router)
 {
     const struct vrrp_params *params = &router->params;
@@ -249,7 +261,9 @@ static bool update_source(struct vrrp_router *router)
     return is_watched ? !address_is_same(&previous, &params->source) : previous.family != 0;
 }
 
-/* Addresses that another node of ours holds are left out: its announcements are no conflicts. */
+/*
+ * Addresses held by another of our nodes are omitted, because its announcements are not conflicts.
+ */
 static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
 {
     size_t size = 1, count = 0;
@@ -290,8 +304,10 @@ void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
             process_conflict(conflicts, router, conflict, now);
         probe_all_addresses(conflicts, router, now);
     }
-    /* Not in the second in which addresses move: no claim counts yet, and the takeover needs the
-     * processor. */
+    /*
+     * Do not rebuild the filter while addresses are moving: no claim counts yet, and the takeover
+     * needs the CPU.
+     */
     if (conflicts->filter_outdated && !changed)
         update_filter(conflicts, now);
     conflicts->filter_outdated |= changed;

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * conflicts - finds other hosts that have a virtual address of ours.
+ * conflict/conflicts - detects other hosts that use one of our virtual addresses.
  *
- * Once a second, with the word to regha-net, and so without a wake-up of its own:
- *   - claims that neighbours has received are read, and those of our addresses are noted with their virtual
- *     router (struct vrrp_conflict_watch). A claim that bears a MAC address of this host is our own,
- *     come back over a bridge or a loop;
- *   - claims that were noted before are judged by conflict. One that counts is logged, sent to reghad
- *     with the virtual router's status, and, where the address is held here, defended: regha-net
- *     announces it once;
- *   - hosts that say nothing by themselves are asked: for each watched address once a minute, and
- *     where another host was met, again as soon as it would count again.
- * Addresses of a virtual router that is Backup behind an Active of ours are not watched. The IPv4
- * source of adverts always is, without questions: a clone of this machine claims it in its ARP requests.
+ * The check runs once a second together with the keepalive to regha-net, so it needs no timer of
+ * its own. It has three steps:
+ * - Claims (ARP packets and Neighbor Advertisements) are read from arp_socket, and those for our
+ *   addresses are recorded with their virtual router (struct vrrp_conflict_watch). A claim with a
+ *   MAC address of this host is our own packet, reflected by a bridge or a loop.
+ * - Claims recorded earlier are evaluated (protocol/conflict.h). A conflict is logged and sent to
+ *   reghad with the virtual router's status. If this node holds the address, regha-net defends it
+ *   with one announcement.
+ * - Probes are sent to find hosts that stay silent: once a minute for each watched address, and
+ *   after a conflict as soon as a new claim would count again.
+ *
+ * The addresses of a virtual router that is Backup while another of our nodes is Active are not
+ * watched. The IPv4 source address of adverts is always watched, passively, because a clone of this
+ * machine would claim it in its ARP requests.
  */
 #ifndef VRRP_CONFLICT_CONFLICTS_H
 #define VRRP_CONFLICT_CONFLICTS_H
@@ -23,11 +26,11 @@
 struct vrrp_conflicts {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
-    struct kernel_macs macs;   /* of this host */
-    struct monotime last_read; /* when claims were last read */
-    bool is_watching;          /* some addresses are watched */
-    bool filter_outdated;      /* others than the filter knows */
-    unsigned probes_left;      /* that may still be asked this time */
+    struct kernel_macs macs;   /* MAC addresses of this host. */
+    struct monotime last_read; /* When claims were last read. */
+    bool is_watching;          /* The socket filter accepts at least one address. */
+    bool filter_outdated;      /* The set of watched addresses differs from the socket filter's. */
+    unsigned probes_left;      /* Probes that may still be sent in this check. */
     struct log_limit failure_log, conflict_log;
 };
 
@@ -36,7 +39,7 @@ int vrrp_conflicts_open(struct vrrp_conflicts *conflicts, struct vrrp_routers *r
                         struct err *err);
 void vrrp_conflicts_close(struct vrrp_conflicts *conflicts);
 
-/* To be called each second. */
+/* Runs one check. Call it once a second. */
 void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now);
 
 #endif

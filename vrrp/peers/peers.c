@@ -19,7 +19,8 @@
  * on one interface of the node.
  */
 
-#define SAME_STALL_NS (1 * NS_PER_S) /* each node tells of it, in several frames */
+/* Reports within this time are one stall; every node reports it, in several frames. */
+#define SAME_STALL_NS (1 * NS_PER_S)
 
 static void append_routers(const struct vrrp_routers *routers, bool resigned,
                            struct vrrp_peer_frame *frame)
@@ -35,7 +36,7 @@ static void append_routers(const struct vrrp_routers *routers, bool resigned,
             };
 }
 
-/* Resignations first: if there is no room for all, they are what peers wait for. */
+/* Resignations go first in case not all routers fit, because peers are waiting for them. */
 void vrrp_peers_put_routers(const struct vrrp_routers *routers, struct vrrp_peer_frame *frame)
 {
     append_routers(routers, true, frame);
@@ -47,7 +48,7 @@ static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_p
     return a->vrid == b->vrid && a->family == b->family;
 }
 
-/* The only one of that VRID and family, or NULL. */
+/* Returns the frame's entry with that VRID and family, or NULL unless there is exactly one. */
 static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_frame *frame,
                                                         const struct vrrp_peer_router *key)
 {
@@ -63,7 +64,7 @@ static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_f
     return found;
 }
 
-/* Whether the sender of `frame` is Active of `router`, on any interface. */
+/* Whether the sender of `frame` is Active for `router`, on any interface. */
 static bool vrrp_peer_routers_is_active(const struct vrrp_peer_frame *frame,
                                         const struct vrrp_peer_router *router)
 {
@@ -86,7 +87,7 @@ const struct vrrp_peer_router *vrrp_peers_find_resigned(const struct vrrp_peer_f
     return previous && previous->state == VRRP_ACTIVE ? previous : NULL;
 }
 
-/* The only one of that VRID and family, or NULL. */
+/* Returns our router with that VRID and family, or NULL unless there is exactly one. */
 static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
                                              const struct vrrp_peer_router *key)
 {
@@ -102,10 +103,14 @@ static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
     return found;
 }
 
-/* A node has resigned from `former`. If it is the Active that our router follows, the router is
- * told. */
-/* A node has one address for frames and another one for adverts: the Active is known by its
- * priority. */
+/*
+ * Handles a node's resignation from `previous`. Our router is notified if that node is the Active
+ * router it follows.
+ */
+/*
+ * A node uses different addresses for frames and adverts, so the Active router is identified by its
+ * priority.
+ */
 static void vrrp_peer_routers_handle_resignation(const struct vrrp_routers *routers,
                                                  const struct vrrp_peer_router *previous,
                                                  struct monotime now)
@@ -116,7 +121,10 @@ static void vrrp_peer_routers_handle_resignation(const struct vrrp_routers *rout
         vrrp_group_peer_resigned(router->group, now);
 }
 
-/* The last advert of any router that this node has taken over from; 0: there is none. */
+/*
+ * Returns the time of the last advert from any router that this node took over from; 0 if there is
+ * none.
+ */
 static struct monotime vrrp_peer_routers_last_followed_advert(const struct vrrp_routers *routers)
 {
     struct monotime last = {0};
@@ -127,7 +135,10 @@ static struct monotime vrrp_peer_routers_last_followed_advert(const struct vrrp_
     return last;
 }
 
-/* `frame` shows that our clock stood still: tell the routers of which its sender is Active. */
+/*
+ * Called when `frame` shows that our clock stalled. Notifies the routers for which its sender is
+ * Active.
+ */
 static void vrrp_peer_routers_handle_replaced(const struct vrrp_routers *routers,
                                               const struct vrrp_peer_frame *frame,
                                               struct monotime now)
@@ -141,14 +152,14 @@ static void vrrp_peer_routers_handle_replaced(const struct vrrp_routers *routers
         const struct vrrp_peer_router *listed = &frame->routers[i];
         const struct vrrp_router *router = find_local_router(routers, listed);
 
-        /* A degraded peer would be relieved at once. */
+        /* Do not step down for a degraded peer, which this node would preempt again immediately. */
         if (router && find_unique_entry(frame, listed) && listed->state == VRRP_ACTIVE &&
             listed->priority > VRRP_PRIORITY_DEGRADED_MAX)
             vrrp_group_handle(router->group, &event, now);
     }
 }
 
-/* Log and report that our clock has lost so much against that of `node`. */
+/* Logs and reports that our clock lost `lost_ns` relative to the clock of `node`. */
 static void vrrp_peer_routers_report_stall(struct vrrp_routers *routers, const char *node,
                                            int64_t lost_ns, struct monotime now)
 {
@@ -166,7 +177,7 @@ static void vrrp_peer_routers_report_stall(struct vrrp_routers *routers, const c
 #define LOG_INTERVAL_NS      (60 * NS_PER_S)
 #define REPLY_INTERVAL_NS    (10 * NS_PER_MS)
 #define CIPHERTEXT_BYTES_MAX (VRRP_PEER_FRAME_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
-/* A flood must not keep the deadlines from running. */
+/* Limit per read, so that a flood cannot starve the timers. */
 #define DATAGRAMS_MAX              64
 #define PRIORITY_CONTROL           6
 #define UNLISTED_CHECK_INTERVAL_NS (100 * NS_PER_MS)
@@ -210,12 +221,12 @@ static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_
     memcpy(frame->blob, goal->blob, goal->blob_bytes);
     const int length = wire_encode(&vrrp_peer_frame_layout, frame, plain, sizeof(plain));
     if (length < 0)
-        abort(); /* the buffer is made for the largest */
+        abort(); /* The buffer is sized for the largest frame. */
     const size_t ciphertext_bytes =
         vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plain, (size_t)length, ciphertext);
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
                (const struct sockaddr *)&to, to_bytes) < 0)
-        peers->send_errors++; /* a node that gets no frame reports this one as silent */
+        peers->send_errors++; /* A node that receives no frames reports this one as silent. */
 }
 
 static void send_to_all(struct vrrp_peers *peers, struct monotime now)
@@ -256,7 +267,7 @@ static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
                     name);
 }
 
-/* Report what has changed by time or by a packet, not each sign of life. */
+/* Reports liveness changes caused by a packet or a timeout, not every sign of life. */
 static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 {
     struct monotime next = MONOTIME_NEVER;
@@ -286,7 +297,7 @@ static void handle_liveness(struct loop_timer *timer, struct monotime now)
     check_liveness(timer->owner, now);
 }
 
-/* An advert, of a node or of any other router. */
+/* Called for every accepted advert, whether from a node or from another router. */
 static void handle_advert(void *owner, const struct vrrp_advert *advert, struct monotime now)
 {
     struct vrrp_peers *peers = owner;
@@ -300,7 +311,7 @@ static void handle_advert(void *owner, const struct vrrp_advert *advert, struct 
     check_liveness(peers, now);
 }
 
-/* Rejections of other hosts are counted at this node's own index. */
+/* Frames rejected from unknown senders are counted at this node's own index. */
 static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_frame_drop drop,
                          const struct address *source, struct monotime now)
 {
@@ -324,7 +335,7 @@ static bool has_frame_changed(const struct vrrp_peer_frame *frame,
            memcmp(frame->blob, last->blob, frame->blob_bytes) != 0;
 }
 
-/* Where two nodes are Active it is not known which of them we follow. */
+/* If two nodes are Active, it is unknown which of them we follow. */
 static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_node,
                                 const struct vrrp_peer_router *router)
 {
@@ -373,7 +384,8 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
         send_reply(peers, node_index, frame, now);
     if (drop != VRRP_FRAME_ACCEPTED)
         return;
-    const struct monotime received_at = monotime_now(); /* the frame may be younger than `now` */
+    /* The frame may have arrived after `now`. */
+    const struct monotime received_at = monotime_now();
     const int64_t lost_ns = vrrp_stall_lost_ns(&frame->times, received_at);
     if (lost_ns > node->lost_ns)
         node->lost_ns = lost_ns;
@@ -386,7 +398,10 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
     check_liveness(peers, now);
 }
 
-/* A node that this one's configuration lacks has our key; anybody else is none of our business. */
+/*
+ * Records an unknown sender only if it has our key, which means that it is a node missing from our
+ * configuration.
+ */
 static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_ciphertext *ciphertext,
                                  const struct vrrp_crypto_endpoints *endpoints, struct monotime now)
 {
@@ -434,7 +449,10 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
         reject_frame(peers, node_index, drop, source, now);
 }
 
-/* Many frames have waited, and the last one says whether the node is Active still. */
+/*
+ * Runs after all queued frames are read, because only the last one shows whether the node is still
+ * Active.
+ */
 static void check_stall(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
@@ -462,7 +480,7 @@ static void read_frames(void *owner, struct monotime now)
         if (length < 0 && errno == EAGAIN)
             break;
         if (length < 0)
-            continue; /* the error of an earlier frame: no process listens at its port */
+            continue; /* An error for an earlier frame: no process listens on the peer's port. */
         const struct address source = address_from_socket(&from);
         handle_datagram(peers, bytes, (size_t)length, &source, now);
     }
@@ -475,7 +493,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
     read_frames(io->owner, now);
 }
 
-/* Life. */
+/* Setup and teardown. */
 
 static void close_socket(struct vrrp_peers *peers)
 {
@@ -495,7 +513,7 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 
     if (fd < 0)
         return -errno;
-    /* Without it frames only lose their preference in queues. */
+    /* On failure, frames only lose their queueing priority. */
     (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){PRIORITY_CONTROL}, sizeof(int));
     if (bind(fd, (const struct sockaddr *)&own, own_bytes) < 0) {
         const int r = -errno;
@@ -505,7 +523,10 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
     return fd;
 }
 
-/* The address may be added after this process has started: it is tried again at each heartbeat. */
+/*
+ * The node's address may be added after this process starts, so binding is retried at each
+ * heartbeat.
+ */
 static void open_socket(struct vrrp_peers *peers, struct monotime now)
 {
     const int fd = bind_socket(&peers->goal);
@@ -562,7 +583,7 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
     vrrp_crypto_wipe(&peers->goal, sizeof(peers->goal));
 }
 
-/* The state of a node that stays moves to its new index. */
+/* Moves the state of each remaining node to its new index. */
 static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
 {
     struct vrrp_peers_node *previous = calloc(VRRP_CLUSTER_NODES, sizeof(*previous));
@@ -575,7 +596,8 @@ static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_go
         if (old_index < peers->goal.node_count)
             peers->nodes[i] = previous[old_index];
     }
-    free(previous); /* without memory all nodes are challenged anew, which takes a heartbeat */
+    /* If the allocation failed, all nodes are challenged again, which takes one heartbeat. */
+    free(previous);
 }
 
 void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,

@@ -28,7 +28,7 @@ struct vrrp_conditions vrrp_conditions_merge(const struct vrrp_conditions *a,
         merged.priority = b->priority;
     merged.preempt = a->preempt && b->preempt;
     merged.candidate = a->candidate && b->candidate;
-    /* A group yields only if each of its routers without candidacy does. */
+    /* A group yields only if all of its routers that are not candidates yield. */
     merged.yield = (a->candidate || a->yield) && (b->candidate || b->yield);
     merged.successor = a->successor || b->successor;
     merged.kernel_ready = a->kernel_ready && b->kernel_ready;
@@ -41,8 +41,11 @@ bool vrrp_conditions_may_take_over(const struct vrrp_conditions *conditions)
     return conditions->candidate && conditions->kernel_ready && !conditions->addresses_failed;
 }
 
-/* When reghad fails on all nodes at once, the Active advertises a degraded priority a moment before
- * its peers do. They must not take over: without a reghad they would not start the registry. */
+/*
+ * If reghad fails on all nodes at once, the Active node advertises a degraded priority slightly
+ * before its peers degrade. They must not take over, because without reghad they would not start
+ * the registry.
+ */
 bool vrrp_conditions_may_preempt_degraded(const struct vrrp_conditions *conditions)
 {
     return vrrp_conditions_may_take_over(conditions) && !conditions->unsupervised &&

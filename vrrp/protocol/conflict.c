@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-/* An address has settled after `guard`, or after this span if it is longer. */
+/* An address counts as stable after `guard_ns` or after this time, whichever is longer. */
 #define STABLE_MIN_NS NS_PER_S
 
 static int64_t stable_after_ns(const struct vrrp_conflict_ownership *ownership)
@@ -39,7 +39,7 @@ bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
         return false;
     conflict->pending = false;
     if (!was_stable(ownership, conflict->claimed_at))
-        return false; /* the address has moved since */
+        return false; /* The address has moved since the claim. */
     conflict->count++;
     conflict->held = ownership->held;
     conflict->detected_at = now;

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * conflict - whether another host that claims a virtual address is to be reported.
+ * protocol/conflict - decides whether another host's claim to a virtual address is an address
+ * conflict.
  *
- * Pure. While an address moves, both the former and the new Active rightly say that it is theirs, and
- * only the end of the election shows which of them is wrong. So a claim counts only if the address
- * had been settled for a while before it (held here, or by no node of ours) and still is a while
- * after it. It is then reported and, if the address is held here, defended by one announcement, at
- * most once in DEFEND_INTERVAL: RFC 5227 section 2.4 (c).
+ * Pure. A claim is an ARP packet or Neighbor Advertisement in which a host names the address as its
+ * own. During a failover both the old and the new Active node legitimately claim the address, until
+ * the election ends. A claim therefore counts only if the state of the address (held here, or held
+ * by none of our nodes) was stable for a while both before and after the claim. The conflict is
+ * then reported and, if this node holds the address, defended with one announcement, at most once
+ * per DEFEND_INTERVAL (RFC 5227 section 2.4 (c)).
  *
- * A host that was found is asked again after DEFEND_INTERVAL. Only if it still has the address
- * then, reghad shows this node as `down`.
+ * A conflicting host is probed again after DEFEND_INTERVAL. reghad shows this node as `down` only
+ * if the host still has the address then.
  */
 #ifndef VRRP_PROTOCOL_CONFLICT_H
 #define VRRP_PROTOCOL_CONFLICT_H
@@ -17,50 +19,54 @@
 #include "base/monotime.h"
 #include "vrrp/conflict/arp_packet.h"
 
-/* DEFEND_INTERVAL, RFC 5227 section 1.1: an address is reported and defended no more often. */
+/*
+ * DEFEND_INTERVAL (RFC 5227 section 1.1): minimum time between two reports or defences of one
+ * address.
+ */
 #define VRRP_CONFLICT_DEFEND_INTERVAL_NS (10 * NS_PER_S)
-/* A host that is silent about the address answers a probe. */
+/* Interval of the probes that find hosts which have the address but do not announce it. */
 #define VRRP_CONFLICT_PROBE_INTERVAL_NS (60 * NS_PER_S)
 
-/* How the addresses of a virtual router stand. */
+/* Who holds the addresses of a virtual router. */
 struct vrrp_conflict_ownership {
-    bool watched;          /* they are held here, or by no node of ours */
-    bool held;             /* they are held here */
-    struct monotime since; /* the last change of these two */
-    int64_t guard_ns;      /* how long an election takes to notice a silent Active */
+    bool watched;          /* The addresses are held by this node, or by none of our nodes. */
+    bool held;             /* The addresses are held by this node. */
+    struct monotime since; /* When `watched` or `held` last changed. */
+    int64_t guard_ns;      /* Time an election needs to detect a silent Active router. */
 };
 
 /* One address that another host has claimed. */
 struct vrrp_conflict {
-    struct vrrp_address_claim claim; /* the last one that did */
-    bool pending;                    /* its claim is still to be judged */
-    struct monotime claimed_at;      /* when it was read */
-    uint64_t count;                  /* conflicts so far; what follows is of the last one */
-    bool held;                       /* the address was held here */
+    struct vrrp_address_claim claim; /* The most recent claim. */
+    bool pending;                    /* The claim has not been evaluated yet. */
+    struct monotime claimed_at;      /* When the claim was read. */
+    uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
+    bool held;      /* This node held the address. */
     struct monotime detected_at;
-    struct monotime probe_at; /* the host is asked whether it still has the address */
+    struct monotime probe_at; /* When to probe whether the host still has the address. */
     struct vrrp_conflict *next;
 };
 
-/* The addresses of one virtual router. */
+/* Conflict detection state for the addresses of one virtual router. */
 struct vrrp_conflict_watch {
     struct vrrp_conflict_ownership ownership;
-    struct monotime probed_at;   /* when all of them were last asked for */
-    struct vrrp_conflict *first; /* those that were ever claimed */
-    struct address source;       /* of adverts, if it is watched, too; else family 0 */
+    struct monotime probed_at;   /* When all addresses were last probed. */
+    struct vrrp_conflict *first; /* List of the addresses that were ever claimed. */
+    /* Source address of our adverts if it is also watched; otherwise family 0. */
+    struct address source;
 };
 
-/* Another host claimed the address, after `after`; the claim has been read now. */
+/* Records a claim that arrived between `after` and `now`. */
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
                                 const struct vrrp_conflict_ownership *ownership,
                                 const struct vrrp_address_claim *claim, struct monotime after,
                                 struct monotime now);
 
-/* Whether a claim that was pending is a conflict; it then has been counted. */
+/* Evaluates a pending claim. Returns true, and counts it, if it is a conflict. */
 bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
                             const struct vrrp_conflict_ownership *ownership, struct monotime now);
 
-/* When to ask who has the addresses. */
+/* Returns when the addresses should next be probed. */
 struct monotime vrrp_conflict_probe_due(const struct vrrp_conflict_watch *watch);
 
 #endif

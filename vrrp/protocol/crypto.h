@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * seal - authenticated encryption of peer frames; the only user of libsodium here.
- * XChaCha20-Poly1305 with a random nonce. All nodes share the key, so the addresses of sender and
- * receiver are authenticated, too: a frame that is sent back or passed on to a third node does not
- * open.
+ * protocol/crypto - authenticated encryption of peer frames; the only user of libsodium in this
+ * program.
+ *
+ * It uses XChaCha20-Poly1305 with a random nonce. All nodes share the key, so the sender's and
+ * receiver's addresses are authenticated as well: a frame that is reflected or forwarded to a third
+ * node fails to decrypt.
  */
 #ifndef VRRP_PROTOCOL_CRYPTO_H
 #define VRRP_PROTOCOL_CRYPTO_H
@@ -12,25 +14,28 @@
 
 #include "vrrp/params.h"
 
-#define VRRP_CRYPTO_OVERHEAD_BYTES 40 /* what a seal adds: nonce and tag */
+#define VRRP_CRYPTO_OVERHEAD_BYTES 40 /* Size of the nonce and the tag. */
 
 struct vrrp_crypto_endpoints {
     struct address from;
     struct address to;
 };
 
-/* Returns 0, or -EIO if there is no randomness to be had. Once, before all else. */
+/* Call once, before any other function. Returns 0, or -EIO if no randomness is available. */
 int vrrp_crypto_init(void);
 
-/* A number that cannot be guessed, never 0. */
+/* Returns an unpredictable number, never 0. */
 uint64_t vrrp_crypto_random(void);
 
-/* Into `sealed`, which has room for VRRP_SEAL_BYTES more. Returns its length. */
+/*
+ * Encrypts into `ciphertext`, which needs VRRP_CRYPTO_OVERHEAD_BYTES more than `plain_bytes`.
+ * Returns the ciphertext length.
+ */
 size_t vrrp_crypto_encrypt(const struct vrrp_cluster_key *key,
                            const struct vrrp_crypto_endpoints *endpoints, const uint8_t *plain,
                            size_t plain_bytes, uint8_t *ciphertext);
 
-/* The sealed bytes and the keys any of which may open them. */
+/* A received ciphertext and the keys to try on it. */
 struct vrrp_ciphertext {
     const uint8_t *bytes;
     size_t length_bytes;
@@ -38,11 +43,14 @@ struct vrrp_ciphertext {
     size_t key_count;
 };
 
-/* Into `plain`, as long as `sealed`. Returns the length, or -EBADMSG. */
+/*
+ * Decrypts into `plain`, which must be as long as the ciphertext. Returns the plaintext length, or
+ * -EBADMSG.
+ */
 int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
                         const struct vrrp_crypto_endpoints *endpoints, uint8_t *plain);
 
-/* Overwrite it with zeros, which no compiler leaves out. */
+/* Zeroes a secret in a way that the compiler cannot optimise away. */
 void vrrp_crypto_wipe(void *secret, size_t length_bytes);
 
 #endif

@@ -3,11 +3,14 @@
 
 #include <string.h>
 
-#define SILENT_DOWN_INTERVALS 2 /* down intervals */
+/* A member counts as silent after this many Active_Down_Intervals. */
+#define SILENT_DOWN_INTERVALS 2
 
 static const struct address NO_ADDRESS;
 
-/* The same on all nodes: interfaces may have other names there, and do not count. */
+/*
+ * The order must be the same on all nodes, so interface names, which may differ, are not compared.
+ */
 static bool sorts_before(const struct vrrp_election_member *a, const struct vrrp_election_member *b)
 {
     if (a->vrid != b->vrid)
@@ -39,7 +42,7 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
     member->last_seen = member->seen_since = (struct monotime){0};
 }
 
-/* Where another Active is followed now, its address on the other segments is not known yet. */
+/* If the followed Active router changed, its addresses on the other segments are not known yet. */
 static void forget_previous_active(struct vrrp_election *election, const struct address *before)
 {
     if (address_is_same(&election->fsm.active, before))
@@ -59,8 +62,9 @@ unsigned vrrp_election_handle(struct vrrp_election *election, const struct vrrp_
 }
 
 /*
- * The sender as the state machine knows it. If no advert of the followed Active has arrived on this
- * segment yet, a sender with the same priority is taken for it.
+ * Maps the sender to the address that the state machine uses for it. If the followed Active router
+ * has not been seen on this segment yet, a sender with the same priority is assumed to be that
+ * router.
  */
 static struct address canonical_sender(const struct vrrp_election *election,
                                        const struct vrrp_election_member *member,
@@ -81,8 +85,10 @@ static bool is_recent(const struct vrrp_election *election, struct monotime last
            monotime_since(last_seen, now) < vrrp_fsm_active_down_ns(&election->fsm);
 }
 
-/* The first segment on which adverts arrive; a later one only after an Active_Down_Interval in
- * which none did on those before it. */
+/*
+ * Ties are broken on the first segment that receives adverts. A later segment takes that role only
+ * after all earlier ones were silent for an Active_Down_Interval.
+ */
 static bool decides_ties(const struct vrrp_election *election,
                          const struct vrrp_election_member *member, struct monotime now)
 {

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * election - the one election of virtual routers that move together, on one node.
+ * protocol/election - the single election shared by a group of virtual routers that fail over
+ * together.
  *
- * Pure. vrrp/group owns an election. It has one state machine (vrrp/fsm) and a list of members, one
- * for each virtual router, which are embedded in the routers. An advert for any member is an event
- * for the state machine, and its actions are carried out for all of them. So an Active is lost only
- * when it is silent on all segments, and a node that loses on one segment loses on all: never do
- * two nodes hold parts of what belongs together. A router without a group is an election of one
- * member.
+ * Pure. vrrp/group owns the election. It has one state machine (vrrp/protocol/fsm) and a list of
+ * members, one embedded in each virtual router. An advert for any member is an event for the state
+ * machine, and the resulting actions apply to all members. The Active router therefore times out
+ * only when it is silent on all segments, and a node that loses on one segment loses on all, so two
+ * nodes never each hold a part of a group. A router without a group is an election with one member.
  *
- * Two things are different on each segment, and settled here:
+ * This module resolves two things that differ between segments:
  *
- * - A node has another address on each segment, but must be one sender to the state machine. Each
- *   member keeps the address by which the followed Active is known on its own segment.
- * - Between equal priorities the greater address wins (RFC 9568 section 6.4.3), and on two segments
- *   that can be two nodes: both would give way, again and again. So only one segment decides ties,
- *   the first one on which adverts arrive. The order of members, by VRID and family, is the same on
- *   all nodes.
+ * - A node has a different address on each segment but must appear as one sender to the state
+ *   machine. Each member stores the address of the followed Active router (the one whose adverts
+ *   reset our down timer) on its own segment.
+ * - With equal priorities the greater address wins (RFC 9568 section 6.4.3). Two segments could
+ *   pick different winners, and both nodes would step down repeatedly. Only one segment therefore
+ *   breaks ties: the first one on which adverts arrive. Members are ordered by VRID and family,
+ *   identically on all nodes.
  */
 #ifndef VRRP_PROTOCOL_ELECTION_H
 #define VRRP_PROTOCOL_ELECTION_H
@@ -26,39 +27,43 @@
 struct vrrp_election_member {
     uint8_t vrid;
     uint8_t family;
-    const char *name; /* VRRP_PARAMS_NAME_BYTES, filled up with zeros; borrowed */
+    const char *name; /* VRRP_PARAMS_NAME_BYTES long, zero-padded; not owned. */
     void *owner;
-    bool joined; /* actions are carried out for it */
+    bool joined; /* The election's actions apply to this member. */
     struct monotime joined_at;
-    struct address active; /* of the followed Active on this segment; family 0: not heard here */
-    struct monotime seen_since; /* adverts of any router have arrived without a pause */
-    struct monotime last_seen;  /* the last advert of any router; 0: never */
+    /* Address of the followed Active router on this segment; family 0 if not seen here. */
+    struct address active;
+    struct monotime seen_since; /* Since when adverts from any router have arrived without a gap. */
+    struct monotime last_seen;  /* Time of the last advert from any router; 0 means never. */
     struct vrrp_election_member *next;
 };
 
 struct vrrp_election {
     struct vrrp_fsm fsm;
-    struct vrrp_election_member *first; /* in order */
+    struct vrrp_election_member *first; /* Sorted by VRID, family and name. */
 };
 
 void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member);
 void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_member *member);
 
-/* An event of any kind but ADVERT. Returns actions like vrrp_fsm_handle(), for each member. */
+/*
+ * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle(); they apply to
+ * every member.
+ */
 unsigned vrrp_election_handle(struct vrrp_election *election, const struct vrrp_event *event,
                               struct monotime now);
 
-/* An ADVERTISEMENT for `member`. */
+/* Handles an ADVERTISEMENT received for `member`. */
 unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      struct vrrp_election_member *member,
                                      const struct vrrp_advert *advert, struct monotime now);
 
-/* The followed Active has resigned, and said so in a peer frame. */
+/* Handles a resignation that the followed Active router sent in a peer frame. */
 unsigned vrrp_election_peer_resigned(struct vrrp_election *election, struct monotime now);
 
 /*
- * A member for which no advert has arrived for long, while an Active is heard for another one: its
- * segment is cut, or that Active holds a part only. NULL: there is none.
+ * Returns a member that has received no advert for a long time while another member has an Active
+ * router, or NULL. Either its segment is partitioned, or that router holds only part of the group.
  */
 const struct vrrp_election_member *
 vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now);

@@ -8,23 +8,25 @@
 /*
  * how often an Active answers another router that is Active, too.
  *
- * Pure. Owned by vrrp/fsm. An advert tells the other router, and an announcement tells the hosts; the last
+ * Pure. Owned by vrrp/protocol/fsm. An advert tells the other router, and an announcement tells the hosts; the last
  * one of both must be ours. But any host could make this one send as many packets as it does, and a router
  * that never hears us stays Active for as long as that lasts: so adverts are limited by the interval, and
  * after some seconds announcements, which are broadcasts, become seldom.
  */
 
 #define PERIOD_MIN_NS           (10 * NS_PER_MS)
-#define ADVERT_REPLY_BURST      2 /* the loser of an election sends two */
-#define RESIGNATION_REPLY_BURST 8 /* so many routers may resign at once */
-/* Another Active that does not give way in this time does not hear us. */
+#define ADVERT_REPLY_BURST      2 /* The loser of an election sends two adverts. */
+#define RESIGNATION_REPLY_BURST 8 /* This many routers may resign at once. */
+/* Another Active router that has not stepped down after this time is not receiving our adverts. */
 #define ONE_WAY_LOSS_NS        (5 * NS_PER_S)
 #define ANNOUNCE_PERIOD_MAX_NS (60 * NS_PER_S)
-#define FINAL_DELAY_DIVISOR    4                /* of an interval */
-#define FINAL_DELAY_MIN_NS     (10 * NS_PER_MS) /* the kernel of another node may take so long */
-#define FINAL_DELAY_MAX_NS     (100 * NS_PER_MS)
+/* The final announcement is delayed by a quarter of the advert interval. */
+#define FINAL_DELAY_DIVISOR 4
+/* The other node's kernel may need this long to remove the addresses. */
+#define FINAL_DELAY_MIN_NS (10 * NS_PER_MS)
+#define FINAL_DELAY_MAX_NS (100 * NS_PER_MS)
 
-/* Once in `every_ns` on average, and so many in a row. */
+/* Rate limiter: allows one packet per `period_ns` on average, with bursts of up to `burst`. */
 static bool may_send(struct monotime *next, int64_t period_ns, int burst, struct monotime now)
 {
     if (!monotime_reached(monotime_add(*next, -(burst - 1) * period_ns), now))
@@ -34,8 +36,9 @@ static bool may_send(struct monotime *next, int64_t period_ns, int burst, struct
 }
 
 /*
- * A router that does not hear us advertises in its interval for ever. One that gives way says so in
- * between: then hosts must be told.
+ * A router that does not receive our adverts advertises at its interval forever, so announcements
+ * back off. A router that steps down sends an advert between its periodic ones, and then the hosts
+ * need an announcement soon.
  */
 static bool may_announce(struct vrrp_replies *replies, int64_t period_ns, int64_t pause_ns,
                          struct monotime now)
@@ -52,8 +55,9 @@ static bool may_announce(struct vrrp_replies *replies, int64_t period_ns, int64_
 }
 
 /*
- * Until the other router's kernel has removed the addresses, it may still answer ARP for them. One that has
- * not heard us for long has given way only once it is silent.
+ * Returns when to send the final announcement. The other router may answer ARP for the addresses
+ * until its kernel has removed them. A router that has long ignored our adverts has stepped down
+ * only once its own adverts stop.
  */
 static struct monotime final_announcement_time(const struct vrrp_replies *replies,
                                                int64_t interval_ns, struct monotime now)
@@ -65,7 +69,9 @@ static struct monotime final_announcement_time(const struct vrrp_replies *replie
     return monotime_add(now, MIN(MAX(delay_ns, FINAL_DELAY_MIN_NS), FINAL_DELAY_MAX_NS));
 }
 
-/* An advert of another router, or its resignation, while this one is Active. */
+/*
+ * Returns the reply to an advert or resignation that another router sent while this one is Active.
+ */
 static struct vrrp_reply vrrp_replies_handle_advert(struct vrrp_replies *replies,
                                                     int64_t interval_ns, bool is_resignation,
                                                     struct monotime now)
@@ -86,7 +92,7 @@ static struct vrrp_reply vrrp_replies_handle_advert(struct vrrp_replies *replies
     return reply;
 }
 
-/* Whether the last announcement is due: asked with each advert of our own. */
+/* Returns true once when the final announcement is due. Called with each periodic advert. */
 static bool vrrp_replies_final_announcement_due(struct vrrp_replies *replies, struct monotime now)
 {
     const bool is_due = monotime_reached(replies->final_announcement_at, now);
@@ -98,9 +104,10 @@ static bool vrrp_replies_final_announcement_due(struct vrrp_replies *replies, st
 
 /* The state machine. */
 
-#define YIELD_TIMEOUT_DIVISOR 4 /* a quarter of an interval is the most that the kernel may take */
+/* The kernel gets at most a quarter of an interval to remove the addresses. */
+#define YIELD_TIMEOUT_DIVISOR 4
 #define TIME_TOLERANCE_DIVISOR                                                                     \
-    4 /* two nodes agree on the time of an advert within a quarter of an interval */
+    4 /* Two nodes agree on the time of an advert to within a quarter of an interval. */
 
 static const struct address NO_ADDRESS;
 
@@ -157,7 +164,9 @@ static void wait_for(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum vrrp_reason
     fsm->deadline = monotime_add(since, wait_ns(fsm));
 }
 
-/* Whether link_delay still runs: a new link may not forward yet, and silence means nothing. */
+/*
+ * Whether link_delay is still running. A new link may not forward yet, so silence proves nothing.
+ */
 static bool is_link_new(const struct vrrp_fsm *fsm, struct monotime now)
 {
     return !monotime_reached(fsm->wait_since, now);
@@ -187,7 +196,7 @@ static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert
     fsm->last_received = advert->received_at;
 }
 
-/* RFC 9568 section 6.4.2: the interval first, for both timers are computed from it. */
+/* RFC 9568 section 6.4.2. The interval is set first, because both timers are computed from it. */
 static void follow_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     record_active(fsm, advert);
@@ -197,8 +206,10 @@ static void follow_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert
     wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, advert->received_at);
 }
 
-/* The Adver_Timer runs on a grid, so that late adverts do not add up; after a long pause it
- * starts anew, never sending several at once. */
+/*
+ * The Adver_Timer keeps a fixed schedule so that delays do not accumulate. After a long pause it
+ * restarts instead of sending several adverts at once.
+ */
 static unsigned advertise_periodic(struct vrrp_fsm *fsm, struct monotime now)
 {
     const int64_t interval_ns = fsm->conditions.advert_interval_ns;
@@ -231,7 +242,7 @@ static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_reason reason, str
     fsm->deadline = MONOTIME_NEVER;
 }
 
-/* RFC 9568 section 6.4.1. Addresses that a former process may have left are removed. */
+/* RFC 9568 section 6.4.1. Addresses that a previous process may have left are removed. */
 static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                      struct monotime now)
 {
@@ -258,11 +269,11 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
     return 0;
 }
 
-/* Preempt_Mode; false until preempt_delay is over. */
+/* Preempt_Mode; false until preempt_delay has elapsed. */
 static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime now)
 {
     if (vrrp_conditions_is_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
-        return true; /* "this router owns the addresses": RFC 9568 section 6.1, Preempt_Mode */
+        return true; /* The address owner always preempts (RFC 9568 section 6.1, Preempt_Mode). */
     if (!fsm->conditions.preempt || priority >= fsm->conditions.priority) {
         fsm->preempt_at = MONOTIME_NEVER;
         return false;
@@ -277,12 +288,12 @@ static bool is_followed(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
     return address_is_same(&fsm->active, &advert->sender);
 }
 
-/* The Active is degraded: a healthy Backup takes over after its Skew_Time. */
+/* The Active router is degraded, so a healthy Backup takes over after its Skew_Time. */
 static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     const int64_t skew_ns = vrrp_fsm_skew_ns(fsm);
 
-    /* Another router has taken over from it already, and this is its last advert. */
+    /* Another router has already taken over; this is the degraded router's last advert. */
     if (fsm->active.family != 0 && !is_followed(fsm, advert) && !is_degraded(fsm->active_priority))
         return;
     record_active(fsm, advert);
@@ -291,13 +302,17 @@ static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *adv
 }
 
 /*
- * RFC 9568 section 6.4.2, "If the Priority in the ADVERTISEMENT is 0". The successor does not wait
- * for its Skew_Time: it was chosen before, and the Active has removed its addresses already.
+ * RFC 9568 section 6.4.2, "If the Priority in the ADVERTISEMENT is 0". The successor skips its
+ * Skew_Time, because it was chosen in advance and the Active router has already removed its
+ * addresses.
  */
 static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                    struct monotime now)
 {
-    /* Of another router any host could start an election; one that has just started knows no Active. */
+    /*
+     * Ignore resignations of routers that we do not follow, or any host could force an election. A
+     * node that has just started follows no router yet.
+     */
     if (fsm->active.family != 0 && !is_followed(fsm, advert)) {
         fsm->resignations_ignored++;
         return 0;
@@ -323,24 +338,26 @@ static void receive_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *ad
         follow_active(fsm, advert);
         return;
     }
-    /* "discard": the timer runs on, and so we preempt */
+    /* The RFC's "discard": the down timer keeps running, so this node will preempt. */
     if (fsm->active.family == 0 || is_followed(fsm, advert))
         record_active(fsm, advert);
     if (is_link_new(fsm, now))
         wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT,
-                 advert->received_at); /* the link forwards */
+                 advert->received_at); /* The advert proves that the link forwards. */
     if (fsm->wait == VRRP_WAIT_DOWN)
         fsm->wait_reason = VRRP_REASON_PREEMPT;
 }
 
-/* The process stood still, and adverts may have found no room in the socket's queue. */
+/* Whether the process stalled long enough that the socket's queue may have dropped adverts. */
 static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
 {
     return monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns;
 }
 
-/* A node that may not take over goes on listening. Without a deadline it is known that there is no
- * Active, and change_in_backup() takes over as soon as it may. */
+/*
+ * A node that may not take over keeps listening. Having no deadline then means that there is no
+ * Active router, and change_in_backup() takes over as soon as that is allowed.
+ */
 static unsigned expire_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
     if (has_missed_adverts(fsm, now)) {
@@ -373,8 +390,11 @@ static void change_in_backup(struct vrrp_fsm *fsm, const struct vrrp_conditions 
     }
 }
 
-/* The addresses are gone after a lost election. The second advert is sent only while an Active with
- * our priority or a greater one is followed: else other routers might change their state. */
+/*
+ * Called when the addresses are gone after a lost election. The second advert is sent only while we
+ * follow an Active router with at least our priority; otherwise it might make other routers change
+ * state.
+ */
 static unsigned concede(struct vrrp_fsm *fsm)
 {
     const bool should_send = fsm->conceding && fsm->active.family != 0 &&
@@ -418,7 +438,7 @@ static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
     return advert->sender_is_greater;
 }
 
-/* The advert makes the winner announce the addresses, and has no effect on any other router. */
+/* Our advert makes the winner announce the addresses and has no effect on other routers. */
 static unsigned yield_to(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                          struct monotime now)
 {
@@ -428,8 +448,10 @@ static unsigned yield_to(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
     return VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES;
 }
 
-/* RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so the one
- * that stays announces the addresses. One that is about to resign does not. */
+/*
+ * RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so the one
+ * that stays announces the addresses, unless it is about to resign.
+ */
 static unsigned receive_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                   struct monotime now)
 {
@@ -444,13 +466,13 @@ static unsigned receive_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert
         return announcement;
     if (advert->priority == 0)
         return advertise(fsm, now) | announcement;
-    /* The last advert of a router from which this one has just taken over is not counted. */
+    /* Do not count the last advert of a router from which this one has just taken over. */
     fsm->asserted += monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
-    fsm->last_sent = now; /* assert our role; the Adver_Timer runs on */
+    fsm->last_sent = now; /* Assert our role without restarting the Adver_Timer. */
     return VRRP_SEND_ADVERT | announcement;
 }
 
-/* The Adver_Timer; a last announcement that is due goes with the advert. */
+/* The Adver_Timer expired. A final announcement that is due is sent with the advert. */
 static unsigned expire_in_active(struct vrrp_fsm *fsm, struct monotime now)
 {
     const unsigned advert = advertise_periodic(fsm, now);
@@ -467,8 +489,10 @@ static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
     return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
 }
 
-/* The successor adds the addresses as soon as it hears the resignation, so they are removed before.
- * The deadline is for a kernel that does not answer. */
+/*
+ * The successor adds the addresses as soon as it receives the resignation, so they are removed
+ * first. The deadline covers a kernel that does not respond.
+ */
 static unsigned begin_to_yield(struct vrrp_fsm *fsm, struct monotime now)
 {
     if (!fsm->yielding)
@@ -493,8 +517,10 @@ static unsigned change_in_active(struct vrrp_fsm *fsm, const struct vrrp_conditi
         fsm->yielding = false;
         return advertise(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE;
     }
-    /* Peers learn the interval from the advert, and take over if the priority is degraded: they
-     * hear of both at once. */
+    /*
+     * Advertise a new interval or priority immediately: peers learn the interval from the advert,
+     * and take over if the priority is degraded.
+     */
     if (conditions->advert_interval_ns != previous.advert_interval_ns)
         return advertise(fsm, now);
     if (conditions->priority == previous.priority)
@@ -503,7 +529,7 @@ static unsigned change_in_active(struct vrrp_fsm *fsm, const struct vrrp_conditi
     return VRRP_SEND_ADVERT;
 }
 
-/* Whether the process stood still for so long that a peer may have taken over. */
+/* Whether the process stalled for so long that a peer may have taken over. */
 static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 {
     return monotime_since(fsm->last_sent, now) >=
@@ -511,8 +537,9 @@ static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 }
 
 /*
- * The peer yields to any advert that it had not heard yet, and then nobody would hold the addresses.
- * One beside the grid may be too near to the one before it to be told from that.
+ * The peer would step down for any advert of ours that it has not received yet, and then no node
+ * would hold the addresses. An advert sent off schedule may be too close to the previous one to be
+ * distinguished from it.
  */
 static bool may_leave_to_peer(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
 {
@@ -523,14 +550,15 @@ static bool may_leave_to_peer(const struct vrrp_fsm *fsm, struct monotime last_a
            last_advert_seen.ns >= fsm->last_sent.ns - tolerance_ns;
 }
 
-/* Listen for as long as an Active is silent between two adverts, and send nothing before. */
+/* Becomes Backup and listens for one advert interval before sending anything. */
 static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                    struct monotime now)
 {
     become_backup(fsm, VRRP_REASON_STALLED, now);
     wait_for(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
+    /* A Backup that only listens returns no other actions. */
     if (event->kind != VRRP_EVENT_TIMER)
-        (void)handle_in_backup(fsm, event, now); /* a Backup that listens has no other actions */
+        (void)handle_in_backup(fsm, event, now);
     return VRRP_REMOVE_ADDRESSES;
 }
 

@@ -5,11 +5,16 @@
 
 #include "base/macro.h"
 
-/* In quarters of an interval after the last one: when the next one is late, and when three are
- * lost. */
+/*
+ * Times since the last packet, in quarter intervals: when the next one is late, and when three are
+ * lost.
+ */
 #define LATE_QUARTERS         5
-#define ADVERTS_LOST_QUARTERS 13 /* no sooner than an Active_Down_Interval without skew */
-/* A frame with news leaves shortly before a heartbeat, and that one may be late like any other. */
+#define ADVERTS_LOST_QUARTERS 13 /* No sooner than an Active_Down_Interval without the skew. */
+/*
+ * Minimum tolerance. A frame triggered by a change may be sent just before a periodic one, which
+ * can be as late as any other.
+ */
 #define FRAME_LATE_MIN_NS (25 * NS_PER_MS / 2)
 
 static struct monotime add_quarter_intervals(struct monotime last, int64_t interval_ns,
@@ -53,7 +58,7 @@ void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_ns,
     liveness->frame_interval_ns = next_ns;
     liveness->frame_timeout_ns = timeout_ns;
     if (monotime_reached(late, now))
-        liveness->last_advert.ns = 0; /* it is alive, and no longer Active */
+        liveness->last_advert.ns = 0; /* The node is alive but no longer Active. */
 }
 
 void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interval_ns,
@@ -80,7 +85,7 @@ struct vrrp_liveness_view vrrp_liveness_evaluate(const struct vrrp_liveness *liv
                                                  struct monotime now)
 {
     const bool frames_timed_out = monotime_reached(frame_timeout_at(liveness), now);
-    /* One process sends both: a frame after the missing advert says that it is alive. */
+    /* One process sends both, so a frame after the missing advert proves that the node is alive. */
     const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
                                    liveness->last_frame.ns < advert_due(liveness).ns;
     struct monotime missed_at = MONOTIME_NEVER;

@@ -3,11 +3,14 @@
 
 #include "vrrp/params.h"
 
-#define EMPTY_CHECKS_MAX 4 /* one each second: 3 s at least, a restart of regha-net takes less */
+/* One check per second gives at least 3 s, longer than a restart of regha-net takes. */
+#define EMPTY_CHECKS_MAX 4
 #define RETRY_NS         (60 * NS_PER_S)
 #define RETRY_MAX_NS     (1800 * NS_PER_S)
 
-/* Where no healthy router is Active, an attempt interrupts no service. */
+/*
+ * If no healthy router is Active, an attempt interrupts no service, so the backoff does not apply.
+ */
 static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_priority,
                          struct monotime now)
 {
@@ -25,8 +28,10 @@ static void give_up(struct vrrp_no_address *state, bool kernel_ready, struct mon
         state->retry_ns = state->retry_ns > 0 ? 2 * state->retry_ns : RETRY_NS;
 }
 
-/* Checks are counted, not time: a process that stood still makes one, and its state machine listens
- * first. A node that has some of the addresses stays Active. */
+/*
+ * Counts checks rather than time, so that a stall counts as only one check and the state machine
+ * can listen first. A node that has some of the addresses stays Active.
+ */
 void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
                             bool kernel_ready, uint8_t active_priority, struct monotime now)
 {

@@ -18,11 +18,11 @@
 #define CHECKSUM_OFFSET        6
 #define INTERVAL_MASK          0x0fff
 #define V2_AUTH_TYPE_OFFSET    4
-#define V2_INTERVAL_OFFSET     5 /* whole seconds */
+#define V2_INTERVAL_OFFSET     5 /* The field is in whole seconds. */
 #define V2_AUTH_NONE           0
 #define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
-    36 /* it has the 7 words behind the header where VRRP has the count of addresses */
+    36 /* Where VRRP has the address count, CARP has the number of words after its header, 7. */
 #define CARP_WORDS          7
 #define QUIRK_AFTER_ADVERTS 3
 
@@ -56,7 +56,7 @@ enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length
         total_bytes > length_bytes || bytes[IP_PROTOCOL_OFFSET] != VRRP_PACKET_PROTOCOL)
         return VRRP_DROP_IP_HEADER;
 
-    /* Bytes behind the total length are the padding of a short Ethernet frame. */
+    /* Bytes beyond the total length are the padding of a short Ethernet frame. */
     *ret_datagram = (struct vrrp_datagram){
         .source = address_from_bytes(AF_INET, bytes + IP_SOURCE_OFFSET),
         .destination = address_from_bytes(AF_INET, bytes + IP_DESTINATION_OFFSET),
@@ -67,7 +67,7 @@ enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length
     return VRRP_ACCEPTED;
 }
 
-/* CARP sends another message under the protocol number, version and type of VRRP version 2. */
+/* CARP sends a different message with the protocol number, version and type of VRRP version 2. */
 static bool is_carp(const struct vrrp_datagram *datagram)
 {
     return datagram->bytes[0] == (VERSION_2 << 4 | TYPE_ADVERTISEMENT) &&
@@ -95,7 +95,7 @@ enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *r
     return VRRP_ACCEPTED;
 }
 
-/* 16-bit words of `bytes` on top of `sum`; lengths here are even. RFC 1071. */
+/* Adds the 16-bit words of `bytes` to `sum` (RFC 1071). All lengths here are even. */
 static uint32_t add_words(uint32_t sum, const uint8_t *bytes, size_t length_bytes)
 {
     for (size_t i = 0; i + 1 < length_bytes; i += 2)
@@ -110,7 +110,7 @@ static uint16_t fold(uint32_t sum)
     return (uint16_t)sum;
 }
 
-/* RFC 8200 section 8.1; over IPv4 as it is deployed for RFC 5798 section 5.2.8. */
+/* RFC 8200 section 8.1; over IPv4, as deployed routers implement RFC 5798 section 5.2.8. */
 static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
                                   const struct address *destination, size_t length_bytes)
 {
@@ -124,14 +124,14 @@ static bool is_valid_sum(uint32_t sum)
     return fold(sum) == 0xffff;
 }
 
-/* Which form the checksum of `datagram` is of, or VRRP_CHECKSUM_AUTO if it is wrong. */
+/* Returns the form of the datagram's checksum, or VRRP_CHECKSUM_AUTO if the checksum is invalid. */
 static enum vrrp_checksum checksum_form(const struct vrrp_datagram *datagram)
 {
     const uint32_t sum = add_words(0, datagram->bytes, datagram->length_bytes);
     const uint32_t sum_with_pseudo_header =
         add_pseudo_header(sum, &datagram->source, &datagram->destination, datagram->length_bytes);
 
-    if (datagram->bytes[0] >> 4 == VERSION_2) /* RFC 3768 section 5.3.8: the message alone */
+    if (datagram->bytes[0] >> 4 == VERSION_2) /* RFC 3768 section 5.3.8: no pseudo-header. */
         return is_valid_sum(sum) ? VRRP_CHECKSUM_RFC5798 : VRRP_CHECKSUM_AUTO;
     if (is_valid_sum(sum_with_pseudo_header))
         return VRRP_CHECKSUM_RFC5798;
@@ -148,7 +148,10 @@ static bool is_listed(const struct address *list, size_t count, const struct add
     return false;
 }
 
-/* Whether a router can have that address: RFC 1122 section 3.2.1.3, RFC 9568 section 5.1.2.1. */
+/*
+ * Whether the source is a valid router address (RFC 1122 section 3.2.1.3, RFC 9568 section
+ * 5.1.2.1).
+ */
 static bool is_possible_source(const struct vrrp_datagram *datagram, bool multicast)
 {
     const uint8_t *bytes = datagram->source.bytes;
@@ -164,7 +167,10 @@ static bool is_known_sender(const struct vrrp_datagram *datagram, const struct v
            is_listed(params->foreign, params->foreign_count, &datagram->source);
 }
 
-/* Unicast may come to any address of this host: the kernel delivers no other. */
+/*
+ * Any unicast destination is accepted, because the kernel delivers only packets addressed to this
+ * host.
+ */
 static bool is_to_us(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
 {
     const uint8_t first = datagram->destination.bytes[0];
@@ -174,8 +180,10 @@ static bool is_to_us(const struct vrrp_datagram *datagram, const struct vrrp_par
             (params->family == AF_INET6 ? first != 0xff : first < 224));
 }
 
-/* Nodes change between multicast and unicast one after the other. So a known router may send to the
- * group and to this host alike: else two would be Active until the last one has changed. */
+/*
+ * Nodes switch between multicast and unicast one at a time, so a known router may send to either
+ * the group or this host. Otherwise two nodes would be Active until the last one has switched.
+ */
 static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
 {
@@ -201,7 +209,7 @@ static size_t address_size(uint8_t family)
     return family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 }
 
-/* Whether an advert has other addresses than ours without the first `skip`. */
+/* Whether the advert's addresses differ from ours, ignoring our first `skip` addresses. */
 static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params, size_t skip)
 {
     const size_t count = bytes[ADDRESS_COUNT_OFFSET], step = address_size(params->family);
@@ -222,7 +230,7 @@ static bool lacks_link_local(const uint8_t *bytes, const struct vrrp_params *par
     return params->family == AF_INET6 && !addresses_differ(bytes, params, 1);
 }
 
-/* The length of the fields behind the addresses. */
+/* Returns the length of the fields that follow the addresses. */
 static size_t tail_bytes(const struct vrrp_params *params)
 {
     return params->version == VERSION_2 ? VRRP_PARAMS_PASSWORD : 0;
@@ -235,7 +243,7 @@ static int64_t interval_ns(const uint8_t *bytes, const struct vrrp_params *param
     return (read_be16(bytes + INTERVAL_OFFSET) & INTERVAL_MASK) * NS_PER_CS;
 }
 
-/* The checks after which all fields can be read. */
+/* Checks the format; afterwards all fields can be read safely. */
 static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
                                    const struct vrrp_params *params)
 {
@@ -250,14 +258,16 @@ static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
         return VRRP_DROP_LENGTH;
     if (checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
         return VRRP_DROP_CHECKSUM;
-    if (interval_ns(datagram->bytes, params) == 0) /* erratum 8301: it would time out at once,
-                                                      again and again */
+    /* Erratum 8301: the down timer would expire immediately, over and over. */
+    if (interval_ns(datagram->bytes, params) == 0)
         return VRRP_DROP_INTERVAL;
     return VRRP_ACCEPTED;
 }
 
-/* RFC 3768 section 7.1, RFC 2338 section 7.1. The data of type 0 is ignored. In version 2 a Backup
- * does not learn the interval, so that it must be the same on all routers. */
+/*
+ * RFC 3768 section 7.1, RFC 2338 section 7.1. With authentication type 0 the data is ignored. A
+ * version 2 Backup does not learn the interval, so it must be the same on all routers.
+ */
 static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
 {
@@ -283,7 +293,8 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
         return check_version_2(datagram, params);
     const struct address first = address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
     /*
-     * Erratum 8300. Not applied to a router that has our other addresses: both would stay Active.
+     * Erratum 8300. Not applied to a router that lists our other addresses, because both routers
+     * would stay Active.
      */
     if (params->family == AF_INET6 && !address_is_link_local(&first) &&
         !lacks_link_local(datagram->bytes, params))
@@ -291,15 +302,19 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
     return VRRP_ACCEPTED;
 }
 
-/* The owner of the addresses does not drop adverts of another owner, in version 2 neither: of two
- * the one with the greater address stays Active (erratum 8298), else both would. */
+/*
+ * An address owner does not drop another owner's adverts, even in version 2. The one with the
+ * greater address stays Active (erratum 8298); otherwise both would.
+ */
 enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
                                   const struct vrrp_params *params, struct vrrp_advert *ret_advert)
 {
     const uint8_t *bytes = datagram->bytes;
     enum vrrp_drop drop = check_format(datagram, params);
 
-    /* The version of a stranger with our VRID is no mistake of ours. */
+    /*
+     * A version mismatch from an unknown sender with our VRID is not an error in our configuration.
+     */
     if (drop == VRRP_DROP_VERSION_MISMATCH &&
         check_endpoints(datagram, params) == VRRP_DROP_FOREIGN_SOURCE)
         return VRRP_DROP_FOREIGN_SOURCE;
@@ -362,7 +377,7 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
     for (size_t i = first; i < params->address_count; i++, length_bytes += step)
         memcpy(bytes + length_bytes, params->addresses[i].bytes, step);
     memcpy(bytes + length_bytes, params->password,
-           tail_bytes(params)); /* zeros without a password */
+           tail_bytes(params)); /* All zero if there is no password. */
     length_bytes += tail_bytes(params);
     if (has_pseudo_header(params, advert))
         sum = add_pseudo_header(0, &params->source, destination, length_bytes);

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * packet - the VRRP ADVERTISEMENT on the wire: version 2 over IPv4, version 3 over IPv4 and IPv6.
+ * protocol/packet - encodes and decodes VRRP ADVERTISEMENTs: version 2 over IPv4, version 3 over
+ * IPv4 and IPv6.
  *
- * Pure. Decoding trusts nothing: each check has a reason of enum vrrp_drop, which is also its
- * label in regha_vrrp_packets_discarded_total. The order is cheap ones first, addresses last.
- * Both forms of the checksum of version 3 over IPv4 are accepted. A packet satisfies both if its pseudo-header
- * adds up to nothing, as for one source address in 65,535: such a peer is answered in RFC 5798's form.
+ * Pure. Decoding trusts no input. Each check has its own enum vrrp_drop, which is also its label in
+ * regha_vrrp_packets_discarded_total. Cheap checks run first and address checks last. Both forms of
+ * the version 3 checksum over IPv4 are accepted. A packet satisfies both if its pseudo-header sums
+ * to zero, as it does for one source address in 65,535; such a peer is sent the RFC 5798 form.
  *
  * Source: RFC 9568 sections 5.2 (format) and 7.1 (receive checks), errata 8298 to 8301; RFC 5798
  * section 5.2.8 (checksum with a pseudo-header, as most routers send it over IPv4); RFC 3768
- * sections 5.3 and 7.1, RFC 2338 section 5.3.6 (version 2, its password).
+ * sections 5.3 and 7.1, RFC 2338 section 5.3.6 (version 2 and its password).
  */
 #ifndef VRRP_PROTOCOL_PACKET_H
 #define VRRP_PROTOCOL_PACKET_H
@@ -18,74 +19,81 @@
 
 #define VRRP_PACKET_PROTOCOL 112
 #define VRRP_PACKET_TTL      255
-/* The greatest one we send: a header and all addresses. */
+/* Size of the largest packet we send: the header and all addresses. */
 #define VRRP_PACKET_BYTES (8 + VRRP_PARAMS_ADDRESSES * ADDRESS_IPV6_BYTES)
 
 /* A packet without its IP header, and the parts of that header which the receive checks need. */
 struct vrrp_datagram {
-    struct address source; /* of the same family as the destination */
+    struct address source; /* Has the same family as `destination`. */
     struct address destination;
-    uint8_t ttl; /* the hop limit of IPv6 */
+    uint8_t ttl; /* The hop limit for IPv6. */
     const uint8_t *bytes;
     size_t length_bytes;
-    struct monotime received; /* by the kernel */
+    struct monotime received; /* When the kernel received the packet. */
 };
 
 /*
- * An ADVERTISEMENT: one that passed every check of a virtual router, or one to be sent for it. To
- * send one, `priority`, `checksum` and `lacks_link_local` are enough.
+ * An ADVERTISEMENT that passed every check of a virtual router, or one to be sent. Sending needs
+ * only `priority`, `checksum` and `lacks_link_local`.
  */
 struct vrrp_advert {
     struct address sender;
-    uint8_t priority;            /* 0: the sender gives up the Active role */
-    int64_t advert_interval_ns;  /* Max Advertise Interval field, converted */
-    bool sender_is_greater;      /* its address is above ours: RFC 9568 section 6.4.3 */
-    struct monotime received_at; /* when it arrived */
-    bool sender_is_listed;       /* a node or a foreign router: its interval is believed */
-    enum vrrp_checksum checksum; /* the form it uses; RFC 5798's where there is no choice */
-    bool interval_differs;       /* from ours: worth a line in the log, no reason to drop */
+    uint8_t priority;           /* 0 means that the sender resigns. */
+    int64_t advert_interval_ns; /* Max Advertise Interval field, converted to nanoseconds. */
+    /* The sender's address is greater than ours (RFC 9568 section 6.4.3). */
+    bool sender_is_greater;
+    struct monotime received_at;
+    /* The sender is a node or a listed foreign router, so its interval is trusted. */
+    bool sender_is_listed;
+    /* Checksum form used; VRRP_CHECKSUM_RFC5798 if the version and family allow only one. */
+    enum vrrp_checksum checksum;
+    /* The interval differs from ours; this is logged, but the advert is accepted. */
+    bool interval_differs;
     bool addresses_differ;
-    bool lacks_link_local; /* its addresses are ours without the first, link-local one */
+    bool lacks_link_local; /* The addresses equal ours without the first, link-local one. */
 };
 
 /* 224.0.0.18 or ff02::12, RFC 9568 sections 5.1.1.2 and 5.1.2.2. */
 struct address vrrp_packet_multicast_group(uint8_t family);
 
-/* Take `bytes`, as a raw IPv4 socket gives them, out of the IPv4 header. */
+/* Strips the IPv4 header from a packet as read from a raw IPv4 socket. */
 enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length_bytes,
                                              struct vrrp_datagram *ret_datagram);
 
 /*
- * The checks that need no configuration; then the VRID: it and the family say whose the packet is.
+ * Runs the checks that need no configuration and returns the VRID, which with the family identifies
+ * the virtual router.
  */
 enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *ret_vrid);
 
 /*
- * All other checks, on behalf of the virtual router of that VRID; call vrrp_packet_peek() before.
- * Where neither peers nor foreign routers are known, a multicast advert is accepted from any
- * source. Returns VRRP_ACCEPTED, or why to drop it; `ret_advert` is then untouched.
+ * Runs the remaining checks for the virtual router; call vrrp_packet_peek() first. If neither peers
+ * nor foreign routers are configured, a multicast advert is accepted from any source. Returns
+ * VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
  */
 enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
                                   const struct vrrp_params *params, struct vrrp_advert *ret_advert);
 
-/* Returns the length; `bytes` holds VRRP_PACKET_BYTES. The source is that of `params`. */
+/* Encodes an advert from `params->source` into `bytes` and returns its length. */
 size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
                           const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES]);
 
 /*
- * Deviations of the peers that our own adverts have to follow. One that only uses RFC 9568's
- * checksum drops adverts with RFC 5798's, and a keepalived without a link-local address drops those
- * with one.
+ * Peer behaviour that our own adverts must match. A peer that uses only the RFC 9568 checksum drops
+ * adverts with the RFC 5798 one, and a keepalived without a link-local address drops adverts that
+ * list one.
  */
 struct vrrp_peer_quirks {
-    uint8_t rfc9568_streak; /* adverts with that checksum */
+    uint8_t rfc9568_streak; /* Consecutive adverts received with the RFC 9568 checksum. */
     bool lacks_link_local;
 };
 
 void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert);
 
-/* The checksum to send: the configured one; for VRRP_CHECKSUM_AUTO RFC 5798's, until peers have
- * used nothing but the other one for a while. */
+/*
+ * Returns the checksum form to send: the configured one, or for VRRP_CHECKSUM_AUTO the RFC 5798
+ * form until peers have used only the other form for a while.
+ */
 enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
                                                enum vrrp_checksum configured);
 

@@ -7,10 +7,13 @@
 
 #define FRAME_TYPE    1
 #define FRAME_VERSION 1
-/* 3.5 heartbeats without a frame: three are missing, the last one for half a heartbeat. */
+/*
+ * A node times out after 3.5 heartbeat intervals: three frames are missing, the last one for half
+ * an interval.
+ */
 #define TIMEOUT_HALF_INTERVALS 7
 #define NEXT_MIN_NS            (10 * NS_PER_MS)
-#define NEXT_MAX_NS            (10 * NS_PER_S) /* no peer makes us wait for it any longer */
+#define NEXT_MAX_NS            (10 * NS_PER_S) /* Caps the interval that a peer can announce. */
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
@@ -66,7 +69,7 @@ static int64_t clamped_next_ns(const struct vrrp_peer_frame *frame)
     return MIN(next_ns, NEXT_MAX_NS);
 }
 
-/* A node that sends more often than at its heartbeat is given up no sooner than others. */
+/* A node that sends more often than the heartbeat interval does not time out sooner than others. */
 static int64_t timeout_ns(int64_t next_ns, const struct vrrp_peer_self *self)
 {
     return TIMEOUT_HALF_INTERVALS * MAX(next_ns, self->heartbeat_ns) / 2;
@@ -113,7 +116,7 @@ enum vrrp_frame_drop vrrp_peer_frame_validate(struct vrrp_peer *peer,
     const bool unknown = drop == VRRP_FRAME_INCARNATION ||
                          (drop == VRRP_FRAME_RECEIVER && frame->from != peer->incarnation);
 
-    /* Only nodes that do not know each other yet need an answer. */
+    /* A reply is needed only between nodes that have not verified each other yet. */
     *ret_reply = drop != VRRP_FRAME_MALFORMED && drop != VRRP_FRAME_REPLAY &&
                  (frame->challenge != 0 || drop != VRRP_FRAME_ACCEPTED);
     if (unknown && peer->challenge == 0)

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/protocol/stall.h"
 
-#define SLEW_DIVISOR 4 /* adjtimex(2) makes each of two clocks up to a tenth faster or slower */
+/*
+ * Tolerance for clock slew: adjtimex(2) can make each of the two clocks up to 10% faster or slower.
+ */
+#define SLEW_DIVISOR 4
 #define LOST_MIN_NS  (50 * NS_PER_MS)
 #define CLOCK_MAX_NS (INT64_MAX / 2)
 
@@ -22,8 +25,10 @@ int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime
     return lost_ns >= LOST_MIN_NS ? lost_ns : 0;
 }
 
-/* Readings go back one frame late: a node that is the first to speak after its pause still gets
- * one from before it. */
+/*
+ * Readings are echoed one frame late, so that a node which sends first after its pause still gets
+ * back a reading from before the pause.
+ */
 struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall, uint64_t to,
                                               struct monotime followed, struct monotime now)
 {

@@ -3,10 +3,11 @@
 
 #include "base/macro.h"
 
-#define SLOTS_PER_INTERVAL 4 /* in an interval, at each of which a quarter of all adverts leaves */
+/* Send slots per interval; each carries about a quarter of all adverts. */
+#define SLOTS_PER_INTERVAL 4
 #define VERSION_2          2
 #define LEARNT_RATIO_MAX   10
-/* More frequent adverts are enough by themselves, and a frame costs more than an advert. */
+/* Below this interval adverts alone suffice, and a frame costs more than an advert. */
 #define FRAMES_MIN_NS (50 * NS_PER_MS)
 
 int64_t vrrp_timers_learnt_ns(uint8_t version, int64_t own_ns, int64_t offered_ns, bool listed)
@@ -28,7 +29,7 @@ struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now
     return (struct monotime){due_ns - due_ns % step_ns};
 }
 
-/* The latest instant midway between two adverts that is not after `latest`. */
+/* Returns the latest time midway between two adverts that is not after `latest`. */
 static struct monotime midpoint_before(const struct vrrp_advert_schedule *adverts,
                                        struct monotime latest)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * timers - when adverts and frames are due, and how long a Backup waits for an Active.
+ * protocol/timers - computes when adverts and peer frames are due, and how long a Backup waits.
  *
- * Pure. Skew_Time is in vrrp/params.h, for reghad shows it, too.
+ * Pure. Skew_Time is in vrrp/params.h, because reghad also displays it.
  *
  * Source: RFC 9568 section 6.1, RFC 3768 section 6.1.
  */
@@ -12,29 +12,31 @@
 #include "vrrp/params.h"
 
 /*
- * The interval to assume of an Active router that advertises `offered_ns`. In version 3 it is that
- * one, but of a router that the configuration does not list at most ten times ours: a stranger must
- * not make us wait for minutes. In version 2 it is always ours.
+ * Returns the interval to assume for an Active router that advertises `offered_ns`. Version 3 uses
+ * the advertised value, but caps it at ten times ours for a router that is not listed in the
+ * configuration, so that an unknown sender cannot make us wait for minutes. Version 2 always uses
+ * our own interval.
  */
 int64_t vrrp_timers_learnt_ns(uint8_t version, int64_t own_ns, int64_t offered_ns, bool listed);
 
 /*
- * When the second advert is due after a first one `now`: an interval later, or up to a quarter of
- * it earlier, at one of four moments in each interval that all virtual routers share. So a process
- * with hundreds of them wakes for many at once. From then on adverts are an interval apart.
+ * Returns when the second advert is due if the first is sent `now`: up to a quarter interval early,
+ * aligned to one of four slots per interval that all virtual routers share. A process with hundreds
+ * of routers thus serves many per wake-up. Later adverts are exactly one interval apart.
  */
 struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now);
 
-/* The most frequent adverts of this node; every_ns 0: it is not Active. */
+/* Schedule of this node's most frequent adverts; `interval_ns` is 0 if it is not Active. */
 struct vrrp_advert_schedule {
     int64_t interval_ns;
     struct monotime next;
 };
 
 /*
- * When the next peer frame is due after one `now`. A host that dies is noticed when its next packet
- * is missing. So an Active whose adverts are more frequent than the heartbeat sends frames as
- * often, midway between two adverts: one of both is due twice in each interval.
+ * Returns when the next peer frame is due if one is sent `now`. A dead host is detected when its
+ * next packet is missing. An Active node whose advert interval is shorter than the heartbeat
+ * therefore sends frames at the advert interval, midway between adverts, so that a packet is due
+ * twice per interval.
  */
 struct monotime vrrp_timers_next_frame(int64_t heartbeat_ns,
                                        const struct vrrp_advert_schedule *adverts,

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * view - the last report of regha-net about each link, and about the addresses of each virtual
- * router. vrrp/net_client writes it, routers and groups read it. Memory is allocated for the first
- * report of each only.
+ * protocol/view - cache of regha-net's latest reports on each link and on each virtual router's
+ * addresses.
+ *
+ * vrrp/net_client writes it; routers and groups read it. Memory is allocated only for the first
+ * report of each object.
  */
 #ifndef VRRP_PROTOCOL_VIEW_H
 #define VRRP_PROTOCOL_VIEW_H
@@ -25,19 +27,21 @@ void vrrp_view_fini(struct vrrp_view *view);
 int vrrp_view_put_link(struct vrrp_view *view, const struct kernel_link *link);
 int vrrp_view_put_status(struct vrrp_view *view, const struct kernel_status *status);
 
-/* The connection to regha-net is lost: its reports on addresses mean nothing any more. Links are
- * kept until it reports them again. */
+/*
+ * Discards the address statuses after the connection to regha-net is lost. Links are kept until
+ * they are reported again.
+ */
 void vrrp_view_forget_statuses(struct vrrp_view *view);
 
-/* NULL: there is no report yet. */
+/* Both return NULL if there is no report yet. */
 const struct kernel_link *vrrp_view_link(const struct vrrp_view *view, const char *interface);
 const struct kernel_status *vrrp_view_status(const struct vrrp_view *view,
                                              const struct vrrp_params *params);
 
-/* Whether the link is up and every address of `params` is there, held for us. */
+/* Whether the link is up and regha-net holds every address of `params`. */
 bool vrrp_view_holds(const struct vrrp_view *view, const struct vrrp_params *params);
 
-/* Whether any of them is. */
+/* Whether at least one address of `params` is present. */
 bool vrrp_view_has_any(const struct vrrp_view *view, const struct vrrp_params *params);
 
 /* Whether regha-net has removed the addresses of `params`, or never had them. */

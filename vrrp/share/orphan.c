@@ -3,13 +3,17 @@
 
 #include "base/fnv.h"
 
-/* A client that receives sends no more at once: a keepalive, or HTTP/2's window updates in TLS. */
+/*
+ * A receiving client sends at most this much per segment: a keepalive, or HTTP/2 window updates in
+ * TLS.
+ */
 #define RECEIVER_DATA_BYTES_MAX 64
-/* Open, so that a client with more to say does, and is reset. */
+/* The window stays open so that a client with more data sends it, and is then reset. */
 #define WINDOW 1024
 /*
- * A client in TIME-WAIT answers each FIN with its last ACK, at once and for ever. So after this many
- * one segment gets no answer, which ends the exchange. A client that has lost them is challenged again.
+ * A client in TIME-WAIT replies to every FIN with its last ACK, immediately and forever. After this
+ * many FINs one segment is left unanswered, which ends the exchange. A client that lost the FINs is
+ * challenged again.
  */
 #define UNACKED_FINS_MAX 4
 

@@ -13,11 +13,14 @@
 #define REPORT_TICKS 10
 #define LATE_TICKS   5
 #define BROKEN_TICKS 50
-/* Packets for a host that is off wait for ARP, and fill the socket meanwhile. */
+/*
+ * A broken path is tested less often, because packets for a host that is down wait for ARP and fill
+ * the socket.
+ */
 #define BROKEN_TEST_TICKS 5
-/* A flood must not keep the deadlines from running. */
+/* Limit per read, so that a flood cannot starve the timers. */
 #define PACKETS_MAX      32
-#define LOOPBACK_IFINDEX 1 /* its index in every network namespace */
+#define LOOPBACK_IFINDEX 1 /* lo has this index in every network namespace. */
 #define SETTLE_NS        (2 * NS_PER_S)
 #define LOG_INTERVAL_NS  (60 * NS_PER_S)
 
@@ -64,7 +67,7 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
     const enum vrrp_orphan_verdict verdict =
         vrrp_orphan_build_reply(&ring->orphans, segment, &reply);
 
-    if (verdict != VRRP_ORPHAN_IGNORE) /* after a failure the client is challenged again */
+    if (verdict != VRRP_ORPHAN_IGNORE) /* If sending fails, the client is challenged again. */
         (void)raw_send(&ring->raw, &reply, &reply.to);
     if (verdict != VRRP_ORPHAN_FIRST)
         return;
@@ -77,9 +80,10 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
 }
 
 /*
- * A node that has just come back, as when a partition heals, is not in the ring yet, and one that has just
- * left may route packets back. Then a segment may have missed its node; its client sends it again. Adverts
- * are heard before frames, which wait for ARP.
+ * Whether ring membership is stable. A node that has just returned, for example after a partition,
+ * is not in the ring yet, and one that has just left may route packets back. A segment may then
+ * have missed its node, so it is ignored and the client retransmits it. Adverts are checked too,
+ * because they arrive before frames, which wait for ARP.
  */
 static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime now)
 {
@@ -129,7 +133,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 
 /* Sockets. */
 
-/* Protocol 0: nothing comes before there is a filter. */
+/* With protocol 0 no packet arrives before the filter is attached. */
 static int open_listener(void)
 {
     struct sock_filter program[] = {
@@ -189,12 +193,13 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
     const struct kernel_share_goal *goal = &port->goal;
     const struct segment test = {
         .from = test_source(goal->addresses[0].family),
-        .to = goal->addresses[ring->ticks % goal->address_count], /* it may lack a new one */
+        /* Rotate through the addresses, because the node may lack a new one. */
+        .to = goal->addresses[ring->ticks % goal->address_count],
         .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self].id,
         .acknowledged = goal->nodes[node_index].id,
-        .flags = SEGMENT_RST, /* a host without the rules answers nothing */
+        .flags = SEGMENT_RST, /* A host without the rules does not reply to a RST. */
     };
     const bool is_broken = port->unanswered[node_index] >= BROKEN_TICKS;
 
@@ -202,7 +207,7 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         set_path(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
     if (is_broken && ring->ticks % BROKEN_TEST_TICKS != 0)
         return;
-    /* A full socket says nothing of this node; a firewall's refusal does. */
+    /* A full socket buffer is not evidence against the node, but a firewall's rejection is. */
     const int r = raw_send(&ring->raw, &test, &goal->nodes[node_index].address);
     port->unanswered[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
 }
@@ -226,7 +231,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     }
 }
 
-/* Goals. */
+/* Applying goals. */
 
 static void copy_node_state(const struct vrrp_ring_port *previous, struct vrrp_ring_port *port,
                             size_t to)

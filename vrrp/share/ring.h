@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ring - shared ports on the wire: tests the way to each node, and ends connections that no node has.
+ * share/ring - packet I/O for shared ports: tests the path to each node and terminates orphaned
+ * connections.
  *
- * The rules of regha-net do the sharing (vrrp/kernel/share.h), and copy two kinds of packets to lo, where
- * they are read here, for regha-net parses nothing foreign:
+ * regha-net's rules do the load balancing (vrrp/kernel/share/share.h); a node passes a segment of
+ * an unknown connection to the next node of the ring. The rules copy two kinds of packets to lo,
+ * where this module reads them, because regha-net parses no network input:
  *
- *   - answers to test packets. Ten times a second each node is sent a packet of the form that handed-out
- *     ones have, with a source that is not this host's, and its rules send it back. So an answer shows that
- *     its host lives, that its rules are in force, and that no switch or firewall drops such packets.
- *     Unanswered packets are counted, not time: a host that stood still blames no other;
- *   - segments that have been round the ring. vrrp/orphan says what to answer.
+ * - Replies to test packets. Ten times a second each node is sent a packet that looks like a
+ *   load-balanced one, with a source address that is not this host's, and the node's rules reflect
+ *   it. A reply proves that the host is up, that its rules are installed, and that no switch or
+ *   firewall drops such packets. Unanswered packets are counted rather than time, so that a stalled
+ *   host does not blame others.
+ * - Segments that went around the whole ring without finding their connection. vrrp/share/orphan
+ *   builds the reply.
  *
- * Sockets are open only while a port is shared.
+ * The sockets are open only while a port is shared.
  */
 #ifndef VRRP_SHARE_RING_H
 #define VRRP_SHARE_RING_H
@@ -25,12 +29,12 @@
 
 struct vrrp_ring_port {
     struct kernel_share_goal goal;
-    struct vrrp_ring_state state;            /* its nodes are in the order of the goal's */
-    unsigned unanswered[KERNEL_SHARE_NODES]; /* ticks */
+    struct vrrp_ring_state state;            /* Its nodes are in the same order as the goal's. */
+    unsigned unanswered[KERNEL_SHARE_NODES]; /* Consecutive ticks without a reply, per node. */
 };
 
 struct vrrp_ring {
-    /* Set by the owner. */
+    /* The caller sets the members down to `owner`. */
     struct loop *loop;
     const struct vrrp_peers *peers;
     void (*report)(void *owner, const struct vrrp_ring_state *state);
@@ -40,7 +44,7 @@ struct vrrp_ring {
     struct vrrp_ring_port ports[KERNEL_SHARES];
     struct vrrp_orphans orphans;
     struct raw raw;
-    struct loop_io io; /* fd -1: all sockets are closed */
+    struct loop_io io; /* fd is -1 while all sockets are closed. */
     struct loop_timer tick;
     unsigned ticks;
     struct log_limit failure_log, orphan_log;
@@ -49,7 +53,7 @@ struct vrrp_ring {
 void vrrp_ring_init(struct vrrp_ring *ring);
 void vrrp_ring_fini(struct vrrp_ring *ring);
 
-/* All goals. Ports and nodes that stay keep their state. */
+/* Applies the complete set of goals. Ports and nodes that remain keep their state. */
 void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
                          struct monotime now);
 
